@@ -52,6 +52,11 @@ impl crate::store::raft::Raft {
     pub async fn hand_over(&self) {
         self.step_down().await
     }
+
+    #[doc(hidden)]
+    pub async fn remember(&self) -> Result<(), String> {
+        self.handle_started_before().await
+    }
 }
 
 impl<L: crate::store::raft::Log> crate::store::raft::Node<L> {

@@ -86,7 +86,9 @@ async fn receive_once(
     if response.metadata().contains_key(STARTED) {
         // A member that has lost its vote record must not get the first message.
         let raft = member().ok_or_else(|| Status::unavailable("the store is not open"))?;
-        raft.remember().await.map_err(Status::failed_precondition)?;
+        raft.handle_started_before()
+            .await
+            .map_err(Status::failed_precondition)?;
     }
     let back = Route {
         from: route.to,

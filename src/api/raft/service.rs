@@ -123,7 +123,7 @@ impl raft_server::Raft for Service {
         if request.metadata().get(STARTED).is_some() {
             // Check this before the first message, since a member that has lost its vote record
             // must not vote.
-            let remembered = self.raft.remember().await;
+            let remembered = self.raft.handle_started_before().await;
             remembered.map_err(Status::failed_precondition)?;
         }
         if let Some(network) = self.network.upgrade()

@@ -1,9 +1,11 @@
 //! Bootstraps a cluster from existing data. Every initial member must be given the same data.
 
+use super::data_dir::DataDir;
 use super::members::Members;
-use super::{DataDir, FIRST, LOG, Local, POINT_KEY, Point, Wal};
+use super::wal::Wal;
+use super::{FIRST, LOG, Point};
 use crate::store::StoreError;
-use crate::store::local::BlockCache;
+use crate::store::local::{BlockCache, Local, POINT_KEY};
 use std::path::Path;
 
 /// The initial log index of such a cluster. It is greater than that of an empty cluster, so an
@@ -32,5 +34,6 @@ pub fn bootstrap_with_state(path: &Path, id: u64, cluster: Members) -> Result<()
         ..Point::default()
     };
     point.members.voters = cluster.members.keys().copied().collect();
-    DataDir::initialize(&engine, &wal, id, point, cluster).map(drop)
+    DataDir::initialize(&engine, &wal, id, point, cluster)?;
+    Ok(())
 }

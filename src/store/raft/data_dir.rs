@@ -1,5 +1,6 @@
 //! Initializes a member's data directory and checks its consistency at startup.
 
+use super::failure::Failure;
 use super::log::{Fit, Log, Point};
 use super::members::{MEMBERS_KEY, Members};
 use super::wal::{self, GroupLog, Wal};
@@ -25,27 +26,25 @@ impl DataDir {
         engine: &Engine,
         wal: &Wal,
         options: &Options,
-    ) -> Result<Self, StoreError> {
+    ) -> Result<Self, Failure> {
         let Options { id, founders, .. } = options;
         let is_alone = founders.len() == 1 && founders[0].id == *id;
         if !is_alone && !engine.is_empty() {
             let message = "the data directory is not empty: start it as a single-member cluster, then \
                  add the other members";
-            return Err(StoreError::Fatal(message.into()));
+            return Err(StoreError::Fatal(message.into()).into());
         }
         // A directory that has a log is opened without a member ID, so it cannot be initialized
         // here.
         if *id == 0 {
-            return Err(unreadable(
-                "the data directory is only partly initialized: empty it",
-            ));
+            let message = "the data directory is only partly initialized: empty it";
+            return Err(unreadable(message).into());
         }
         if let Some((log, votes)) = wal.group(GROUP)?
             && (log.last_index() > log.cut().0 || votes != HardState::default())
         {
-            return Err(unreadable(
-                "the data directory has a Raft log, but its state is missing",
-            ));
+            let message = "the data directory has a Raft log, but its state is missing";
+            return Err(unreadable(message).into());
         }
         let mut point = Point::default();
         if !founders.is_empty() {
@@ -64,7 +63,7 @@ impl DataDir {
         id: u64,
         point: Point,
         members: Members,
-    ) -> Result<Self, StoreError> {
+    ) -> Result<Self, Failure> {
         let (log, hard_state) = wal.reset(GROUP, id, &point)?;
         let record = wal::encode_point(&point).into();
         let changes = [
@@ -72,7 +71,8 @@ impl DataDir {
             (MEMBERS_KEY.into(), Some(members.encode())),
         ];
         let made = engine.commit(changes.into());
-        made.map_err(|error| engine.store_error("bootstrapping the cluster", &error))?;
+        made.map_err(|error| engine.store_error("bootstrapping the cluster", &error))
+            .map_err(Failure::of_state)?;
         Ok(Self {
             log,
             hard_state,
@@ -82,12 +82,13 @@ impl DataDir {
     }
 
     /// Loads the Raft state of an existing member.
-    pub(super) fn load(engine: &Engine, wal: &Wal, point: &[u8]) -> Result<Self, StoreError> {
+    pub(super) fn load(engine: &Engine, wal: &Wal, point: &[u8]) -> Result<Self, Failure> {
         let corrupt = || unreadable("the applied index record is corrupt");
         let point = wal::decode_point(point).ok_or_else(corrupt)?;
         let record = engine.record(MEMBERS_KEY);
-        let record =
-            record.map_err(|error| engine.store_error("reading the membership", &error))?;
+        let record = record
+            .map_err(|error| engine.store_error("reading the membership", &error))
+            .map_err(Failure::of_state)?;
         let members = Members::decode(record.unwrap_or_default())
             .map_err(|_| unreadable("the membership record is corrupt"))?;
         let (log, hard_state) = wal.group(GROUP)?.ok_or_else(log_lost)?;
@@ -96,11 +97,12 @@ impl DataDir {
         let (log, mut hard_state) = match fit.map_err(|error| unreadable(&error.to_string()))? {
             Fit::Whole => (log, hard_state),
             Fit::LogBehind => wal.reset(GROUP, log.owner, &point)?,
-            Fit::Gap => return Err(log_lost()),
+            Fit::Gap => return Err(log_lost().into()),
         };
-        let reach = max_applied_index(engine)?.max(point.index);
+        let reach = max_applied_index(engine).map_err(Failure::of_state)?;
+        let reach = reach.max(point.index);
         if reach > log.last_index() {
-            return Err(log_lost());
+            return Err(log_lost().into());
         }
         // Applied entries were committed, unless an interrupted force-new-cluster applied them.
         if !log.is_half_forced(&point) {

@@ -1,14 +1,13 @@
 //! Recovers from permanent quorum loss by turning one member into a single-member cluster.
 
 use super::apply::{ApplyFailure, evaluate};
-use super::data_dir::unreadable;
+use super::data_dir::{DataDir, unreadable};
 use super::log::Log;
 use super::members::{MEMBERS_KEY, Member, Members};
-use super::{
-    Committed, DataDir, GROUP, Local, POINT_KEY, Payload, Raft, Wal, marker, removed, wal,
-};
+use super::wal::{self, Wal};
+use super::{Committed, GROUP, Payload, Raft, marker, removed};
 use crate::store::StoreError;
-use crate::store::local::BlockCache;
+use crate::store::local::{BlockCache, Local, POINT_KEY};
 use bytes::Bytes;
 use prost::Message as _;
 use protobuf::Message as _;

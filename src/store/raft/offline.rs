@@ -1,12 +1,13 @@
 //! Reads the data directory of a stopped server without modifying it.
 
 use super::apply::{ApplyFailure, evaluate};
-use super::data_dir::unreadable;
+use super::data_dir::{DataDir, unreadable};
 use super::force_new_cluster::committed;
 use super::log::Log;
-use super::{DataDir, LOG, Local, POINT_KEY, Raft, Wal};
+use super::wal::Wal;
+use super::{LOG, Raft};
 use crate::store::StoreError;
-use crate::store::local::scratch;
+use crate::store::local::{Local, POINT_KEY, scratch};
 use raft::eraftpb::{Entry, EntryType};
 use std::path::Path;
 

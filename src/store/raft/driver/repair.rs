@@ -4,6 +4,7 @@ use super::Driver;
 use crate::store::StoreError;
 use crate::store::apply::ChangeSet;
 use crate::store::local::{POINT_KEY, Staged};
+use crate::store::raft::failure::Failure;
 use crate::store::raft::members::MEMBERS_KEY;
 use crate::store::raft::position;
 use crate::store::raft::repair::replay;
@@ -21,7 +22,7 @@ pub(in crate::store::raft) struct RepairStatus {
 
 impl Driver {
     /// Starts, continues or gives up a repair. Fails if it gives up without a state.
-    pub(in crate::store::raft) fn watch_corruption(&mut self) -> Result<(), StoreError> {
+    pub(super) fn watch_corruption(&mut self) -> Result<(), StoreError> {
         let Some(attempts) = &mut self.attempts else {
             return Ok(());
         };
@@ -32,13 +33,13 @@ impl Driver {
         } else if was_repairing
             && self.node.status().leader.is_some()
             // The lock is held while a snapshot arrives.
-            && self.staged.try_lock().is_ok()
+            && self.snapshots.staged.try_lock().is_ok()
         {
             attempts.wait(self.tick);
         }
         let voters = &self.node.point().members.voters;
         let is_possible = attempts.are_left() && voters.iter().any(|id| *id != self.id);
-        let status = &self.repairs.is_possible;
+        let status = &self.publisher.status.repairs.is_possible;
         status.store(is_possible, Ordering::Relaxed);
         self.node.want_state(is_corrupt && is_possible);
         match (is_corrupt, was_repairing, is_possible) {
@@ -61,18 +62,18 @@ impl Driver {
     }
 
     /// Repairs the state with a snapshot that the node did not need. The log stays as it is.
-    pub(super) fn repair(&mut self) -> Result<(), StoreError> {
-        if !self.node.wants_state() || self.arrived.is_none() {
+    pub(super) fn repair(&mut self) -> Result<(), Failure> {
+        if !self.node.wants_state() || self.snapshots.arrived.is_none() {
             return Ok(());
         }
         self.apply_committed(true)?;
-        let Some(mut snapshot) = self.arrived.take() else {
+        let Some(mut snapshot) = self.snapshots.arrived.take() else {
             return Ok(());
         };
         let (applied, log) = (self.node.point(), self.node.log());
         let records: ChangeSet = [
             (POINT_KEY, encode_point(applied).into()),
-            (MEMBERS_KEY, self.members.borrow().encode()),
+            (MEMBERS_KEY, self.members().encode()),
         ]
         .map(|(key, record)| (Bytes::from_static(key), Some(record)))
         .into();
@@ -85,22 +86,26 @@ impl Driver {
             Err(error) => {
                 tracing::warn!(error, "cannot repair the state with the leader's snapshot");
                 self.end_attempt();
-                self.arrived = Some(snapshot);
+                self.snapshots.arrived = Some(snapshot);
                 Ok(())
             }
         }
     }
 
     /// Durably replaces the state, which repairs it if it was corrupt.
-    pub(super) fn replace_state(&mut self, staged: Staged) -> Result<(), StoreError> {
+    pub(super) fn replace_state(&mut self, staged: Staged) -> Result<(), Failure> {
         let was_corrupt = self.shared.corruption().is_some();
-        self.shared.replace(staged)?;
-        self.remote_changes.notify();
-        self.sealed.clear();
+        self.shared.replace(staged).map_err(Failure::of_state)?;
+        self.publisher.status.remote_changes.notify();
+        self.flushes.forget_sealed();
         if was_corrupt {
             self.end_attempt();
             self.node.want_state(false);
-            self.repairs.completed.fetch_add(1, Ordering::Relaxed);
+            self.publisher
+                .status
+                .repairs
+                .completed
+                .fetch_add(1, Ordering::Relaxed);
             tracing::warn!("repaired the state with a snapshot from the leader; check the disk");
         }
         Ok(())
@@ -113,7 +118,7 @@ impl Driver {
     }
 
     /// Saves the applied position, from which the member can start without its state.
-    pub(in crate::store::raft) fn save_position(&self) {
-        position::save(&self.path, self.node.point(), &self.members.borrow());
+    pub(super) fn save_position(&self) {
+        position::save(&self.path, self.node.point(), &self.members());
     }
 }

@@ -244,12 +244,12 @@ async fn initial_member_that_lost_its_peers_stops_permanently() {
     copy(&path, &restored);
     let raft = alone(&path);
     raft.change(Change::Add(member(2))).await.unwrap();
-    assert_eq!(raft.remember().await, Ok(()));
+    assert_eq!(raft.handle_started_before().await, Ok(()));
     let raft = alone(&restored);
     // The read ensures that the member has applied its whole log.
     let seen = read(&raft, "a", Consistency::Linearizable).await;
     assert_eq!(seen.unwrap(), "1");
-    let reason = raft.remember().await.unwrap_err();
+    let reason = raft.handle_started_before().await.unwrap_err();
     assert!(reason.contains("already been bootstrapped"), "{reason}");
     let ended = tokio::time::timeout(WAIT_MAX, raft.failed()).await;
     assert_eq!(*ended.unwrap(), *reason);
@@ -356,7 +356,7 @@ async fn force_new_cluster_recovers_from_quorum_loss() {
     let members = alone.members().borrow().clone();
     assert!(members.was_removed(other) && members.was_removed(third));
     // The member may have missed the addition of the peer that contacts it.
-    assert_eq!(alone.remember().await, Ok(()));
+    assert_eq!(alone.handle_started_before().await, Ok(()));
     alone.change(Change::Add(member(4))).await.unwrap();
     trio.open(4);
     let joined = trio.get(4);

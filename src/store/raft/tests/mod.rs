@@ -9,14 +9,17 @@ mod node;
 mod repair;
 mod snapshot;
 
+use super::wal::Wal;
 use super::*;
-use crate::store::local::Engine;
 use crate::store::local::tests::disk::SmallDisk;
+use crate::store::local::{BlockCache, Engine};
 use crate::store::{APPENDED_SUBSPACE, BatchId, Op, Store};
 use bytes::Bytes;
 use parking_lot::Mutex;
+use std::collections::HashMap;
 use std::fs;
 use std::path::PathBuf;
+use tokio::sync::mpsc;
 
 /// The timeout for any wait. It is generous, but still ends a stuck test.
 const WAIT_MAX: Duration = Duration::from_secs(30);
@@ -183,7 +186,7 @@ impl Drop for Trio {
     fn drop(&mut self) {
         for (_, raft) in self.hub.members.lock().drain() {
             // A send fails only if the member has already stopped.
-            let _ = raft.requests.try_send(DriverRequest::Stop(closed()));
+            let _ = raft.driver.requests.try_send(DriverRequest::Stop(closed()));
         }
     }
 }

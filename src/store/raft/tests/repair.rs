@@ -43,7 +43,7 @@ async fn member_is_repaired_and_stores_entries_meanwhile() {
         assert_eq!(member.local.view().is_ok(), does_open);
         eventually(|| trio.hub.held.lock().as_ref().unwrap().len() == 1).await;
         // A running transfer holds this lock, which keeps the attempts from timing out.
-        let receiving = member.staged.lock().await;
+        let receiving = member.driver.staged.lock().await;
         trio.stop(6 - id - leader.id()).await;
         leader.apply(batch("later", "1")).await.unwrap();
         let applied = leader.progress().applied;

@@ -1,0 +1,123 @@
+//! Decides how much of the log is kept. The log can be cut only at an entry whose memtable has
+//! been flushed, so its length is measured in memtables.
+
+use super::Driver;
+use crate::store::StoreError;
+use crate::store::local::Engine;
+use crate::store::raft::wal::GroupLog;
+use std::collections::VecDeque;
+
+/// How much log is kept before the last durable entry, measured in memtables. A member that lags
+/// further behind receives a snapshot. Smaller in tests.
+pub(super) const LOG_MEMTABLES: usize = if cfg!(test) { 1 } else { 3 };
+/// The most log kept for a lagging member, measured in memtables, so that a follower slower than
+/// the write rate cannot fill the disk. For a member that is receiving a snapshot, the log is kept
+/// while the disk has space for this many more memtables and `Node::keeps_log` allows it.
+const LOG_MEMTABLES_MAX: usize = if cfg!(test) { 8 } else { 64 };
+/// The log is kept for other members only while the disk has space for this many more memtables (1
+/// GiB). Table compactions need space too, and a full disk stops the member.
+const SPARE_MEMTABLES_MIN: usize = 16;
+
+/// The log positions of the recent memtables.
+pub(super) struct Flushes {
+    /// The number of each sealed memtable and the index of its last entry.
+    sealed: VecDeque<(u64, u64)>,
+    /// The durable applied index after each recent memtable flush. At startup, log file boundaries
+    /// stand in for the flushes of earlier runs.
+    durable: VecDeque<u64>,
+}
+
+impl Flushes {
+    /// Starts from the log's file boundaries up to `applied`. Without them, a member that always
+    /// restarts before filling enough memtables would never compact its log.
+    pub(super) fn at_startup(log: &GroupLog, applied: u64) -> Self {
+        Self {
+            sealed: VecDeque::new(),
+            durable: log.file_ends(applied).collect(),
+        }
+    }
+
+    /// Records that a memtable was sealed after the entry `index`.
+    pub(super) fn record_sealed(&mut self, memtable: u64, index: u64) {
+        self.sealed.push_back((memtable, index));
+    }
+
+    /// Records that the memtables up to the number `flushed` are durable.
+    fn record_flushed(&mut self, flushed: u64) {
+        while let Some(&(_, index)) = self.sealed.front().filter(|(number, _)| *number <= flushed) {
+            self.sealed.pop_front();
+            self.durable.push_back(index);
+        }
+    }
+
+    /// Forgets the sealed memtables of a state that has been replaced.
+    pub(super) fn forget_sealed(&mut self) {
+        self.sealed.clear();
+    }
+
+    /// Records that the log starts after an installed snapshot at `index`.
+    pub(super) fn restart_at(&mut self, index: u64) {
+        self.durable = [index].into();
+    }
+
+    /// Drops the oldest flushes while there are more than `kept` returns for the oldest one's index.
+    /// Returns the index of the last one dropped, up to which the log can be compacted.
+    fn trim(&mut self, kept: impl Fn(u64) -> usize) -> Option<u64> {
+        let mut cut = None;
+        while let Some(&index) = self.durable.front() {
+            if self.durable.len() <= kept(index) {
+                break;
+            }
+            cut = self.durable.pop_front();
+        }
+        cut
+    }
+}
+
+impl Driver {
+    /// Frees the log's space after a deletion has left the log large beside the state. A snapshot
+    /// of such a state costs a lagging member little more than the entries would.
+    pub(super) fn shorten_log(&mut self) -> Result<(), StoreError> {
+        if !self.shared.take_log_check() {
+            return Ok(());
+        }
+        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        let live_bytes = engine.live_bytes();
+        for memtables in (0..=LOG_MEMTABLES).rev() {
+            if !self.node.log().is_oversized(live_bytes) {
+                break;
+            }
+            self.compact_log(&engine, memtables)?;
+            self.node.log().free_reusable_files();
+        }
+        Ok(())
+    }
+
+    /// Compacts the log. It keeps the entries of this many flushed `memtables`, and more if another
+    /// member needs them.
+    pub(super) fn compact_log(
+        &mut self,
+        engine: &Engine,
+        memtables: usize,
+    ) -> Result<(), StoreError> {
+        self.flushes.record_flushed(engine.flushed());
+        // A repair applies this member's log to a snapshot whose position is not known yet.
+        let spare = match self.node.wants_state() {
+            true => 0,
+            false => self.node.spare_index(),
+        };
+        let kept = |index: u64| match index > spare {
+            true if self.node.keeps_log(index) && engine.has_disk_for(LOG_MEMTABLES_MAX) => {
+                usize::MAX
+            }
+            true if engine.has_disk_for(SPARE_MEMTABLES_MIN) => LOG_MEMTABLES_MAX,
+            true => LOG_MEMTABLES,
+            false => memtables,
+        };
+        let Some(index) = self.flushes.trim(kept) else {
+            return Ok(());
+        };
+        self.save_position();
+        self.node.log_mut().compact_to(index)
+    }
+}

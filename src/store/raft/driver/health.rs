@@ -1,0 +1,96 @@
+//! Reacts to a disk that is full, slow or corrupt, mostly by transferring leadership.
+
+use super::Driver;
+use crate::store::raft::Role;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// How long a write stall may last before the leader transfers leadership to a member whose disk
+/// may be faster. Shorter in tests.
+const UNAPPLIED_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 3 } else { 10 });
+/// Minimum interval between attempts to transfer leadership because of a full disk.
+const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(30);
+
+impl Driver {
+    /// Transfers leadership if the state is corrupt. This member still votes and stores entries,
+    /// because its log is intact.
+    pub(super) fn transfer_if_corrupt(&mut self) {
+        if self.node.status().role != Role::Leader || self.shared.corruption().is_none() {
+            return;
+        }
+        let best = |tried: &[u64]| self.node.transferee(|id| !tried.contains(&id));
+        if let Some(transferee) = self
+            .transfers
+            .next(Instant::now(), self.election_timeout, best)
+        {
+            tracing::warn!("this member's data is corrupt; transferring leadership");
+            self.node.transfer(transferee);
+        }
+    }
+
+    /// Transfers leadership if a write stall has lasted too long.
+    pub(super) fn transfer_if_stalled(&mut self) {
+        if self.unapplied.is_empty() {
+            self.unapplied.reset_stall_timer();
+        } else if self.unapplied.stalled_for() >= UNAPPLIED_TIMEOUT
+            && self.node.status().role == Role::Leader
+            && let Some(transferee) = self.node.transferee(|_| true)
+        {
+            tracing::warn!("the disk is too slow to apply entries; transferring leadership");
+            self.node.transfer(transferee);
+            self.unapplied.reset_stall_timer();
+        }
+    }
+
+    /// Periodically checks whether a quorum has free disk space. A leader whose disk is nearly full
+    /// transfers leadership to a member with space: it may stop soon, and losing a follower is less
+    /// disruptive.
+    pub(super) fn watch_disks(&mut self) {
+        let is_full = {
+            let mut disk = self.shared.disk.lock();
+            if !disk.refresh(|| self.shared.table_bytes()) {
+                return;
+            }
+            disk.is_full
+        };
+        let free_space = |id: u64| match id == self.id {
+            true => Some(!is_full),
+            false => self.transport.has_room(id),
+        };
+        let has_space = |id: u64| free_space(id) == Some(true);
+        let is_cluster_full = {
+            let members = self.members();
+            // An unreachable member accepts no writes either, which matters once another member is
+            // full.
+            members
+                .voters()
+                .any(|voter| free_space(voter.id) == Some(false))
+                && !members.have_quorum(has_space)
+        };
+        self.publish_cluster_full(is_cluster_full);
+        // Limit the rate: each transfer that fails blocks writes for a while.
+        let may_transfer = self
+            .full_disk_transfer_at
+            .is_none_or(|at| at.elapsed() >= TRANSFER_RETRY_INTERVAL);
+        if is_full
+            && may_transfer
+            && let Some(transferee) = self.node.transferee(has_space)
+        {
+            tracing::warn!("the disk is nearly full; transferring leadership");
+            self.full_disk_transfer_at = Some(Instant::now());
+            self.node.transfer(transferee);
+        }
+    }
+
+    /// Publishes whether too few voters have free disk space to form a quorum, and logs a change.
+    fn publish_cluster_full(&self, is_full: bool) {
+        let published = &self.publisher.status.is_full;
+        match (published.swap(is_full, Ordering::Relaxed), is_full) {
+            (false, true) => {
+                tracing::warn!("no quorum has free disk space; rejecting writes that add data")
+            }
+            (true, false) => tracing::info!("a quorum has free disk space again; accepting writes"),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! Makes the member's progress, leadership and membership visible to other threads.
+
+use super::Driver;
+use super::repair::RepairStatus;
+use crate::store::raft::failure::{Failure, removed};
+use crate::store::raft::{Members, Point, Role};
+use crate::store::{ChangeNotifier, Leadership, Progress};
+use arc_swap::ArcSwap;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
+use std::time::Instant;
+use tokio::sync::watch;
+
+/// How many election timeouts a removed member keeps running without serving clients. The remaining
+/// members may need its vote to learn that it was removed.
+const REMOVAL_GRACE_TIMEOUTS: u32 = 4;
+
+/// What the driver publishes besides leadership and membership. It outlives the driver.
+pub(in crate::store::raft) struct Status {
+    pub(in crate::store::raft) progress: ArcSwap<Progress>,
+    /// Notifies of applied batches that other members proposed.
+    pub(in crate::store::raft) remote_changes: ChangeNotifier,
+    /// Whether too few voters have free disk space to form a quorum.
+    pub(in crate::store::raft) is_full: AtomicBool,
+    pub(in crate::store::raft) repairs: RepairStatus,
+    /// Why the driver has failed. It is set just before the store shuts down.
+    pub(in crate::store::raft) failure: OnceLock<Failure>,
+}
+
+/// The driver's end of everything that it publishes. Dropping it closes the channels, from which
+/// their receivers learn that the member has stopped.
+pub(super) struct Publisher {
+    pub(super) leadership: watch::Sender<Leadership>,
+    pub(super) members: watch::Sender<Members>,
+    pub(super) status: Arc<Status>,
+}
+
+impl Publisher {
+    pub(super) fn new(members: Members) -> Self {
+        Self {
+            leadership: watch::Sender::new(Leadership {
+                is_leader: false,
+                leader: None,
+                is_heard: true,
+                term: 0,
+                until: None,
+            }),
+            members: watch::Sender::new(members),
+            status: Arc::new(Status {
+                progress: ArcSwap::from_pointee(Progress::default()),
+                remote_changes: ChangeNotifier::new(),
+                is_full: AtomicBool::default(),
+                repairs: RepairStatus::default(),
+                failure: OnceLock::new(),
+            }),
+        }
+    }
+}
+
+impl Driver {
+    /// Returns the applied membership.
+    pub(super) fn members(&self) -> watch::Ref<'_, Members> {
+        self.publisher.members.borrow()
+    }
+
+    pub(super) fn publish_members(&mut self, members: Members) {
+        self.publisher.members.send_replace(members);
+        self.leave_if_removed();
+    }
+
+    /// Schedules the shutdown of a removed member. Until then it only votes.
+    pub(super) fn leave_if_removed(&mut self) {
+        if self.stop_deadline.is_none() && self.members().was_removed(self.id) {
+            tracing::warn!("{}", removed(self.id));
+            self.stop_deadline =
+                Some(Instant::now() + self.election_timeout * REMOVAL_GRACE_TIMEOUTS);
+        }
+    }
+
+    pub(super) fn publish_progress(&self) {
+        let Point {
+            index,
+            term,
+            members,
+        } = self.node.point();
+        let status = self.node.status();
+        let is_alone = members.voters == [self.id]
+            && members.voters_outgoing.is_empty()
+            && members.learners.is_empty();
+        // An entry of the leader's own term comes after every entry that was committed earlier.
+        let is_leading = status.role == Role::Leader && status.term == *term;
+        let before = self.publisher.status.progress.load().alone_since;
+        self.publisher.status.progress.store(Arc::new(Progress {
+            committed: self.node.committed_index(),
+            applied: *index,
+            is_learner: members.learners.contains(&self.id),
+            alone_since: (is_alone && is_leading).then(|| before.unwrap_or(*index)),
+        }));
+    }
+
+    pub(super) fn publish_leadership(&mut self) {
+        let status = self.node.status();
+        let is_leader = status.role == Role::Leader;
+        let is_alone = self.node.point().members.voters == [self.id];
+        let now = Leadership {
+            is_leader,
+            leader: status.leader,
+            is_heard: true,
+            term: status.term,
+            // A leader that has not heard from a quorum for this long steps down at its next tick.
+            // A paused process does not tick, so leadership also needs a deadline.
+            until: (is_leader && !is_alone).then(|| Instant::now() + self.election_timeout),
+        };
+        self.publisher.leadership.send_if_modified(|published| {
+            let is_same = published.is_leader == now.is_leader
+                && published.leader == now.leader
+                && published.term == now.term;
+            *published = now;
+            !is_same
+        });
+    }
+}

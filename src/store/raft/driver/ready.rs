@@ -1,0 +1,58 @@
+//! Carries out one Raft `Ready`. ADR 13 explains why this order of sends, writes and applies is
+//! safe.
+
+use super::Driver;
+use crate::store::raft::Point;
+use crate::store::raft::failure::Failure;
+use raft::eraftpb::{Message, MessageType};
+
+impl Driver {
+    /// Processes one `Ready`. Returns whether there was one.
+    pub(super) fn process_ready(&mut self) -> Result<bool, Failure> {
+        let ready = self.node.begin();
+        self.node.log().check_reads()?;
+        let Some(mut ready) = ready else {
+            self.respond_to_lost();
+            self.respond_to_reads();
+            return Ok(false);
+        };
+        let mut unreached = self.send(std::mem::take(&mut ready.send))?;
+        if let Some(snapshot) = &ready.write.install {
+            self.install(&Point::of(snapshot))?;
+        }
+        self.node.log_mut().write(&ready.write)?;
+        let has_installed = ready.write.install.is_some();
+        let effects = self.node.end(ready);
+        if has_installed {
+            self.save_position();
+        }
+        self.node.log().check_reads()?;
+        unreached.extend(self.send(effects.send)?);
+        if !effects.committed.is_empty() {
+            self.take_committed(effects.committed)?;
+        }
+        for member in unreached {
+            self.node.unreachable(member);
+        }
+        self.respond_to_lost();
+        self.respond_to_reads();
+        self.publish_progress();
+        self.publish_leadership();
+        Ok(true)
+    }
+
+    /// Sends messages. Returns the members whose messages were dropped.
+    fn send(&mut self, messages: Vec<Message>) -> Result<Vec<u64>, Failure> {
+        let mut unreached = Vec::new();
+        for message in messages {
+            let member = message.to;
+            if message.get_msg_type() == MessageType::MsgSnapshot {
+                self.send_snapshot(message)?;
+            } else if !self.transport.send(message) {
+                unreached.push(member);
+            }
+        }
+        unreached.dedup();
+        Ok(unreached)
+    }
+}
