@@ -15,7 +15,6 @@ use crate::api::transport::listener::Listener;
 use crate::error::Error;
 use crate::mvcc::{Instance, Options};
 use crate::store::disk_cache::DiskCache;
-use crate::store::local::is_corrupt_state;
 use crate::store::{Store, StoreError};
 use anyhow::{Context, Result, anyhow};
 use std::sync::Arc;
@@ -177,6 +176,7 @@ impl Serving<'_> {
         let mut has_warned = false;
         loop {
             let store = self.store.clone();
+            let corrupt_reads = self.store.member().map(|it| it.corrupt_reads());
             match Instance::open(store, &self.settings.instance, options.clone()).await {
                 Err(error) if self.peer_port.is_some() && is_transient(&error) => {
                     if !has_warned {
@@ -186,8 +186,8 @@ impl Serving<'_> {
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }
                 // The failed read has started a repair.
-                Err(Error::Store(error))
-                    if is_corrupt_state(&error)
+                Err(Error::Store(StoreError::Unreadable(_)))
+                    if self.store.member().map(|it| it.corrupt_reads()) != corrupt_reads
                         && self.store.member().is_some_and(|it| it.can_repair()) =>
                 {
                     tokio::time::sleep(OPEN_PAUSE).await;

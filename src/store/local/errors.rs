@@ -118,11 +118,6 @@ pub(super) fn corrupted(directory: &Path, cause: impl std::fmt::Display) -> Stor
     StoreError::Unreadable(message.into())
 }
 
-/// Returns whether an error reports corruption of the state, as opposed to the log.
-pub(crate) fn is_corrupt_state(error: &StoreError) -> bool {
-    matches!(error, StoreError::Unreadable(message) if message.starts_with("the data in "))
-}
-
 /// Diagnoses a failure of the engine's background thread, which does not report its cause, by
 /// repeating a write of the same size to reproduce the error.
 fn background(directory: &Path) -> StoreError {

@@ -43,7 +43,6 @@ pub use data_dir::{
     remove_store,
 };
 pub(super) use engine::{Engine, POINT_KEY};
-pub(crate) use errors::is_corrupt_state;
 use futures_util::future::BoxFuture;
 
 pub(super) use data_dir::sync_directory;
@@ -98,6 +97,8 @@ pub(super) struct Shared {
     reclaimer: Reclaimer,
     /// Incremented each time the engine is replaced, under the `engine` write lock.
     generation: AtomicU64,
+    /// The number of reads that have failed because the state is corrupt.
+    corrupt_reads: AtomicU64,
     changes: ChangeNotifier,
     leadership: watch::Sender<Leadership>,
     pub(super) disk: Mutex<Disk>,
@@ -109,10 +110,19 @@ impl Shared {
         &self,
         read: impl FnOnce(&Engine) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
-        match &*self.engine.read() {
+        let result = match &*self.engine.read() {
             Ok(engine) => engine.corruption.check_usable().and_then(|()| read(engine)),
             Err(message) => Err(StoreError::Fatal(message.clone())),
+        };
+        if let Err(StoreError::Unreadable(_)) = result {
+            self.corrupt_reads.fetch_add(1, Ordering::Relaxed);
         }
+        result
+    }
+
+    /// Returns how many reads have failed because the state is corrupt.
+    pub(super) fn corrupt_reads(&self) -> u64 {
+        self.corrupt_reads.load(Ordering::Relaxed)
     }
 
     /// Returns the engine, for work that is too long to hold the lock. The store may fail during
@@ -258,6 +268,7 @@ impl Local {
             reclaimed: Arc::default(),
             reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
+            corrupt_reads: AtomicU64::new(0),
             changes: ChangeNotifier::new(),
             leadership: watch::Sender::new(Leadership::alone(term)),
             disk: Mutex::new(Disk::of(path)),
@@ -340,6 +351,7 @@ impl Local {
             reclaimed: Arc::default(),
             reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
+            corrupt_reads: AtomicU64::new(0),
             changes: ChangeNotifier::new(),
             leadership: watch::Sender::new(Leadership::alone(0)),
             disk: Mutex::new(Disk::of(path)),

@@ -175,6 +175,12 @@ impl Raft {
         self.local.shared().corruption()
     }
 
+    /// Returns how many reads have failed because the files of the state are corrupt. The count
+    /// continues after a repair, so a caller can compare it before and after a failed operation.
+    pub(crate) fn corrupt_reads(&self) -> u64 {
+        self.local.shared().corrupt_reads()
+    }
+
     /// Returns whether this member replaces its state if that is corrupt.
     pub(crate) fn can_repair(&self) -> bool {
         self.driver
