@@ -1,62 +1,128 @@
 //! Released names of `cli` that have since moved or been renamed. New code should not use them.
 //!
-//! Each `in_*` module is re-exported by the module that it is named after.
+//! Each `in_*` module is re-exported by the module that it is named after. The compiler ignores
+//! `deprecated` on a `pub use`, so structs and constants get aliases of their own. A type alias
+//! cannot replace a trait, a function, or an enum whose variants a program imports.
 
 #![allow(missing_docs)]
 
 pub mod in_cli {
 
+    #[deprecated]
     pub mod client {
-        pub use crate::client::{
-            Client, ConnectError, Dialer, MESSAGE_LIMIT_BYTES, Token, Transport, header,
-            is_compacted, is_learner, is_too_many,
-        };
+        #[deprecated]
+        pub use crate::client::{header, is_compacted, is_learner, is_too_many};
+        #[deprecated(note = "use `kvtool::client::Client`")]
+        pub type Client = crate::client::Client;
+        #[deprecated(note = "use `kvtool::client::ConnectError`")]
+        pub type ConnectError = crate::client::ConnectError;
+        #[deprecated(note = "use `kvtool::client::Dialer`")]
+        pub type Dialer = crate::client::Dialer;
+        #[deprecated(note = "use `kvtool::client::MESSAGE_LIMIT_BYTES`")]
+        pub const MESSAGE_LIMIT_BYTES: usize = crate::client::MESSAGE_LIMIT_BYTES;
+        #[deprecated(note = "use `kvtool::client::Token`")]
+        pub type Token = crate::client::Token;
+        #[deprecated(note = "use `kvtool::client::Transport`")]
+        pub type Transport = crate::client::Transport;
     }
 
+    #[deprecated]
     pub mod duration {
+        #[deprecated]
         pub use crate::units::duration::parse;
     }
 
+    #[deprecated]
     pub mod encoding {
-        pub use crate::output::encoding::{Encoded, Encoding, NAME_CHARS_MAX, Name, printable};
+        #[deprecated]
+        pub use crate::output::encoding::{Encoded, Encoding, printable};
+        #[deprecated(note = "use `kvtool::output::encoding::NAME_CHARS_MAX`")]
+        pub const NAME_CHARS_MAX: usize = crate::output::encoding::NAME_CHARS_MAX;
+        #[deprecated(note = "use `kvtool::output::encoding::Name`")]
+        pub type Name = crate::output::encoding::Name;
     }
 
+    #[deprecated]
     pub mod endpoint {
-        pub use crate::client::endpoint::{ClientArgs, Endpoint, Stream};
+        #[deprecated]
+        pub use crate::client::endpoint::Stream;
+        #[deprecated(note = "use `kvtool::client::endpoint::ClientArgs`")]
+        pub type ClientArgs = crate::client::endpoint::ClientArgs;
+        #[deprecated(note = "use `kvtool::client::endpoint::Endpoint`")]
+        pub type Endpoint = crate::client::endpoint::Endpoint;
     }
 
+    #[deprecated]
     pub mod generate {
-        pub use crate::cli::commands::completions::{CompletionsArgs, files};
+        #[deprecated]
+        pub use crate::cli::commands::completions::files;
+        #[deprecated(note = "use `kvtool::cli::commands::completions::CompletionsArgs`")]
+        pub type CompletionsArgs = crate::cli::commands::completions::CompletionsArgs;
     }
 
+    #[deprecated]
     pub mod output {
-        pub use crate::output::{
-            Format, OutputArgs, Table, bytes, one_line, or_dash, round, table, yaml,
-        };
+        #[deprecated]
+        pub use crate::output::{Format, bytes, one_line, or_dash, round, table, yaml};
+        #[deprecated(note = "use `kvtool::output::OutputArgs`")]
+        pub type OutputArgs = crate::output::OutputArgs;
+        #[deprecated(note = "use `kvtool::output::Table`")]
+        pub type Table = crate::output::Table;
     }
 
+    #[deprecated]
     pub mod progress {
+        #[deprecated]
         pub use crate::output::progress::{keys, waiting};
     }
 
+    #[deprecated]
     pub mod records {
+        #[deprecated]
         pub use crate::output::records::{Printer, RecordFormat};
     }
 
+    #[deprecated]
     pub mod scan {
-        pub use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
+        #[deprecated]
+        pub use crate::client::scan::{PAGE_KEYS_MAX, Scan};
+        #[deprecated(note = "use `kvtool::client::scan::KeyRange`")]
+        pub type KeyRange = crate::client::scan::KeyRange;
+        #[deprecated(note = "use `kvtool::client::scan::ScanRequest`")]
+        pub type ScanRequest = crate::client::scan::ScanRequest;
     }
 
+    #[deprecated]
     pub mod settings {
+        #[deprecated]
         pub use crate::server::settings::{
-            Backend as Home, CLUSTER_FLAGS as GROUP_FLAGS, ClusterConfig as Group, FdbArgs,
-            HostUrl, InitialMembers as Founders, InitialMembersArgs as FoundersArgs, Layers, Log,
-            Output, RawSettings, Settings, Source, Tenants,
+            Backend as Home, CLUSTER_FLAGS as GROUP_FLAGS, Output, Source,
         };
+        #[deprecated(note = "use `kvtool::server::settings::ClusterConfig`")]
+        pub type Group = crate::server::settings::ClusterConfig;
+        #[deprecated(note = "use `kvtool::server::settings::FdbArgs`")]
+        pub type FdbArgs = crate::server::settings::FdbArgs;
+        #[deprecated(note = "use `kvtool::server::settings::HostUrl`")]
+        pub type HostUrl = crate::server::settings::HostUrl;
+        #[deprecated(note = "use `kvtool::server::settings::InitialMembers`")]
+        pub type Founders = crate::server::settings::InitialMembers;
+        #[deprecated(note = "use `kvtool::server::settings::InitialMembersArgs`")]
+        pub type FoundersArgs = crate::server::settings::InitialMembersArgs;
+        #[deprecated(note = "use `kvtool::server::settings::Layers`")]
+        pub type Layers = crate::server::settings::Layers;
+        #[deprecated(note = "use `kvtool::server::settings::Log`")]
+        pub type Log = crate::server::settings::Log;
+        #[deprecated(note = "use `kvtool::server::settings::RawSettings`")]
+        pub type RawSettings = crate::server::settings::RawSettings;
+        #[deprecated(note = "use `kvtool::server::settings::Settings`")]
+        pub type Settings = crate::server::settings::Settings;
+        #[deprecated(note = "use `kvtool::server::settings::Tenants`")]
+        pub type Tenants = crate::server::settings::Tenants;
     }
 }
 
 pub mod in_exit {
+    #[deprecated]
     pub use crate::client::errors::{
         is_transient as is_passing, status_message as status_sentence,
     };
@@ -64,6 +130,7 @@ pub mod in_exit {
 
 impl crate::server::settings::Backend {
     #[doc(hidden)]
+    #[deprecated(note = "use `temp_dir`")]
     pub fn scratch(&self) -> std::path::PathBuf {
         self.temp_dir()
     }
@@ -71,6 +138,7 @@ impl crate::server::settings::Backend {
 
 impl crate::server::settings::ClusterConfig {
     #[doc(hidden)]
+    #[deprecated(note = "use `with_initial_members`")]
     pub fn founded_by(&self, name: &str, members: &str, token: &str) -> Result<Self, String> {
         self.with_initial_members(name, members, token)
     }
