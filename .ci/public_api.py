@@ -81,7 +81,9 @@ def main() -> int:
     for problem, paths in problems.items():
         if paths:
             print(f"These public paths {problem}", *sorted(paths), sep="\n    ")
-    print(f"NOTE {len(public)} public paths, of which {len(released & public)} were released")
+    print(
+        f"NOTE {len(public)} public paths, of which {len(released & public)} were released"
+    )
     return int(any(problems.values()))
 
 
