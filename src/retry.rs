@@ -53,8 +53,8 @@ impl Backoff {
         }
     }
 
-    /// Returns the backoff of a command that gives up once it has paused for `timeout`. The attempts
-    /// do not count, because a single one may take longer than that on a slow link.
+    /// Returns the backoff of a command that gives up once it has paused for `timeout`. The
+    /// attempts do not count, because a single one may take longer than that on a slow link.
     pub(crate) fn for_command(timeout: Duration) -> Self {
         Self {
             pauses: doubling(COMMAND_PAUSE, COMMAND_PAUSE),

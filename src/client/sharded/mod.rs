@@ -11,6 +11,11 @@
 //! let node = EmbeddedServer::with_flags(flags)?;
 //!
 //! let client = ShardClient::new([node.endpoint()])?;
+//! // The node registers its group with the master in the background.
+//! let has_no_group = |status: tonic::Status| status.code() == tonic::Code::NotFound;
+//! while client.get("greeting").await.is_err_and(has_no_group) {
+//!     tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+//! }
 //! client.append("greeting", "hello").await?;
 //! assert_eq!(client.get("greeting").await?, Some("hello".into()));
 //! client.close().await;
