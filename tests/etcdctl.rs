@@ -433,10 +433,10 @@ async fn check_perf_passes() {
     let Some(etcdctl) = etcdctls().into_iter().next() else {
         return support::skip("etcdctl check perf", "no etcdctl; set KVTOOL_TEST_ETCDCTL");
     };
-    if !support::long() {
+    if std::env::var_os("KVTOOL_TEST_IDLE").is_none() {
         return support::skip(
             "etcdctl check perf",
-            "takes a minute; set KVTOOL_TEST_LONG=1",
+            "its verdict needs an idle machine; set KVTOOL_TEST_IDLE=1",
         );
     }
     let directory = tempfile::tempdir().expect("a temporary directory");

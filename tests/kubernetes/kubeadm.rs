@@ -37,15 +37,21 @@ fn runs(program: &str, arguments: &[&str]) -> bool {
     asked.is_ok_and(|output| output.status.success())
 }
 
+/// Returns a version such as `v1.37.2`.
+fn kubeadm_version() -> String {
+    let asked = Command::new("kubeadm")
+        .args(["version", "-o=short"])
+        .output();
+    String::from_utf8_lossy(&asked.unwrap().stdout)
+        .trim()
+        .to_owned()
+}
+
 /// Returns the configuration of the first node and the cluster. The version is pinned because
 /// kubeadm would otherwise look it up online.
 fn cluster(node: &Node, etcd: &str) -> String {
     let (name, address) = (&node.name, node.address);
-    let version = Command::new("kubeadm")
-        .args(["version", "-o", "short"])
-        .output();
-    let version = String::from_utf8(version.unwrap().stdout).unwrap();
-    let version = version.trim();
+    let version = kubeadm_version();
     format!(
         "apiVersion: kubeadm.k8s.io/v1beta4\n\
          kind: InitConfiguration\n\
@@ -84,6 +90,12 @@ async fn a_real_kubeadm_takes_kvtool_for_etcd() {
     }
     if !runs("kubeadm", &["version"]) || !runs("kubectl", &["version", "--client"]) {
         return skip(TEST, "there is no kubeadm, or no kubectl");
+    }
+    let version = kubeadm_version();
+    // With kubeadm 1.34, the upgrade in this test writes no new manifest for etcd.
+    let minor = version.split('.').nth(1).and_then(|it| it.parse().ok());
+    if minor < Some(37) {
+        return skip(TEST, &format!("it needs kubeadm 1.37, not {version}"));
     }
     let Some(nodes) = Nodes::make(TEST) else {
         return;
