@@ -1,17 +1,9 @@
 //! Tests Kubernetes on kvtool: a real API server, the requests it sends to etcd, and a real
 //! kubeadm.
 //!
-//! The API server tests run if `kube-apiserver` is on `PATH`. To build it, create a Go module whose
-//! `go.mod` requires `k8s.io/kubernetes v1.37.2` and that module's own requirements. Replace each
-//! of its `k8s.io/NAME => ./staging/src/k8s.io/NAME` with `k8s.io/NAME => k8s.io/NAME v0.37.2`,
-//! copy its `go.sum`, and run:
-//!
-//! ```text
-//! GOFLAGS=-mod=mod go build -o kube-apiserver k8s.io/kubernetes/cmd/kube-apiserver
-//! ```
-//!
-//! The same module builds what the `kubeadm` test needs: `k8s.io/kubernetes/cmd/kubeadm` and
-//! `k8s.io/kubernetes/cmd/kubectl`.
+//! The API server tests run if `kube-apiserver` is on `PATH`, and the `kubeadm` test also needs
+//! `kubeadm` and `kubectl`. `tests/kubernetes/e2e/build DIRECTORY` builds them from Kubernetes' Go
+//! module, with the programs that `e2e/run.py` needs to run Kubernetes' own end-to-end tests.
 //!
 //! `shapes` replays the requests observed from the API server against kvtool and a real etcd, and
 //! needs no Kubernetes binaries.
