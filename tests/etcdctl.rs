@@ -433,11 +433,8 @@ async fn check_perf_passes() {
     let Some(etcdctl) = etcdctls().into_iter().next() else {
         return support::skip("etcdctl check perf", "no etcdctl; set KVTOOL_TEST_ETCDCTL");
     };
-    if std::env::var_os("KVTOOL_TEST_IDLE").is_none() {
-        return support::skip(
-            "etcdctl check perf",
-            "its verdict needs an idle machine; set KVTOOL_TEST_IDLE=1",
-        );
+    if !support::is_idle("etcdctl check perf") {
+        return;
     }
     let directory = tempfile::tempdir().expect("a temporary directory");
     let server = Server::start(&Program::subject(), directory.path(), &[]);

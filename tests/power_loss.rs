@@ -172,10 +172,14 @@ fn tables(data: &Path) -> BTreeSet<std::ffi::OsString> {
     entries.map(|entry| entry.file_name()).collect()
 }
 
+/// The images can take several GB together, which is too much for a tmpfs.
+fn need_disk() {
+    crate::support::needs("disk");
+}
+
 /// Returns the seed and the number of rounds, or `None` if long tests are off.
 fn plan(test: &str) -> Option<(u64, usize)> {
-    // The images can take several GB together, which is too much for a tmpfs.
-    crate::support::needs("disk");
+    need_disk();
     if !long() {
         skip(test, "set KVTOOL_TEST_LONG=1");
         return None;
@@ -306,6 +310,7 @@ async fn three_members_lose_nothing() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn etcd_loses_writes_only_without_fsync() {
     const TEST: &str = "power loss of etcd";
+    need_disk();
     let Some(etcd) = Etcd::find().filter(|etcd| etcd.version >= (3, 5)) else {
         return skip(TEST, "no etcd of version 3.5 or later");
     };

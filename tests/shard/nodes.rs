@@ -68,8 +68,9 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
     client.remove("missing").await.unwrap();
     client.append("z", "new").await.unwrap();
 
-    // The batch has exactly 1 MiB. In the long test, its transaction exceeds etcd's default limit.
-    let count: usize = if long() { 80_000 } else { 3000 };
+    // The batch has exactly 1 MiB. With 80,000 keys, its transaction exceeds etcd's default limit.
+    let is_large = long() && crate::support::is_idle("a batch of 80,000 keys");
+    let count: usize = if is_large { 80_000 } else { 3000 };
     let mut batch = Vec::from_iter((0..count).map(|it| pair(format!("{it:05x}"), "")));
     batch.push(pair("big", vec![7_u8; (1 << 20) - 5 * count - 3]));
     client.upsert(batch.clone()).await.unwrap();

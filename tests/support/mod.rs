@@ -45,6 +45,16 @@ pub fn env_number<T: std::str::FromStr>(name: &str, default: T) -> T {
     }
 }
 
+/// Returns whether the machine is idle (`KVTOOL_TEST_IDLE=1`), and otherwise reports that `what` is
+/// skipped.
+pub fn is_idle(what: &str) -> bool {
+    let is_idle = std::env::var("KVTOOL_TEST_IDLE").is_ok_and(|value| value == "1");
+    if !is_idle {
+        skip(what, "it needs an idle machine; set KVTOOL_TEST_IDLE=1");
+    }
+    is_idle
+}
+
 /// Asks CI to run the test again on each of these values of `KVTOOL_TEST_STORE`.
 pub fn repeat_on(stores: &[&str]) {
     for store in stores {
