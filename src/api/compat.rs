@@ -1,8 +1,9 @@
 //! Released names of `api` that have since moved or been renamed. New code should not use them.
 //!
 //! Each `in_*` module is re-exported by the module that it is named after. The compiler ignores
-//! `deprecated` on a `pub use`, so structs and constants get aliases of their own. A type alias
-//! cannot replace a trait, a function, or an enum whose variants a program imports.
+//! `deprecated` on a `pub use`, so renamed structs and constants get aliases of their own. A type
+//! alias cannot replace a trait, a function, or an enum whose variants a program imports. An item
+//! that has only moved gets none, because it would be ambiguous under two glob imports.
 
 #![allow(missing_docs)]
 
@@ -11,27 +12,27 @@ pub mod in_api {
     #[deprecated]
     pub mod calls {
         #[deprecated]
+        pub use crate::api::grpc::call_metrics::Call;
+        #[deprecated]
+        pub use crate::api::grpc::call_metrics::Calls;
+        #[deprecated]
         pub use crate::api::grpc::call_metrics::{CODES, count_response as answered, received};
-        #[deprecated(note = "use `kvtool::api::grpc::call_metrics::Call`")]
-        pub type Call = crate::api::grpc::call_metrics::Call;
-        #[deprecated(note = "use `kvtool::api::grpc::call_metrics::Calls`")]
-        pub type Calls = crate::api::grpc::call_metrics::Calls;
         #[deprecated(note = "use `kvtool::api::grpc::call_metrics::CountedRequestBody`")]
         pub type Received = crate::api::grpc::call_metrics::CountedRequestBody;
         #[deprecated(note = "use `kvtool::api::grpc::call_metrics::CountedResponseBody`")]
         pub type Answered = crate::api::grpc::call_metrics::CountedResponseBody;
-        #[deprecated(note = "use `kvtool::api::grpc::call_metrics::Method`")]
-        pub type Method = crate::api::grpc::call_metrics::Method;
-        #[deprecated(note = "use `kvtool::api::grpc::call_metrics::MethodCalls`")]
-        pub type MethodCalls = crate::api::grpc::call_metrics::MethodCalls;
-        #[deprecated(note = "use `kvtool::api::grpc::call_metrics::UNKNOWN`")]
-        pub const UNKNOWN: &str = crate::api::grpc::call_metrics::UNKNOWN;
+        #[deprecated]
+        pub use crate::api::grpc::call_metrics::Method;
+        #[deprecated]
+        pub use crate::api::grpc::call_metrics::MethodCalls;
+        #[deprecated]
+        pub use crate::api::grpc::call_metrics::UNKNOWN;
     }
 
     #[deprecated]
     pub mod channel {
-        #[deprecated(note = "use `kvtool::api::transport::dialer::Dialer`")]
-        pub type Dialer = crate::api::transport::dialer::Dialer;
+        #[deprecated]
+        pub use crate::api::transport::dialer::Dialer;
     }
 
     #[deprecated]
@@ -44,16 +45,16 @@ pub mod in_api {
 
     #[deprecated]
     pub mod health {
-        #[deprecated(note = "use `kvtool::api::grpc::health::Health`")]
-        pub type Health = crate::api::grpc::health::Health;
+        #[deprecated]
+        pub use crate::api::grpc::health::Health;
     }
 
     #[deprecated]
     pub mod listener {
         #[deprecated]
         pub use crate::api::transport::listener::ListenAddress as Place;
-        #[deprecated(note = "use `kvtool::api::transport::listener::Listener`")]
-        pub type Listener = crate::api::transport::listener::Listener;
+        #[deprecated]
+        pub use crate::api::transport::listener::Listener;
     }
 
     #[deprecated]
@@ -68,8 +69,8 @@ pub mod in_api {
     pub mod peer {
         #[deprecated(note = "use `kvtool::api::forward::ForwardReceiver`")]
         pub type Taking = crate::api::forward::ForwardReceiver;
-        #[deprecated(note = "use `kvtool::api::forward::Links`")]
-        pub type Links = crate::api::forward::Links;
+        #[deprecated]
+        pub use crate::api::forward::Links;
     }
 
     #[deprecated]
@@ -82,8 +83,8 @@ pub mod in_api {
 
     #[deprecated]
     pub mod tenancy {
-        #[deprecated(note = "use `kvtool::api::origin::Origin`")]
-        pub type Origin = crate::api::origin::Origin;
+        #[deprecated]
+        pub use crate::api::origin::Origin;
         #[deprecated(note = "use `kvtool::api::origin::TenantBinding`")]
         pub type Seat = crate::api::origin::TenantBinding;
         #[deprecated]
@@ -98,13 +99,13 @@ pub mod in_etcd {
     #[deprecated]
     pub mod gateway {
         #[deprecated]
+        pub use crate::api::gateway::Access;
+        #[deprecated]
+        pub use crate::api::gateway::Gateway;
+        #[deprecated]
+        pub use crate::api::gateway::Web;
+        #[deprecated]
         pub use crate::api::gateway::{Allowed, host};
-        #[deprecated(note = "use `kvtool::api::gateway::Access`")]
-        pub type Access = crate::api::gateway::Access;
-        #[deprecated(note = "use `kvtool::api::gateway::Gateway`")]
-        pub type Gateway = crate::api::gateway::Gateway;
-        #[deprecated(note = "use `kvtool::api::gateway::Web`")]
-        pub type Web = crate::api::gateway::Web;
     }
 
     #[deprecated]

@@ -1,8 +1,9 @@
 //! Released names of `cli` that have since moved or been renamed. New code should not use them.
 //!
 //! Each `in_*` module is re-exported by the module that it is named after. The compiler ignores
-//! `deprecated` on a `pub use`, so structs and constants get aliases of their own. A type alias
-//! cannot replace a trait, a function, or an enum whose variants a program imports.
+//! `deprecated` on a `pub use`, so renamed structs and constants get aliases of their own. A type
+//! alias cannot replace a trait, a function, or an enum whose variants a program imports. An item
+//! that has only moved gets none, because it would be ambiguous under two glob imports.
 
 #![allow(missing_docs)]
 
@@ -11,19 +12,19 @@ pub mod in_cli {
     #[deprecated]
     pub mod client {
         #[deprecated]
+        pub use crate::client::Client;
+        #[deprecated]
+        pub use crate::client::ConnectError;
+        #[deprecated]
+        pub use crate::client::Dialer;
+        #[deprecated]
+        pub use crate::client::MESSAGE_LIMIT_BYTES;
+        #[deprecated]
+        pub use crate::client::Token;
+        #[deprecated]
+        pub use crate::client::Transport;
+        #[deprecated]
         pub use crate::client::{header, is_compacted, is_learner, is_too_many};
-        #[deprecated(note = "use `kvtool::client::Client`")]
-        pub type Client = crate::client::Client;
-        #[deprecated(note = "use `kvtool::client::ConnectError`")]
-        pub type ConnectError = crate::client::ConnectError;
-        #[deprecated(note = "use `kvtool::client::Dialer`")]
-        pub type Dialer = crate::client::Dialer;
-        #[deprecated(note = "use `kvtool::client::MESSAGE_LIMIT_BYTES`")]
-        pub const MESSAGE_LIMIT_BYTES: usize = crate::client::MESSAGE_LIMIT_BYTES;
-        #[deprecated(note = "use `kvtool::client::Token`")]
-        pub type Token = crate::client::Token;
-        #[deprecated(note = "use `kvtool::client::Transport`")]
-        pub type Transport = crate::client::Transport;
     }
 
     #[deprecated]
@@ -35,39 +36,39 @@ pub mod in_cli {
     #[deprecated]
     pub mod encoding {
         #[deprecated]
+        pub use crate::output::encoding::NAME_CHARS_MAX;
+        #[deprecated]
+        pub use crate::output::encoding::Name;
+        #[deprecated]
         pub use crate::output::encoding::{Encoded, Encoding, printable};
-        #[deprecated(note = "use `kvtool::output::encoding::NAME_CHARS_MAX`")]
-        pub const NAME_CHARS_MAX: usize = crate::output::encoding::NAME_CHARS_MAX;
-        #[deprecated(note = "use `kvtool::output::encoding::Name`")]
-        pub type Name = crate::output::encoding::Name;
     }
 
     #[deprecated]
     pub mod endpoint {
         #[deprecated]
+        pub use crate::client::endpoint::ClientArgs;
+        #[deprecated]
+        pub use crate::client::endpoint::Endpoint;
+        #[deprecated]
         pub use crate::client::endpoint::Stream;
-        #[deprecated(note = "use `kvtool::client::endpoint::ClientArgs`")]
-        pub type ClientArgs = crate::client::endpoint::ClientArgs;
-        #[deprecated(note = "use `kvtool::client::endpoint::Endpoint`")]
-        pub type Endpoint = crate::client::endpoint::Endpoint;
     }
 
     #[deprecated]
     pub mod generate {
         #[deprecated]
+        pub use crate::cli::commands::completions::CompletionsArgs;
+        #[deprecated]
         pub use crate::cli::commands::completions::files;
-        #[deprecated(note = "use `kvtool::cli::commands::completions::CompletionsArgs`")]
-        pub type CompletionsArgs = crate::cli::commands::completions::CompletionsArgs;
     }
 
     #[deprecated]
     pub mod output {
         #[deprecated]
+        pub use crate::output::OutputArgs;
+        #[deprecated]
+        pub use crate::output::Table;
+        #[deprecated]
         pub use crate::output::{Format, bytes, one_line, or_dash, round, table, yaml};
-        #[deprecated(note = "use `kvtool::output::OutputArgs`")]
-        pub type OutputArgs = crate::output::OutputArgs;
-        #[deprecated(note = "use `kvtool::output::Table`")]
-        pub type Table = crate::output::Table;
     }
 
     #[deprecated]
@@ -85,11 +86,11 @@ pub mod in_cli {
     #[deprecated]
     pub mod scan {
         #[deprecated]
+        pub use crate::client::scan::KeyRange;
+        #[deprecated]
+        pub use crate::client::scan::ScanRequest;
+        #[deprecated]
         pub use crate::client::scan::{PAGE_KEYS_MAX, Scan};
-        #[deprecated(note = "use `kvtool::client::scan::KeyRange`")]
-        pub type KeyRange = crate::client::scan::KeyRange;
-        #[deprecated(note = "use `kvtool::client::scan::ScanRequest`")]
-        pub type ScanRequest = crate::client::scan::ScanRequest;
     }
 
     #[deprecated]
@@ -100,24 +101,24 @@ pub mod in_cli {
         };
         #[deprecated(note = "use `kvtool::server::settings::ClusterConfig`")]
         pub type Group = crate::server::settings::ClusterConfig;
-        #[deprecated(note = "use `kvtool::server::settings::FdbArgs`")]
-        pub type FdbArgs = crate::server::settings::FdbArgs;
-        #[deprecated(note = "use `kvtool::server::settings::HostUrl`")]
-        pub type HostUrl = crate::server::settings::HostUrl;
+        #[deprecated]
+        pub use crate::server::settings::FdbArgs;
+        #[deprecated]
+        pub use crate::server::settings::HostUrl;
         #[deprecated(note = "use `kvtool::server::settings::InitialMembers`")]
         pub type Founders = crate::server::settings::InitialMembers;
         #[deprecated(note = "use `kvtool::server::settings::InitialMembersArgs`")]
         pub type FoundersArgs = crate::server::settings::InitialMembersArgs;
-        #[deprecated(note = "use `kvtool::server::settings::Layers`")]
-        pub type Layers = crate::server::settings::Layers;
-        #[deprecated(note = "use `kvtool::server::settings::Log`")]
-        pub type Log = crate::server::settings::Log;
-        #[deprecated(note = "use `kvtool::server::settings::RawSettings`")]
-        pub type RawSettings = crate::server::settings::RawSettings;
-        #[deprecated(note = "use `kvtool::server::settings::Settings`")]
-        pub type Settings = crate::server::settings::Settings;
-        #[deprecated(note = "use `kvtool::server::settings::Tenants`")]
-        pub type Tenants = crate::server::settings::Tenants;
+        #[deprecated]
+        pub use crate::server::settings::Layers;
+        #[deprecated]
+        pub use crate::server::settings::Log;
+        #[deprecated]
+        pub use crate::server::settings::RawSettings;
+        #[deprecated]
+        pub use crate::server::settings::Settings;
+        #[deprecated]
+        pub use crate::server::settings::Tenants;
     }
 }
 

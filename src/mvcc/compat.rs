@@ -1,10 +1,11 @@
 //! Released names of `mvcc` that have since moved or been renamed. New code should not use them.
 //!
 //! Each `in_*` module is re-exported by the module that it is named after. The compiler ignores
-//! `deprecated` on a `pub use`, so structs and constants get aliases of their own. A type alias
-//! cannot replace a trait, a function, or an enum whose variants a program imports.
+//! `deprecated` on a `pub use`, so renamed structs and constants get aliases of their own. A type
+//! alias cannot replace a trait, a function, or an enum whose variants a program imports. An item
+//! that has only moved gets none, because it would be ambiguous under two glob imports.
 
-#![allow(missing_docs)]
+#![allow(missing_docs, deprecated)]
 
 pub mod in_mvcc {
     #[deprecated]
@@ -27,11 +28,11 @@ pub mod in_mvcc {
     #[deprecated]
     pub mod audit {
         #[deprecated]
+        pub use crate::mvcc::instance::corruption_check::Comparison;
+        #[deprecated]
         pub use crate::mvcc::instance::corruption_check::{
             PeerHashes as Others, check_forever as audit_forever,
         };
-        #[deprecated(note = "use `kvtool::mvcc::instance::corruption_check::Comparison`")]
-        pub type Comparison = crate::mvcc::instance::corruption_check::Comparison;
         #[deprecated(note = "use `kvtool::mvcc::instance::corruption_check::CorruptionCheck`")]
         pub type Audit = crate::mvcc::instance::corruption_check::CorruptionCheck;
         #[deprecated(note = "use `kvtool::mvcc::instance::corruption_check::KvHash`")]
@@ -41,13 +42,13 @@ pub mod in_mvcc {
     #[deprecated]
     pub mod forward {
         #[deprecated]
+        pub use crate::mvcc::write::forward::Call;
+        #[deprecated]
+        pub use crate::mvcc::write::forward::Current;
+        #[deprecated]
         pub use crate::mvcc::write::forward::{
             ForwardOutcome as Handover, Link, Peers, Request, Response, connect_forever,
         };
-        #[deprecated(note = "use `kvtool::mvcc::write::forward::Call`")]
-        pub type Call = crate::mvcc::write::forward::Call;
-        #[deprecated(note = "use `kvtool::mvcc::write::forward::Current`")]
-        pub type Current = crate::mvcc::write::forward::Current;
         #[deprecated(note = "use `kvtool::mvcc::write::forward::MAX_IN_FLIGHT`")]
         pub const UNDER_WAY_MAX: usize = crate::mvcc::write::forward::MAX_IN_FLIGHT;
         #[deprecated(note = "use `kvtool::mvcc::write::forward::NewestSeen`")]
@@ -57,9 +58,9 @@ pub mod in_mvcc {
     #[deprecated]
     pub mod instances {
         #[deprecated]
+        pub use crate::mvcc::tenant::catalog::Entry;
+        #[deprecated]
         pub use crate::mvcc::tenant::catalog::{allow, create, delete, find, list};
-        #[deprecated(note = "use `kvtool::mvcc::tenant::catalog::Entry`")]
-        pub type Entry = crate::mvcc::tenant::catalog::Entry;
     }
 }
 
@@ -91,10 +92,9 @@ pub mod in_snapshot {
 }
 
 pub mod in_watch {
+    pub use super::in_mvcc::Audience;
     #[deprecated]
     pub use crate::mvcc::watch::WatchOutput as WatchAnswer;
-    #[deprecated(note = "use `kvtool::mvcc::watch::WatcherCounts`")]
-    pub type Audience = crate::mvcc::watch::WatcherCounts;
 }
 
 impl crate::mvcc::auth::Passwords {

@@ -1,8 +1,9 @@
 //! Released names of `store` that have since moved or been renamed. New code should not use them.
 //!
 //! Each `in_*` module is re-exported by the module that it is named after. The compiler ignores
-//! `deprecated` on a `pub use`, so structs and constants get aliases of their own. A type alias
-//! cannot replace a trait, a function, or an enum whose variants a program imports.
+//! `deprecated` on a `pub use`, so renamed structs and constants get aliases of their own. A type
+//! alias cannot replace a trait, a function, or an enum whose variants a program imports. An item
+//! that has only moved gets none, because it would be ambiguous under two glob imports.
 
 #![allow(missing_docs, deprecated)]
 
