@@ -39,7 +39,7 @@ fn unzipped(name: &str) -> String {
 
 /// Unpacks an archive into a new temporary directory.
 fn unpacked(name: &str) -> TempDir {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().expect("a temporary directory");
     let mut tar = Command::new("tar");
     output(tar.arg("-xzf").arg(sample(name)).current_dir(&directory));
     directory

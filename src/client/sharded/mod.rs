@@ -12,8 +12,10 @@
 //!
 //! let client = ShardClient::new([node.endpoint()])?;
 //! // The node registers its group with the master in the background.
-//! let has_no_group = |status: tonic::Status| status.code() == tonic::Code::NotFound;
-//! while client.get("greeting").await.is_err_and(has_no_group) {
+//! for _ in 0..1000 {
+//!     if client.get("greeting").await.is_ok() {
+//!         break;
+//!     }
 //!     tokio::time::sleep(std::time::Duration::from_millis(10)).await;
 //! }
 //! client.append("greeting", "hello").await?;
