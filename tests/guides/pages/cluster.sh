@@ -25,3 +25,5 @@ for member in b:2 c:3; do
         --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380
 done
 ready 127.0.0.1:2379
+# The working directory may be on the file system that the mount has covered.
+umount --lazy /dev/shm
