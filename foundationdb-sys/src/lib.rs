@@ -49,7 +49,11 @@ pub enum LoadError {
 impl std::fmt::Display for LoadError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Open(error) => error.fmt(f),
+            // The error itself says only that the call failed. Its source has the loader's reason.
+            Self::Open(error) => match std::error::Error::source(error) {
+                Some(reason) => write!(f, "{reason}"),
+                None => error.fmt(f),
+            },
             Self::Function(name) => write!(f, "it has no function {name}"),
         }
     }
