@@ -11,7 +11,9 @@ use crate::pb::etcdserverpb::StatusRequest;
 use crate::units::duration;
 use anyhow::{Context, Result};
 use clap::Args;
+use rustix::fs::{major, minor};
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -21,8 +23,11 @@ use std::{fs, io};
 const IDLE_BYTES_PER_SECOND: f64 = (1 << 20) as f64;
 /// The maximum wait for background writes, as a multiple of `--settle`.
 const SETTLE_WINDOWS_MAX: usize = 60;
-/// The unit of `st_blocks`.
+/// The unit of `st_blocks`, and of the sectors in a device's statistics.
 const BLOCK_BYTES: u64 = 512;
+
+/// The index of the written sectors in a device's statistics.
+const WRITTEN_SECTORS_FIELD: usize = 6;
 
 /// How written bytes and disk use are read.
 #[derive(Debug, Args)]
@@ -31,6 +36,7 @@ pub struct StorageArgs {
     /// Report the disk space of a server's local directory
     ///
     /// NAME is the server's name. May be repeated; directories with the same name are summed.
+    /// The report then also shows the bytes that the directory's device received from all programs.
     /// Without this flag, the report shows the database size from the Status RPC.
     #[arg(long, value_name = "NAME=PATH")]
     data_dir: Vec<String>,
@@ -61,6 +67,7 @@ pub struct Reading {
     /// The usage of the load generator, followed by that of each `--watch-pid` process.
     others: Vec<(String, Usage)>,
     disk_bytes: Option<u64>,
+    device_bytes: Option<u64>,
     is_settled: bool,
 }
 
@@ -77,6 +84,9 @@ pub struct Storage {
     /// The bytes that the `--watch-pid` processes wrote.
     watched_written_bytes: Option<u64>,
     watched_written_per_value_byte: Option<f64>,
+    /// The bytes that the devices of the `--data-dir` directories received, from all programs.
+    device_written_bytes: Option<u64>,
+    device_written_per_value_byte: Option<f64>,
     /// The disk space in use at the end.
     disk_bytes: Option<u64>,
     disk_growth_per_value_byte: Option<f64>,
@@ -150,6 +160,7 @@ impl Meter<'_> {
             server: Usage::of_all(&self.side.pids)?,
             others: others.collect::<Result<_>>()?,
             disk_bytes: None,
+            device_bytes: device_bytes(&self.directories),
             is_settled: false,
         })
     }
@@ -177,6 +188,7 @@ impl Reading {
         let per_value_byte =
             |count: Option<u64>| Some(round(ratio(count? as f64, value_bytes as f64)?, 3));
         let (written, watched) = (growth(Self::written), growth(Self::watched_written));
+        let device = growth(|reading| reading.device_bytes);
         Storage {
             server: server.to_owned(),
             value_bytes,
@@ -184,6 +196,8 @@ impl Reading {
             written_per_value_byte: per_value_byte(written),
             watched_written_bytes: watched,
             watched_written_per_value_byte: per_value_byte(watched),
+            device_written_bytes: device,
+            device_written_per_value_byte: per_value_byte(device),
             disk_bytes: self.disk_bytes,
             disk_growth_per_value_byte: per_value_byte(growth(|reading| reading.disk_bytes)),
             anonymous_bytes: self.server.and_then(|usage| usage.anonymous_bytes),
@@ -207,17 +221,18 @@ impl Reading {
 
 impl Storage {
     /// The titles of [`Storage::cells`].
-    pub const COLUMNS: [&str; 6] = [
+    pub const COLUMNS: [&str; 7] = [
         "values put",
         "written (per byte)",
         "written by --watch-pid (per byte)",
+        "received by the device (per byte)",
         "disk (growth per byte)",
         "anonymous memory",
         "settled",
     ];
 
     /// Formats the figures as human-readable text.
-    pub fn cells(&self) -> [String; 6] {
+    pub fn cells(&self) -> [String; 7] {
         let cell = |count: Option<u64>, per_byte: Option<f64>| {
             let per_byte = per_byte.map(|ratio| format!(" ({ratio:.2})"));
             or_dash(count.map(bytes)) + &per_byte.unwrap_or_default()
@@ -229,11 +244,30 @@ impl Storage {
                 self.watched_written_bytes,
                 self.watched_written_per_value_byte,
             ),
+            cell(
+                self.device_written_bytes,
+                self.device_written_per_value_byte,
+            ),
             cell(self.disk_bytes, self.disk_growth_per_value_byte),
             cell(self.anonymous_bytes, None),
             if self.is_settled { "yes" } else { "no" }.to_owned(),
         ]
     }
+}
+
+/// Returns the bytes that the block devices of `directories` have received since the machine started,
+/// or `None` if there is no directory or one of them has no such device.
+fn device_bytes(directories: &[PathBuf]) -> Option<u64> {
+    let device = |path: &PathBuf| Some(fs::metadata(path).ok()?.dev());
+    let devices: BTreeSet<_> = directories.iter().map(device).collect::<Option<_>>()?;
+    let written = |device: &u64| {
+        let path = format!("/sys/dev/block/{}:{}/stat", major(*device), minor(*device));
+        let numbers = fs::read_to_string(path).ok()?;
+        let sectors = numbers.split_whitespace().nth(WRITTEN_SECTORS_FIELD)?;
+        Some(sectors.parse::<u64>().ok()? * BLOCK_BYTES)
+    };
+    let bytes = devices.iter().map(written).sum::<Option<u64>>();
+    bytes.filter(|_| !devices.is_empty())
 }
 
 /// Returns the allocated size of a directory's contents, without following symbolic links.
