@@ -28,6 +28,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "proto/lock.proto",
         "proto/election.proto",
         "proto/health.proto",
+        "proto/kvtool/admin/v1/admin.proto",
         "proto/kvtool/control/v1/control.proto",
         "proto/kvtool/data/v1/data.proto",
         "proto/kvtool/master/v1/master.proto",

@@ -149,6 +149,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l shard-snapshot-d
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l max-request-bytes -d 'Maximum request size, such as 10MiB [default: 1572864]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l max-txn-ops -d 'Maximum operations in a transaction [default: 128]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l quota-backend-bytes -d 'Storage quota, such as 8GiB [default: 0]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l max-memory -d 'Memory limit for the server, such as 2GiB [default: auto]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cache-bytes -d 'Read cache size, such as 64MiB [default: 268435456]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cache-dir -d 'Directory for a disk cache of values from FoundationDB' -r -f -a "(__fish_complete_directories)"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cache-dir-bytes -d 'Size of the cache in --cache-dir [default: 4GiB]' -r
@@ -165,6 +166,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l warning-unary-re
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l log-format -d 'Log format [default: console]' -r -f -a "console\t''
 json\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l log-outputs -d 'Log destinations [default: stderr]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l audit-log -d 'File for one JSON line about each write of a client' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l etcd-version -d 'etcd version to report to clients [default: 3.7.1]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l config-file -d 'YAML config file whose keys are the flag names' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l endpoint -d 'FoundationDB cluster, in the syntax of kine' -r
@@ -214,6 +216,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l keepalive-timeout 
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l once -d 'Print one sample and exit'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l no-watch -d 'Do not watch for writes'
+complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l no-discovery -d 'Show only --endpoints, not the other members of their cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -s h -l help -d 'Print help (see more with \'--help\')'

@@ -67,6 +67,8 @@
 // - `api`: the gRPC services and HTTP endpoints, which only translate requests.
 // - `shard`: one flat key space spread over many etcd keyspaces.
 // - `mvcc`: etcd's revisions, transactions, watches, leases and compaction, on any store.
+// - `memory`: limits the memory that a server spends on its clients.
+// - `audit_log`: appends lines to the audit log.
 // - `retry`: which errors clients retry, how long they pause and when they give up.
 // - `error`: domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
 // - `store`: an ordered byte map with snapshot reads and atomic, conditional writes.
@@ -81,6 +83,7 @@
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod api;
+mod audit_log;
 mod bench;
 #[cfg_attr(doc, doc(hidden))]
 pub mod bolt;
@@ -91,6 +94,7 @@ pub mod error;
 pub mod fuzz;
 mod input;
 mod kubernetes;
+mod memory;
 #[cfg_attr(doc, doc(hidden))]
 pub mod mvcc;
 #[cfg_attr(doc, doc(hidden))]

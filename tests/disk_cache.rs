@@ -56,6 +56,24 @@ fn invalid_settings_are_usage_errors() {
     }
 }
 
+#[cfg(feature = "foundationdb")]
+#[test]
+fn failed_start_gives_the_loaders_reason_and_leaves_no_cache_file() {
+    let directory = tempfile::tempdir().unwrap();
+    let [cache, library] = ["cache", "damaged.so"].map(|name| directory.path().join(name));
+    std::fs::write(&library, [b'0'; 200]).unwrap();
+    let mut command = serve(&[
+        "--endpoint=fdb://t:t@127.0.0.1:1",
+        "--cache-dir-bytes=128MiB",
+    ]);
+    command.arg("--listen-client-urls=http://127.0.0.1:0");
+    command.arg("--cache-dir").arg(&cache);
+    let output = command.arg("--fdb-client-library").arg(library).output();
+    let message = String::from_utf8(output.unwrap().stderr).unwrap();
+    assert!(message.contains("invalid ELF header"), "{message}");
+    assert_eq!(std::fs::read_dir(cache).unwrap().count(), 0);
+}
+
 /// Returns the command of a server without a key cache, so that every read reaches the store.
 fn serve_on(cluster: &Cluster, directory: &Path) -> (Command, SocketAddr) {
     let address = SocketAddr::from(([127, 0, 0, 1], free_port()));

@@ -3,6 +3,7 @@
 //! They form one test binary because linking one per module took longer than most of them run.
 
 mod api;
+mod audit;
 mod auth;
 mod bench;
 mod certificates;

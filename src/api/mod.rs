@@ -17,12 +17,14 @@
 //! - `grpc`: the unary fast path, call metrics, health checks and etcd's gRPC conventions.
 //! - `transport`: listeners, outgoing connections, HTTP/2 and HTTP/1.1.
 //! - `origin`: what the server knows about the client of a connection.
+//! - `clients`: the table of what each client has asked of the server.
 //! - `tls`: TLS configuration and certificate verification.
 //! - `limits`: the limits on connections and requests.
 //! - `peer_version`: the version that servers announce to each other.
 //! - `shutdown`: notifies the services that the server is shutting down.
 //! - `version`: the etcd version that the server reports.
 
+mod clients;
 mod compat;
 pub mod control;
 pub mod dispatch;

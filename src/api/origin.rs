@@ -1,10 +1,22 @@
 //! What the server knows about the client of a connection.
 
+use super::clients::{ClientTable, Usage};
 use super::tls::CertificateNames;
+use crate::memory::ReadSlots;
 use crate::mvcc::Instance;
 use parking_lot::Mutex;
+use std::collections::VecDeque;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
+use tonic::codegen::http::header::AUTHORIZATION;
+use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue};
+
+/// The headers in which etcd clients send the auth token, for gRPC and HTTP respectively.
+static TOKEN: [HeaderName; 2] = [HeaderName::from_static("token"), AUTHORIZATION];
+/// Prefix of the token in HTTP.
+const BEARER: &str = "Bearer ";
+/// The number of tokens whose users a connection remembers. Only a proxy has more than a few.
+const LOGINS_MAX: usize = 16;
 
 /// The properties of a connection that are known before its first request.
 #[derive(Debug, Default, Clone)]
@@ -23,11 +35,111 @@ pub struct Origin {
     pub seat: TenantBinding,
 }
 
+impl Origin {
+    /// Returns the connection's places in the queue for the memory of reads.
+    pub(crate) fn read_slots(&self) -> ReadSlots {
+        self.seat.0.read_slots.clone()
+    }
+
+    /// Returns the common name in the client's certificate, whether or not it identifies a user.
+    pub(crate) fn common_name(&self) -> Option<&str> {
+        self.shown.as_deref()?.common_name()
+    }
+
+    /// Remembers that `token` has been found to belong to `user`.
+    pub(crate) fn remember_login(&self, token: &Arc<str>, user: &Arc<str>) {
+        let mut logins = self.seat.0.logins.lock();
+        if !logins.iter().any(|login| login.token == *token) {
+            logins.truncate(LOGINS_MAX - 1);
+            logins.push_front(Login {
+                token: token.clone(),
+                user: user.clone(),
+                usage: OnceLock::new(),
+            });
+        }
+    }
+}
+
+/// Returns the header of a request that holds its auth token.
+pub(crate) fn token_header(headers: &HeaderMap) -> Option<&HeaderValue> {
+    TOKEN.iter().find_map(|name| headers.get(name))
+}
+
+/// Returns the token in its header. A token that is not text is treated as empty.
+pub(crate) fn token_text(header: &HeaderValue) -> &str {
+    let text = header.to_str().unwrap_or_default();
+    text.strip_prefix(BEARER).unwrap_or(text)
+}
+
+/// Who has sent a call, for the table of clients and the log. This never grants any access.
+#[derive(Clone)]
+pub(crate) struct Sender {
+    origin: Arc<Origin>,
+    token: Option<HeaderValue>,
+}
+
+impl Sender {
+    /// Returns the sender of a call with `headers`.
+    pub(crate) fn new(origin: &Arc<Origin>, headers: &HeaderMap) -> Self {
+        Self {
+            origin: origin.clone(),
+            token: token_header(headers).cloned(),
+        }
+    }
+
+    /// Returns the user of the call's token, or else the name in the client's certificate.
+    pub(crate) fn user(&self) -> Option<Arc<str>> {
+        let user = self.with_login(|login| login.user.clone());
+        user.or_else(|| self.origin.common_name().map(Arc::from))
+    }
+
+    /// Lets `add` update the sender's totals in `table`.
+    pub(crate) fn count(&self, table: &ClientTable, add: impl Fn(&Usage)) {
+        let origin = &*self.origin;
+        let of = |user: &str| table.usage_of(origin.peer.map(|peer| peer.ip()), user);
+        let counted = self.with_login(|it| add(it.usage.get_or_init(|| of(&it.user))));
+        if counted.is_none() {
+            let usage = &origin.seat.0.usage;
+            add(usage.get_or_init(|| of(origin.common_name().unwrap_or_default())));
+        }
+    }
+
+    fn with_login<T>(&self, read: impl FnOnce(&Login) -> T) -> Option<T> {
+        let token = token_text(self.token.as_ref()?);
+        let logins = self.origin.seat.0.logins.lock();
+        logins.iter().find(|it| *it.token == *token).map(read)
+    }
+}
+
+impl std::fmt::Debug for Sender {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Sender").finish_non_exhaustive()
+    }
+}
+
+/// What the calls of a connection share. It is part of [`TenantBinding`], because programs can build
+/// an [`Origin`] by a literal, so that struct cannot get further fields.
+#[derive(Default)]
+struct ConnectionState {
+    instance: Mutex<Option<HeldInstance>>,
+    read_slots: ReadSlots,
+    /// The latest valid tokens, newest first.
+    logins: Mutex<VecDeque<Login>>,
+    /// The totals of the calls without such a token.
+    usage: OnceLock<Arc<Usage>>,
+}
+
+struct Login {
+    token: Arc<str>,
+    user: Arc<str>,
+    usage: OnceLock<Arc<Usage>>,
+}
+
 /// Binds a connection to an instance and keeps that instance open.
 ///
 /// If the instance is deleted, the connection binds again on its next request.
 #[derive(Clone, Default)]
-pub struct TenantBinding(Arc<Mutex<Option<HeldInstance>>>);
+pub struct TenantBinding(Arc<ConnectionState>);
 
 /// An instance and the reference that keeps it open.
 pub(crate) type HeldInstance = (Instance, Arc<()>);
@@ -35,7 +147,7 @@ pub(crate) type HeldInstance = (Instance, Arc<()>);
 impl TenantBinding {
     /// Returns the bound instance, unless it has failed or closed.
     pub(crate) fn instance(&self) -> Option<Instance> {
-        let binding = self.0.lock();
+        let binding = self.0.instance.lock();
         let instance = binding.as_ref().map(|(instance, _)| instance);
         instance.filter(|instance| !instance.is_over()).cloned()
     }
@@ -43,7 +155,7 @@ impl TenantBinding {
     /// Binds the connection to `instance`. Concurrent requests all get the instance that was bound
     /// first.
     pub(crate) fn take(&self, instance: Instance, held: Arc<()>) -> Instance {
-        let mut binding = self.0.lock();
+        let mut binding = self.0.instance.lock();
         match binding.as_ref() {
             Some((taken, _)) if !taken.is_over() => taken.clone(),
             _ => binding.insert((instance, held)).0.clone(),

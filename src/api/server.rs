@@ -15,6 +15,7 @@ use super::transport::listener::{Listener, connections};
 use super::transport::{ConnectionService, Transport};
 use super::version::EtcdVersion;
 use super::{control, etcd, forward, probes};
+use crate::memory::Memory;
 use crate::mvcc::Instance;
 use crate::pb::health::health_server::HealthServer;
 use crate::store::Leadership;
@@ -64,29 +65,38 @@ pub async fn run(
     limits: Limits,
     shutdown: impl Future<Output = ()>,
 ) {
-    run_with(
-        ports,
-        tenancy,
-        metrics,
-        limits,
-        None,
-        SHUTDOWN_GRACE,
-        shutdown,
-    )
-    .await;
+    let surroundings = Surroundings {
+        shard: None,
+        grace: SHUTDOWN_GRACE,
+        memory: Memory::unlimited(),
+    };
+    run_with(ports, tenancy, metrics, limits, surroundings, shutdown).await;
 }
 
-/// Like [`run`], but the client and HTTP ports also serve the data plane of a shard node, and
-/// in-flight requests get `grace` to finish.
+/// What a server has beyond the arguments of [`run`].
+pub(crate) struct Surroundings<'a> {
+    /// The data plane of a shard node, which the client and HTTP ports then also serve.
+    pub(crate) shard: Option<&'a ShardApi>,
+    /// How long in-flight requests get to finish at shutdown.
+    pub(crate) grace: Duration,
+    /// The memory that the connections count against.
+    pub(crate) memory: Arc<Memory>,
+}
+
+/// Like [`run`], in `surroundings`.
 pub(crate) async fn run_with(
     ports: Ports,
     tenancy: impl Tenancy,
     metrics: Metrics,
     limits: Limits,
-    shard: Option<&ShardApi>,
-    grace: Duration,
+    surroundings: Surroundings<'_>,
     shutdown: impl Future<Output = ()>,
 ) {
+    let Surroundings {
+        shard,
+        grace,
+        memory,
+    } = surroundings;
     let (stop, stopping) = Stopping::new();
     let version = metrics.version();
     let tenancy: Arc<dyn Tenancy> = Arc::new(tenancy);
@@ -101,11 +111,14 @@ pub(crate) async fn run_with(
     let auxiliary = [&ports.watched, &ports.control, &ports.http];
     let auxiliary = auxiliary.iter().filter(|listeners| !listeners.is_empty());
     let (clients_max, auxiliary_max) = divide(limits.max_connections, auxiliary.count());
-    let with = |max_connections| Limits {
-        max_connections,
-        ..limits
+    let transport = |max_connections| {
+        let limits = Limits {
+            max_connections,
+            ..limits
+        };
+        Transport::within(&limits, &memory)
     };
-    let (limits, auxiliary) = (with(clients_max), with(auxiliary_max));
+    let (main, auxiliary) = (transport(clients_max), || transport(auxiliary_max));
     let (shared_metrics, tenants) = (metrics.clone(), tenancy.clone());
     let watched: ServiceFactory = Box::new(move |instance| {
         let routes =
@@ -113,14 +126,26 @@ pub(crate) async fn run_with(
         Routes::from(routes).into()
     });
     let watched = front(of_operators.clone(), watched);
-    let watched = serve(watched, ports.watched, &of_operators, &auxiliary, &stopping);
+    let watched = serve(
+        watched,
+        ports.watched,
+        &of_operators,
+        auxiliary(),
+        &stopping,
+    );
     let tenants = tenancy.clone();
     let control: ServiceFactory = Box::new(move |instance| {
         let routes = control::routes(instance, &tenants).into_axum_router();
         Routes::from(routes.reset_fallback().fallback(probes::not_found)).into()
     });
     let control = front(of_operators.clone(), control);
-    let control = serve(control, ports.control, &of_operators, &auxiliary, &stopping);
+    let control = serve(
+        control,
+        ports.control,
+        &of_operators,
+        auxiliary(),
+        &stopping,
+    );
     let shared_metrics = metrics.clone();
     let http: ServiceFactory = Box::new(move |instance| {
         let routes = probes::router(instance.clone(), version, shared_metrics.clone(), is_shared);
@@ -133,7 +158,9 @@ pub(crate) async fn run_with(
     let others = receiver.clone();
     let clients: ServiceFactory = Box::new(move |instance| {
         let keys = etcd::keys(instance, limits.max_request_bytes);
-        let grpc = grpc(instance, version, &limits, &stopped).into_axum_router();
+        let admin = etcd::admin::service(instance, shared_metrics.calls.clone());
+        let grpc = grpc(instance, version, &limits, &stopped).add_service(admin);
+        let grpc = grpc.into_axum_router();
         let receiver = others.apart();
         receiver.begin(instance);
         // axum cannot merge two routers that both have a fallback. Drop tonic's, since ours handles
@@ -153,16 +180,16 @@ pub(crate) async fn run_with(
         Gateway::new(ports.web.clone(), rest, clients.clone(), max_request_bytes)
     };
     let http = Beside::new(with_gateway(http), shard);
-    let http = serve(http, ports.http, &tenancy, &auxiliary, &stopping);
+    let http = serve(http, ports.http, &tenancy, auxiliary(), &stopping);
     let listeners = ports.clients;
     let clients = match is_http_apart {
         true => {
             let clients = Beside::new(clients, shard);
-            serve(clients, listeners, &tenancy, &limits, &stopping).left_future()
+            serve(clients, listeners, &tenancy, main, &stopping).left_future()
         }
         false => {
             let clients = Beside::new(with_gateway(clients.clone()), shard);
-            serve(clients, listeners, &tenancy, &limits, &stopping).right_future()
+            serve(clients, listeners, &tenancy, main, &stopping).right_future()
         }
     };
     let serving = async {
@@ -235,15 +262,16 @@ fn serve<S: ConnectionService>(
     service: S,
     listeners: Vec<Listener>,
     tenancy: &Arc<dyn Tenancy>,
-    limits: &Limits,
+    transport: Transport,
     stopping: &Stopping,
 ) -> impl Future<Output = ()> + use<S> {
+    let limits = transport.limits();
     let mut shares = ConnectionLimiter::new(tenancy.clone(), limits.max_connections);
     let connections = connections(listeners, limits.max_connections)
         .filter_map(move |connection| ready(shares.admit(connection)));
     let stopping = stopping.clone();
     let stopped = async move { stopping.wait().await };
-    Transport::new(limits).serve(service, connections, stopped)
+    transport.serve(service, connections, stopped)
 }
 
 fn grpc(instance: &Instance, version: EtcdVersion, limits: &Limits, stopping: &Stopping) -> Routes {

@@ -36,6 +36,7 @@ use crate::pb::etcdserverpb::{
     AuthenticateRequest, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest,
     ResponseHeader, StatusRequest,
 };
+use crate::pb::kvtool::admin::v1::clients_client::ClientsClient;
 use crate::retry::is_transient;
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -102,6 +103,8 @@ pub struct Client {
     pub cluster: ClusterClient<Transport>,
     /// The Auth service.
     pub auth: AuthClient<Transport>,
+    /// kvtool's table of clients.
+    pub(crate) clients: ClientsClient<Transport>,
     endpoint: Endpoint,
     command_timeout: Duration,
 }
@@ -363,6 +366,7 @@ impl Dialer {
             lease: LeaseClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
             maintenance: MaintenanceClient::new(channel.clone()),
             cluster: ClusterClient::new(channel.clone()),
+            clients: ClientsClient::new(channel.clone()),
             auth: AuthClient::new(channel),
             endpoint: endpoint.clone(),
             command_timeout: self.command_timeout,

@@ -67,6 +67,19 @@ pub enum Error {
         /// The size limit in bytes.
         max: usize,
     },
+    /// The server has no memory for the request at present.
+    #[error("the server is at its memory limit: retry later, or raise --max-memory")]
+    MemoryLimit,
+    /// The result of a read needs more memory than the server has for it.
+    #[error(
+        "this read needs more than {} MiB of the server's memory: read the range in pages with a \
+         limit, or raise --max-memory",
+        max >> 20
+    )]
+    ReadTooLarge {
+        /// The limit in bytes.
+        max: usize,
+    },
     /// The requested revision is older than the compacted revision.
     #[error("etcdserver: mvcc: required revision has been compacted")]
     Compacted,
@@ -487,6 +500,8 @@ impl Error {
             | Self::TooManyAlarms
             | Self::TooManySnapshots
             | Self::SnapshotUnwritten(_)
+            | Self::MemoryLimit
+            | Self::ReadTooLarge { .. }
             | Self::AnswerTooLarge { .. } => Code::ResourceExhausted,
             // etcd sends the first two as Unknown, although its client library declares other codes
             // for them. It assigns no code to the rest.

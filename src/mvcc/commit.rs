@@ -2,7 +2,7 @@
 
 use super::cache::Admission;
 use super::keyspace::{Current, KeyTransition, State};
-use super::watch::Commit;
+use super::watch::{Commit, MissingValues};
 use bytes::Bytes;
 
 /// A `from` revision that matches no real revision. It marks a batch that does not directly follow
@@ -24,6 +24,8 @@ pub struct Committed {
     pub transitions: Vec<KeyTransition>,
     /// Events for watchers, if available. Otherwise watchers read them from the store.
     pub commits: Vec<Commit>,
+    /// The previous values that the events lack.
+    pub missing: MissingValues,
     /// Growth of the instance in bytes.
     pub added_bytes: u64,
 }

@@ -34,6 +34,7 @@
 //! - `cluster`: the records that each server keeps about itself in the store.
 //! - [`keyspace`]: the key layout, the record encodings and basic reads of records.
 //! - [`stats`]: the counters and histograms of an instance.
+//! - `resources`: what all instances of a server share.
 //! - `offload`: moves slow work off a connection's task.
 //! - `oversize`: logs requests that exceed the size limit.
 //!
@@ -56,6 +57,7 @@ pub(crate) mod oversize;
 mod publish;
 mod read;
 pub(crate) mod reader;
+mod resources;
 pub mod snapshot;
 pub mod stats;
 pub mod tenant;
@@ -74,6 +76,7 @@ pub use publish::relay::Report;
 pub use publish::tailer::Tailer;
 pub use read::encoded_range::{CHUNK_BYTES, EncodedRange, RESPONSE_BYTES_MAX, RangeOutput};
 pub use read::may_take_long;
+pub(crate) use resources::Resources;
 pub use tenant::limits::{Overrides, TenantLimits};
 pub use watch::{WatchOutput, WatcherCounts};
 pub use write::queue::{QueueSlots, Queued, Taken};

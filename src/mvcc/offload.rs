@@ -1,8 +1,9 @@
 //! Moves slow work off a connection's task, so that it does not delay the connection's other
-//! requests.
+//! requests, and long work off the threads that serve short requests (ADR 60).
 
 use crate::error::{Error, Result};
-use tokio::task::JoinSet;
+use tokio::runtime::Handle;
+use tokio::task::{JoinHandle, JoinSet};
 
 /// Runs `work` in a task of its own. Dropping the returned future aborts the task.
 ///
@@ -12,11 +13,44 @@ use tokio::task::JoinSet;
 pub async fn offload<T: Send + 'static>(
     work: impl Future<Output = Result<T>> + Send + 'static,
 ) -> Result<T> {
-    let mut tasks = JoinSet::new();
-    tasks.spawn(work);
-    match tasks.join_next().await {
-        Some(Ok(done)) => done,
-        _ => Err(Error::Stopped),
+    Threads::default().run(work).await
+}
+
+/// The threads of one runtime. The default is the runtime of the caller.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Threads(Option<Handle>);
+
+impl Threads {
+    /// Returns the threads of `runtime`.
+    pub(crate) fn of(runtime: &Handle) -> Self {
+        Self(Some(runtime.clone()))
+    }
+
+    /// Starts a task on these threads.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
+        match &self.0 {
+            Some(runtime) => runtime.spawn(task),
+            None => tokio::spawn(task),
+        }
+    }
+
+    /// Like [`offload`], but on these threads. The task starts before the future is first polled.
+    pub(crate) fn run<T, W>(&self, work: W) -> impl Future<Output = Result<T>> + Send + use<T, W>
+    where
+        T: Send + 'static,
+        W: Future<Output = Result<T>> + Send + 'static,
+    {
+        let mut tasks = JoinSet::new();
+        match &self.0 {
+            Some(runtime) => tasks.spawn_on(work, runtime),
+            None => tasks.spawn(work),
+        };
+        async move {
+            match tasks.join_next().await {
+                Some(Ok(done)) => done,
+                _ => Err(Error::Stopped),
+            }
+        }
     }
 }
 

@@ -39,6 +39,13 @@ pub mod health {
 
 /// kvtool's own protobuf packages.
 pub mod kvtool {
+    /// Information for administrators.
+    pub(crate) mod admin {
+        pub(crate) mod v1 {
+            tonic::include_proto!("kvtool.admin.v1");
+        }
+    }
+
     /// The administrative API for a server's keyspaces.
     pub mod control {
         /// Version 1.

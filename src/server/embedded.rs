@@ -76,7 +76,7 @@ impl EmbeddedServer {
         let layers = layers(flags)?;
         let mut settings = Settings::validate(&layers)?;
         let node = NodeSettings::validate(&layers, &mut settings)?;
-        let extras = Extras::validate(&layers)?;
+        let extras = Extras::validate(&layers, &settings)?;
         let (stop, stopped) = oneshot::channel();
         let (announce, announced) = mpsc::sync_channel(1);
         let serve = move || {

@@ -4,6 +4,8 @@
 // - `embedded`: runs a server inside another program.
 // - `listeners`, `backend` and `serving`: the steps of a start. They bind the ports, open the
 //   store, and open and serve the keyspace.
+// - `resources`: the memory limit, the threads and the audit log that all instances share.
+// - `memory_limit`: finds the memory that the machine and the cgroups allow.
 // - `member`: starts a Raft member by bootstrapping, joining or restarting.
 // - `peer_urls`: compares peer URLs by their addresses.
 // - `memory_group`: starts a member of a Raft group in memory.
@@ -27,9 +29,11 @@ mod listeners;
 pub(crate) mod logging;
 pub(super) mod member;
 mod memory_group;
+mod memory_limit;
 mod open_keyspaces;
 mod out_of_service;
 mod peer_urls;
+mod resources;
 mod serving;
 #[cfg_attr(doc, doc(hidden))]
 pub mod settings;
@@ -52,11 +56,12 @@ use discovery::Registry;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use listeners::bind_all;
+use resources::OwnedResources;
 use serving::{Host, Serving};
 use settings::Settings;
 use settings::extras::Extras;
 use settings::shard::NodeSettings;
-use signals::Signals;
+use signals::{Signals, hangup};
 use std::pin::pin;
 use systemd::notify_init;
 
@@ -71,6 +76,8 @@ pub(crate) async fn serve(
 ) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
+    // Configurations of logrotate often send this signal. The audit log does not need it.
+    let _ignored = extras.audit_log.as_ref().map(|_| hangup()).transpose()?;
     let host = Host {
         ready: &|_| notify_init("READY=1"),
         grace: server::SHUTDOWN_GRACE,
@@ -102,10 +109,12 @@ async fn serve_until(
     }
     // Bind first, so that configuration errors surface before the data is touched.
     let ports = bind(settings, node).await?;
+    let resources = OwnedResources::start(&extras)?;
     let cache = match extras.cache {
         Some(options) => Some(backend::open_disk_cache(options).await?),
         None => None,
     };
+    let _removal = cache.as_ref().map(|cache| cache.removal());
     let mut signal = pin!(signal.fuse());
     let mut stop = signal.as_mut();
     let memory = memory_group::Directory::of(settings)?;
@@ -129,9 +138,12 @@ async fn serve_until(
         cache,
         peer_port: opened.peer_port,
         others: opened.others,
+        resources: resources.shared.clone(),
+        memory_plan: extras.memory,
         host,
     };
     let outcome = serving.run(options, ports.served, ports.node, stop).await;
+    resources.stop().await;
     let closed = store.close().await.map_err(Error::from);
     if let Some(raft) = store.member()
         && let Some(reason) = raft.fork()

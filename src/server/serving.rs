@@ -2,6 +2,8 @@
 
 use super::file_limit::raise_connection_limit;
 use super::listeners::urls;
+use super::resources::log_plan;
+use super::settings::memory::MemoryPlan;
 use super::settings::{Settings, Tenants};
 use super::shard;
 use super::systemd::extend_start;
@@ -9,11 +11,11 @@ use crate::api::limits::Limits;
 use crate::api::metrics::Metrics;
 use crate::api::probes::Starting;
 use crate::api::raft::{PeerHashClient, PeerPort};
-use crate::api::server::{self, Ports};
+use crate::api::server::{self, Ports, Surroundings};
 use crate::api::tenant::CertificateTenancy;
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
-use crate::mvcc::{Instance, Options};
+use crate::mvcc::{Instance, Options, Resources};
 use crate::store::disk_cache::DiskCache;
 use crate::store::{Store, StoreError};
 use anyhow::{Context, Result, anyhow};
@@ -39,6 +41,8 @@ pub(super) struct Serving<'a> {
     pub cache: Option<Arc<DiskCache>>,
     pub peer_port: Option<PeerPort>,
     pub others: Option<Arc<PeerHashClient>>,
+    pub resources: Resources,
+    pub memory_plan: Option<MemoryPlan>,
     pub host: Host<'a>,
 }
 
@@ -59,6 +63,7 @@ impl Serving<'_> {
         if let Some(port) = &self.peer_port {
             port.accept_forwarded(&instance);
         }
+        self.memory_plan.into_iter().for_each(log_plan);
         log_ready(&ports);
         let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
         (self.host.ready)(&ports.clients);
@@ -76,17 +81,38 @@ impl Serving<'_> {
                 node.stop();
             }
         };
-        let (metrics, grace) = (self.metrics(), self.host.grace);
+        let metrics = self.metrics();
+        let surroundings = |shard| Surroundings {
+            shard,
+            grace: self.host.grace,
+            memory: self.resources.memory.clone(),
+        };
         match self.settings.tenants {
             None => {
                 let (instance, shard) = (instance.clone(), node.as_ref().map(|node| &node.api));
-                server::run_with(ports, instance, metrics, limits, shard, grace, shutdown).await;
+                server::run_with(
+                    ports,
+                    instance,
+                    metrics,
+                    limits,
+                    surroundings(shard),
+                    shutdown,
+                )
+                .await;
             }
             Some(tenants) => {
                 let tenants = self.tenancy(tenants, options, instance.clone());
                 let (stop, stopped) = oneshot::channel();
                 let closing = tokio::spawn(tenants.clone().close_idle(stopped));
-                server::run_with(ports, tenants, metrics, limits, None, grace, shutdown).await;
+                server::run_with(
+                    ports,
+                    tenants,
+                    metrics,
+                    limits,
+                    surroundings(None),
+                    shutdown,
+                )
+                .await;
                 drop(stop);
                 closing.await.context("cannot close the tenant instances")?;
             }
@@ -177,7 +203,8 @@ impl Serving<'_> {
         loop {
             let store = self.store.clone();
             let corrupt_reads = self.store.member().map(|it| it.corrupt_reads());
-            match Instance::open(store, &self.settings.instance, options.clone()).await {
+            let (name, resources) = (&self.settings.instance, self.resources.clone());
+            match Instance::open_with(store, name, options.clone(), resources).await {
                 Err(error) if self.peer_port.is_some() && is_transient(&error) => {
                     if !has_warned {
                         tracing::warn!(%error, "waiting for a quorum of cluster members");

@@ -1,6 +1,7 @@
 //! Tests of the samples that `kvtool top` prints.
 
-use super::{Keyspace, command, failed, programs};
+use super::{Keyspace, command, failed, programs, succeeded};
+use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Program, free_port};
 use kvtool::pb::etcdserverpb::PutRequest;
 use serde_json::Value;
@@ -72,4 +73,26 @@ async fn top_shows_what_it_cannot_reach() {
             .contains("--metrics-urls")
     );
     assert_eq!(keyspace.fail(&["top", "--interval=0"]).0, 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn top_finds_the_other_members() {
+    let mut cluster = RaftCluster::new(3, &[]);
+    cluster.start_all();
+    let endpoints = format!("--endpoints={}", cluster.endpoint(0));
+    let members = |more: &[&str]| {
+        let top = ["top", "--interval=100ms", "--output=json", &endpoints];
+        let sample = succeeded(command("kvtool", &[&top[..], more].concat()));
+        let sample: Value = serde_json::from_str(&sample).unwrap();
+        sample["members"].as_array().unwrap().clone()
+    };
+    // The members publish their client URLs soon after they have started.
+    let has_all = (0..50).any(|_| members(&[]).len() == 3);
+    assert!(has_all && members(&["--no-discovery"]).len() == 1);
+    // Only an endpoint that was given decides the exit code.
+    cluster.kill(2);
+    let down = members(&[])
+        .into_iter()
+        .find(|it| it["role"] == "unreachable");
+    assert_eq!(down.unwrap()["endpoint"], cluster.endpoint(2));
 }

@@ -21,6 +21,8 @@ fn start() -> Server {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
     command.args(["serve", "--store", "memory", "--listen-client-urls"]);
     command.arg(format!("http://127.0.0.1:{port}"));
+    // Only the limits of one connection apply, whatever the memory of the machine.
+    command.arg("--max-memory=0");
     // The stacks of threads count against the cap.
     command.env("TOKIO_WORKER_THREADS", "4");
     let server = Server::launch(command, ([127, 0, 0, 1], port).into());

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod memory;
+mod pressure;
 mod protocol;
 
 use bytes::Bytes;

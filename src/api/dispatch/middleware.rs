@@ -35,10 +35,11 @@ use tonic::{Code, Status};
 static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
 /// The methods that a learner serves. Ranges must also be serializable, which `etcd/kv.rs` checks
 /// after decoding.
-const SERVED_BY_LEARNERS: [&str; 3] = [
+const SERVED_BY_LEARNERS: [&str; 4] = [
     "/etcdserverpb.KV/Range",
     "/etcdserverpb.Maintenance/Status",
     "/etcdserverpb.Maintenance/Snapshot",
+    "/kvtool.admin.v1.Clients/ListClients",
 ];
 
 type ResponseResult<B = Body> = Result<Response<B>, Infallible>;
@@ -138,8 +139,8 @@ impl Middleware {
     ) -> ResponseFuture {
         let path = request.uri().path();
         let origin = request.extensions().get::<Arc<Origin>>();
-        let client = origin.and_then(|origin| origin.peer);
-        let call = self.shared.calls.begin(path, client);
+        let mut call = self.shared.calls.begin_from(origin, &request);
+        call.iter_mut().for_each(Call::keep_request_start);
         let checked = instance.and_then(|instance| {
             let tenant = self.tenant(instance);
             // `call` is `None` for plain HTTP and for unknown methods.
@@ -233,7 +234,7 @@ impl ConnectionService for Middleware {
             return Either::Right(request);
         };
         let path = request.uri().path();
-        let call = self.shared.calls.begin(path, origin.peer);
+        let call = self.shared.calls.begin_from(Some(origin), &request);
         Either::Left(match tenant.check(call.as_ref(), path, request.headers()) {
             Err(error) => Either::Left(ready(unary::refusal(error.into(), call))),
             Ok(()) => Either::Right(keys.handle(method, request, origin.clone(), call)),

@@ -1,8 +1,10 @@
 //! `etcdserverpb.Auth`.
 
 use super::authenticate::Authenticator;
+use crate::api::origin::Origin;
 use crate::mvcc::auth::Change;
 use crate::pb::etcdserverpb::*;
+use std::sync::Arc;
 use tonic::{Request, Response, Status, async_trait};
 
 /// Users, roles and logins.
@@ -15,6 +17,21 @@ impl Auth {
     pub fn new(authenticator: Authenticator) -> Self {
         Self { authenticator }
     }
+
+    async fn log_in(
+        &self,
+        request: Request<AuthenticateRequest>,
+    ) -> Result<AuthenticateResponse, Status> {
+        let instance = self.authenticator.open(&request).await?;
+        let (_, extensions, request) = request.into_parts();
+        let user = Arc::from(request.name.as_str());
+        let response = instance.authenticate(request).await?;
+        // A client that only watches has no other call that shows its user to the connection.
+        if let Some(origin) = extensions.get::<Arc<Origin>>() {
+            origin.remember_login(&response.token.as_str().into(), &user);
+        }
+        Ok(response)
+    }
 }
 
 /// Implements the service from a list of mutating calls and a list of other calls.
@@ -25,6 +42,12 @@ macro_rules! calls {
     ) => {
         #[async_trait]
         impl auth_server::Auth for Auth {
+            async fn authenticate(
+                &self,
+                request: Request<AuthenticateRequest>,
+            ) -> Result<Response<AuthenticateResponse>, Status> {
+                self.log_in(request).await.map(Response::new)
+            }
             $(
                 async fn $change(
                     &self,
@@ -67,7 +90,6 @@ calls! {
     }
     others {
         auth_status(AuthStatusRequest) -> AuthStatusResponse as auth_status();
-        authenticate(AuthenticateRequest) -> AuthenticateResponse as authenticate(message);
         user_get(AuthUserGetRequest) -> AuthUserGetResponse as user(message);
         user_list(AuthUserListRequest) -> AuthUserListResponse as users();
         role_get(AuthRoleGetRequest) -> AuthRoleGetResponse as role(message);

@@ -1,24 +1,20 @@
 //! Authenticates requests and returns an instance handle restricted to the caller's permissions.
 
 use crate::api::grpc::unary::RequestContext;
-use crate::api::origin::Origin;
+use crate::api::origin::{Origin, token_header, token_text};
 use crate::error::Error;
+use crate::memory::Account;
 use crate::mvcc::auth::Credentials;
+use crate::mvcc::instance::audit::Remote;
 use crate::mvcc::{Instance, WatchOutput};
 use crate::pb::etcdserverpb::{TxnRequest, TxnResponse, WatchRequest};
 use crate::store::Leadership;
 use futures_util::Stream;
 use std::sync::Arc;
-use tokio::sync::{Semaphore, watch};
-use tonic::codegen::http::header::AUTHORIZATION;
-use tonic::codegen::http::{HeaderMap, HeaderName};
+use tokio::sync::watch;
+use tonic::codegen::http::HeaderMap;
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request, Status};
-
-/// The headers in which etcd clients send the auth token, for gRPC and HTTP respectively.
-static TOKEN: [HeaderName; 2] = [HeaderName::from_static("token"), AUTHORIZATION];
-/// Prefix of the token in HTTP.
-const BEARER: &str = "Bearer ";
 
 /// Wraps an instance and authenticates its callers.
 #[derive(Clone)]
@@ -39,8 +35,28 @@ impl Authenticator {
 
     /// Returns the instance handle for the caller of `request`.
     pub async fn open<T>(&self, request: &Request<T>) -> Result<Instance, Status> {
-        self.open_for(&credentials(request.metadata(), request.extensions()))
-            .await
+        let origin = request.extensions().get().map(Arc::<Origin>::as_ref);
+        let credentials = credentials_of(request.metadata().as_ref(), origin);
+        self.open_from(&credentials, origin).await
+    }
+
+    async fn open_from(
+        &self,
+        credentials: &Credentials,
+        origin: Option<&Origin>,
+    ) -> Result<Instance, Status> {
+        let instance = self.open_for(credentials).await?;
+        let Some(origin) = origin else {
+            return Ok(instance);
+        };
+        remember_login(origin, credentials, &instance);
+        Ok(match instance.is_audited() {
+            true => instance.with_remote(Remote {
+                address: origin.peer,
+                certificate: origin.common_name().map(str::to_owned),
+            }),
+            false => instance,
+        })
     }
 
     /// Returns the shared handle if authentication is disabled.
@@ -48,10 +64,16 @@ impl Authenticator {
         (!self.instance.state().auth.enabled).then_some(&self.anonymous)
     }
 
+    /// Like [`anonymous`](Self::anonymous), for a write. The audit log needs a handle for each call.
+    pub(crate) fn anonymous_writer(&self) -> Option<&Instance> {
+        self.anonymous().filter(|instance| !instance.is_audited())
+    }
+
     /// Returns the instance handle for the caller that a request context identifies.
     pub async fn open_in(&self, context: RequestContext) -> Result<Instance, Status> {
-        self.open_for(&credentials_of(&context.headers, Some(&context.origin)))
-            .await
+        let origin = Some(&*context.origin);
+        let credentials = credentials_of(&context.headers, origin);
+        self.open_from(&credentials, origin).await
     }
 
     /// Runs a read as the caller, and repeats it if the auth rules changed after the caller was
@@ -59,13 +81,18 @@ impl Authenticator {
     pub async fn read_for<T, F>(
         &self,
         context: RequestContext,
-        read: impl FnMut(Instance) -> F,
+        mut read: impl FnMut(Instance) -> F,
     ) -> Result<T, Status>
     where
         F: Future<Output = Result<T, Error>>,
     {
-        let credentials = credentials_of(&context.headers, Some(&context.origin));
-        drop(context);
+        let RequestContext { headers, origin } = context;
+        let credentials = credentials_of(&headers, Some(&origin));
+        drop(headers);
+        let read = |instance: Instance| {
+            remember_login(&origin, &credentials, &instance);
+            read(instance)
+        };
         Ok(self.instance.read_as(&credentials, read).await?)
     }
 
@@ -86,20 +113,27 @@ impl Authenticator {
     }
 
     /// Serves one watch stream for a client with these credentials. Its watchers count against
-    /// `budget`.
-    pub fn watch(
+    /// `account`.
+    pub(crate) fn watch(
         &self,
         credentials: Credentials,
-        budget: Option<Arc<Semaphore>>,
+        account: Option<Arc<Account>>,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
     ) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
         self.instance
-            .watch_within(Some(credentials), budget, requests)
+            .watch_within(Some(credentials), account, requests)
     }
 
     /// Returns the error that ends watch streams on shutdown.
     pub fn end_of_watches(&self) -> Error {
         self.instance.end_of_watches()
+    }
+}
+
+/// Lets the connection name the user of `instance` for later calls with the same token.
+fn remember_login(origin: &Origin, credentials: &Credentials, instance: &Instance) {
+    if let Some((token, user)) = credentials.token.as_ref().zip(instance.user_name()) {
+        origin.remember_login(token, user);
     }
 }
 
@@ -113,10 +147,8 @@ pub fn credentials(metadata: &MetadataMap, extensions: &Extensions) -> Credentia
 
 /// Returns the credentials in the headers and origin of a request.
 pub fn credentials_of(headers: &HeaderMap, origin: Option<&Origin>) -> Credentials {
-    let token = TOKEN.iter().find_map(|name| headers.get(name));
-    let text = token.map(|token| token.to_str().unwrap_or_default());
     Credentials {
-        token: text.map(|text| Arc::from(text.strip_prefix(BEARER).unwrap_or(text))),
+        token: token_header(headers).map(token_text).map(Arc::from),
         certified: origin.and_then(|origin| origin.certified.clone()),
     }
 }

@@ -4,6 +4,7 @@
 use super::authenticate::Authenticator;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::*;
+use serde_json::json;
 use tonic::{Request, Response, Status, async_trait};
 
 /// The service that lists and changes members.
@@ -37,7 +38,9 @@ impl cluster_server::Cluster for Cluster {
             peer_ur_ls,
             is_learner,
         } = request.into_inner();
-        let added = instance.add_member(peer_ur_ls, is_learner).await?;
+        let line = json!({"action": "member_add", "peer_urls": peer_ur_ls, "learner": is_learner});
+        let adding = instance.add_member(peer_ur_ls, is_learner);
+        let added = instance.audited(line, adding).await?;
         Ok(Response::new(MemberAddResponse {
             header: header(&instance),
             member: Some(added),
@@ -50,7 +53,9 @@ impl cluster_server::Cluster for Cluster {
         request: Request<MemberRemoveRequest>,
     ) -> Result<Response<MemberRemoveResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
-        instance.remove_member(request.into_inner().id).await?;
+        let id = request.into_inner().id;
+        let line = json!({"action": "member_remove", "member": format!("{id:x}")});
+        instance.audited(line, instance.remove_member(id)).await?;
         Ok(Response::new(MemberRemoveResponse {
             header: header(&instance),
             members: instance.members(false).await?,
@@ -63,7 +68,10 @@ impl cluster_server::Cluster for Cluster {
     ) -> Result<Response<MemberUpdateResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let MemberUpdateRequest { id, peer_ur_ls } = request.into_inner();
-        instance.update_member(id, peer_ur_ls).await?;
+        let member = format!("{id:x}");
+        let line = json!({"action": "member_update", "member": member, "peer_urls": peer_ur_ls});
+        let updating = instance.update_member(id, peer_ur_ls);
+        instance.audited(line, updating).await?;
         Ok(Response::new(MemberUpdateResponse {
             header: header(&instance),
             members: instance.members(false).await?,
@@ -87,7 +95,9 @@ impl cluster_server::Cluster for Cluster {
         request: Request<MemberPromoteRequest>,
     ) -> Result<Response<MemberPromoteResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
-        instance.promote_member(request.into_inner().id).await?;
+        let id = request.into_inner().id;
+        let line = json!({"action": "member_promote", "member": format!("{id:x}")});
+        instance.audited(line, instance.promote_member(id)).await?;
         Ok(Response::new(MemberPromoteResponse {
             header: header(&instance),
             members: instance.members(false).await?,

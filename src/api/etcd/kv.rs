@@ -4,7 +4,7 @@ use super::authenticate::Authenticator;
 use crate::api::grpc::unary::{KvHandler, RequestContext};
 use crate::api::transport::range_body;
 use crate::error::{self, Error};
-use crate::mvcc::{Instance, RangeOutput, may_take_long, offload};
+use crate::mvcc::{Instance, RangeOutput, may_take_long};
 use crate::pb::etcdserverpb::*;
 use futures_util::future::Either;
 use futures_util::{StreamExt, TryFutureExt};
@@ -24,10 +24,15 @@ fn is_long_txn(request: &TxnRequest) -> bool {
         })
 }
 
-/// Runs a transaction, offloading it if it may be slow.
+/// Runs a read-only transaction, on the threads for long work if it may be slow.
 async fn txn(instance: Instance, request: TxnRequest) -> error::Result<TxnResponse> {
     match is_long_txn(&request) {
-        true => offload(async move { instance.txn(request).await }).await,
+        true => {
+            let threads = instance.resources().long.clone();
+            threads
+                .run(async move { instance.txn(request).await })
+                .await
+        }
         false => instance.txn(request).await,
     }
 }
@@ -57,21 +62,22 @@ impl KvHandler for Kv {
                 let ranged = instance.range(request);
                 Either::Left(ranged.map_ok(RangeOutput::Whole).map_err(Status::from))
             }
-            _ => Either::Right(Box::pin(self.authenticator.read_for(
-                context,
-                move |instance| {
-                    let request = request.clone();
+            _ => {
+                let origin = context.origin.clone();
+                let read = move |instance: Instance| {
+                    let (request, slots) = (request.clone(), origin.read_slots());
                     async move {
                         if !request.serializable && instance.is_learner() {
                             return Err(Error::NotSupportedForLearner);
                         }
                         match may_take_long(&request) {
-                            true => offload(async move { instance.list(request).await }).await,
+                            true => instance.list_for(request, slots).await,
                             false => instance.range(request).await.map(RangeOutput::Whole),
                         }
                     }
-                },
-            ))),
+                };
+                Either::Right(Box::pin(self.authenticator.read_for(context, read)))
+            }
         }
     }
 
@@ -80,7 +86,7 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse, Status>> + Send {
-        match self.authenticator.anonymous() {
+        match self.authenticator.anonymous_writer() {
             Some(instance) => Either::Left(instance.put(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
                 Ok(self
@@ -98,7 +104,7 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<DeleteRangeResponse, Status>> + Send {
-        match self.authenticator.anonymous() {
+        match self.authenticator.anonymous_writer() {
             Some(instance) => Either::Left(instance.delete_range(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
                 Ok(self
@@ -116,7 +122,7 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<TxnResponse, Status>> + Send {
-        match self.authenticator.anonymous() {
+        match self.authenticator.anonymous_writer() {
             Some(instance) if !is_long_txn(&request) => {
                 Either::Left(instance.txn(request).map_err(Status::from))
             }
@@ -125,7 +131,9 @@ impl KvHandler for Kv {
                     let read = move |instance| txn(instance, request.clone());
                     return self.authenticator.read_for(context, read).await;
                 }
-                Ok(txn(self.authenticator.open_in(context).await?, request).await?)
+                // The sequencer evaluates a write, however long its reads are.
+                let instance = self.authenticator.open_in(context).await?;
+                Ok(instance.txn(request).await?)
             })),
         }
     }
@@ -150,9 +158,10 @@ impl kv_server::Kv for Kv {
         request: Request<RangeRequest>,
     ) -> Result<Response<Self::RangeStreamStream>, Status> {
         let (context, request) = RequestContext::of(request);
+        let slots = context.origin.read_slots();
         let chunks = self.authenticator.read_for(context, move |instance| {
-            let request = request.clone();
-            async move { instance.range_stream(request).await.map(StreamExt::boxed) }
+            let (request, slots) = (request.clone(), Some(slots.clone()));
+            async move { Ok(instance.range_stream_for(request, slots).await?.boxed()) }
         });
         Ok(Response::new(Box::pin(chunks.await?.map(|chunk| {
             Ok(RangeStreamResponse {

@@ -8,6 +8,7 @@ use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use aws_lc_rs::digest;
 use bytes::Bytes;
+use serde_json::json;
 use std::io::{self, SeekFrom};
 use std::time::Duration;
 use tokio::fs::File;
@@ -174,7 +175,9 @@ impl maintenance_server::Maintenance for Maintenance {
         request: Request<DefragmentRequest>,
     ) -> Result<Response<DefragmentResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
-        Ok(Response::new(instance.defragment().await?))
+        let line = json!({"action": "defragment"});
+        let response = instance.audited(line, instance.defragment()).await?;
+        Ok(Response::new(response))
     }
 
     async fn hash(&self, request: Request<HashRequest>) -> Result<Response<HashResponse>, Status> {
@@ -199,9 +202,12 @@ impl maintenance_server::Maintenance for Maintenance {
     ) -> Result<Response<Self::SnapshotStream>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let version = self.version.cluster_during(&instance.downgrade().await?);
-        let snapshot = instance.snapshot(version.storage().to_string()).await?;
+        let saving = instance.snapshot(version.storage().to_string());
+        let line = json!({"action": "snapshot"});
+        let snapshot = instance.audited(line, saving).await?;
         let (blobs, unsent) = mpsc::channel(UNSENT_BLOBS_MAX);
-        tokio::spawn(send(snapshot, version.to_string(), blobs));
+        let sending = send(snapshot, version.to_string(), blobs);
+        instance.resources().long.spawn(sending);
         Ok(Response::new(Box::pin(ReceiverStream::new(unsent))))
     }
 
@@ -211,7 +217,8 @@ impl maintenance_server::Maintenance for Maintenance {
     ) -> Result<Response<MoveLeaderResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let target = request.into_inner().target_id;
-        instance.move_leader(target).await?;
+        let line = json!({"action": "move_leader", "member": format!("{target:x}")});
+        instance.audited(line, instance.move_leader(target)).await?;
         Ok(Response::new(MoveLeaderResponse::default()))
     }
 

@@ -1,6 +1,7 @@
 //! The etcd v3 services of an [`Instance`]. They only translate: request semantics and response
 //! headers come from `mvcc`.
 
+pub(super) mod admin;
 mod auth;
 mod authenticate;
 mod cluster;

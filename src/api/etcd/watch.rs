@@ -8,14 +8,15 @@ use super::watch_body::WatchBody;
 use super::{termination, until};
 use crate::api::grpc::conventions::{compression, to_etcd_status};
 use crate::api::shutdown::Stopping;
-use crate::api::transport::budget::WatcherBudget;
 use crate::api::transport::unary_body::grpc_response;
 use crate::error::Error;
+use crate::memory::Account;
 use crate::mvcc::WatchOutput;
 use crate::pb::etcdserverpb::*;
 use futures_util::{Stream, StreamExt, future, stream};
 use http_body::Body as HttpBody;
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use tokio::sync::oneshot;
 use tonic::body::Body;
@@ -50,11 +51,10 @@ impl Watch {
     /// Returns the responses to a stream of requests.
     fn watch(&self, request: Request<Streaming<WatchRequest>>) -> BoxStream<WatchOutput> {
         let credentials = credentials(request.metadata(), request.extensions());
-        let budget = request.extensions().get::<WatcherBudget>();
-        let budget = budget.map(|budget| budget.0.clone());
+        let account = request.extensions().get::<Arc<Account>>().cloned();
         let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
         let (requests, broken) = until_broken(request.into_inner());
-        let responses = self.authenticator.watch(credentials, budget, requests);
+        let responses = self.authenticator.watch(credentials, account, requests);
         let responses = responses.map(|response| Ok(response?));
         let authenticator = self.authenticator.clone();
         let end = async move {

@@ -7,6 +7,7 @@
 mod codec;
 mod cors;
 pub(crate) mod json;
+mod memory;
 mod metadata;
 mod response;
 pub(crate) mod routes;
@@ -20,14 +21,15 @@ use super::grpc::call_metrics::{self, CountedResponseBody};
 use super::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
 use super::origin::Origin;
 use super::transport::ConnectionService;
-use super::transport::budget::WatcherBudget;
 use super::transport::protocol::{self, Deadline};
 use super::transport::request_body::RequestBody;
 use super::transport::unary_body::{UnaryBody, is_grpc};
+use crate::memory::{Account, Memory};
 use bytes::Bytes;
 use codec::Encoded;
 use futures_util::future::{BoxFuture, Either, ready};
 use futures_util::{FutureExt, Stream, StreamExt, stream};
+use memory::ResponseMemory;
 use routes::Method;
 use std::convert::Infallible;
 use std::pin::pin;
@@ -216,13 +218,21 @@ impl Shared {
         if request.method() != http::Method::POST {
             return response::error(&Status::unimplemented("Method Not Allowed"));
         }
-        let (parts, body) = request.into_parts();
+        let (parts, mut body) = request.into_parts();
+        // The transport attaches an account to every request.
+        let account = parts.extensions.get::<Arc<Account>>().cloned();
+        let account = account.unwrap_or_else(|| Account::open(&Memory::unlimited(), usize::MAX));
+        if parts.version != http::Version::HTTP_2 {
+            body = memory::counted_request(body, &account, self.json_bytes_max);
+        }
         let call = Call {
             method,
             parts,
             origin,
             deadline,
-            grpc: Grpc::new(self.grpc.clone()).max_decoding_message_size(usize::MAX),
+            grpc: self.grpc.clone(),
+            memory: ResponseMemory::new(account.memory()),
+            account,
         };
         let requests = json::messages(body, &method.request, self.json_bytes_max);
         if method.streams_requests {
@@ -246,10 +256,36 @@ struct Call {
     parts: Parts,
     origin: Arc<Origin>,
     deadline: Deadline,
-    grpc: Grpc<Middleware>,
+    grpc: Middleware,
+    account: Arc<Account>,
+    memory: ResponseMemory,
+}
+
+/// The gRPC services, with responses that count against the server's memory.
+#[derive(Clone)]
+struct Counted(Middleware, ResponseMemory);
+
+impl Service<Request<Body>> for Counted {
+    type Response = Response<memory::CountedResponse<CountedResponseBody>>;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        self.0.poll_ready(context)
+    }
+
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        let (responding, memory) = (self.0.call(request), self.1.clone());
+        Box::pin(async move { Ok(responding.await?.map(|body| memory.count(body))) })
+    }
 }
 
 impl Call {
+    fn client(&self) -> Grpc<Counted> {
+        let services = Counted(self.grpc.clone(), self.memory.clone());
+        Grpc::new(services).max_decoding_message_size(usize::MAX)
+    }
+
     /// Builds the request that a gRPC client on the same connection would send, except that the
     /// certificate identifies no user.
     fn request<T>(&self, message: T) -> tonic::Request<T> {
@@ -258,30 +294,29 @@ impl Call {
             certified: None,
             ..Origin::clone(&self.origin)
         }));
-        if let Some(watchers) = self.parts.extensions.get::<WatcherBudget>() {
-            extensions.insert(watchers.clone());
-        }
+        extensions.insert(self.account.clone());
         let metadata = metadata::of(&self.parts.headers);
         tonic::Request::from_parts(metadata, extensions, message)
     }
 
     /// Makes a unary call.
-    async fn once(mut self, message: Bytes) -> Response<Body> {
+    async fn once(self, message: Bytes) -> Response<Body> {
         let request = self.request(message);
         let path = self.method.path.clone();
+        let mut client = self.client();
         let result = async {
-            let reply = self.grpc.unary(request, path, Encoded).await?;
+            let reply = client.unary(request, path, Encoded).await?;
             json::translated(&self.method.response, reply.into_inner()).await
         };
         match result.await {
-            Ok(text) => response::message(text),
+            Ok(text) => response::message(self.memory.attach(text)),
             Err(status) => response::error(&status),
         }
     }
 
     /// Makes a streaming call.
     async fn stream(
-        mut self,
+        self,
         messages: impl Stream<Item = Result<Bytes, Status>> + Send + 'static,
     ) -> Response<Body> {
         let (refuse, refused) = oneshot::channel();
@@ -294,7 +329,7 @@ impl Call {
         });
         let request = self.request(messages);
         let path = self.method.path.clone();
-        let replies = match self.grpc.streaming(request, path, Encoded).await {
+        let replies = match self.client().streaming(request, path, Encoded).await {
             Ok(replies) => replies.into_inner(),
             Err(status) => return response::stream_error(&status),
         };

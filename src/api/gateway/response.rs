@@ -17,7 +17,7 @@ const CALLED: HeaderName = HeaderName::from_static("grpc-metadata-content-type")
 const GRPC: HeaderValue = HeaderValue::from_static("application/grpc");
 
 /// Returns the JSON response of a unary call.
-pub(super) fn message(text: Vec<u8>) -> Response<Body> {
+pub(super) fn message(text: Bytes) -> Response<Body> {
     let mut response = with_type(StatusCode::OK, JSON, text);
     response.headers_mut().insert(CALLED, GRPC);
     response

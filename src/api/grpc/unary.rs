@@ -126,8 +126,8 @@ where
     async move {
         let result = match read(body, bytes_max).await {
             Ok(message) => {
-                if let Some(call) = &call {
-                    call.received(PREFIX_BYTES + message.len());
+                if let Some(call) = &mut call {
+                    call.received_message(&message);
                 }
                 match call_method(&*keys, method, RequestContext { headers, origin }, message) {
                     Ok(responding) => responding.await,

@@ -9,6 +9,7 @@ mod keyspace;
 pub(crate) mod peer_stats;
 mod peers;
 mod process;
+mod resources;
 pub(crate) mod shard;
 mod tenants;
 mod text;
@@ -114,6 +115,7 @@ impl Metrics {
         if let Some(cache) = &self.disk_cache {
             disk_cache::write(&mut page, cache);
         }
+        resources::write(&mut page, instance.resources());
         peers::write(&mut page, instance.member_id(), &self.traffic);
         tenants::write(&mut page, tenants);
         self.write_calls(&mut page);

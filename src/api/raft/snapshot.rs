@@ -100,7 +100,7 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
     };
     loop {
         check_disk_space(state)?;
-        let items = state.after(&after);
+        let items = state.read_after(after).await;
         let items = items.map_err(|error| Status::unavailable(error.to_string()))?;
         let last = items.last().map(|(key, _)| key.clone());
         let item = |(key, value)| Item { key, value };

@@ -225,11 +225,12 @@ impl CertificateTenancy {
             self.close_one(&unused.instance).await;
         }
         let (store, options) = (self.0.store.clone(), self.0.options.clone());
+        let resources = self.0.operators.resources().clone();
         let mut closing = self.0.closing.subscribe();
         let instance = tokio::select! {
             biased;
             _ = closing.wait_for(|closing| *closing) => return Err(Error::Stopped),
-            opened = Instance::open(store, name, options) => {
+            opened = Instance::open_with(store, name, options, resources) => {
                 opened.inspect_err(|error| self.0.warn(name, error))?
             }
         };

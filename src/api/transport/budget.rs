@@ -8,16 +8,21 @@
 //! | Calls | Open calls, their headers and requests, and watchers | New ones are rejected |
 //! | Responses | The first chunk of each response, which is all of a unary one | Large responses use the budget for calls, and are then rejected |
 //! | Streams | The later chunks of responses | Streams pause until the client has read more |
+//!
+//! All three also count against the memory of the whole server (`crate::memory`).
 
 use crate::api::limits::Limits;
+use crate::memory::{Account, Memory, Queued, Refusal, Reserved};
 use bytes::{Buf, Bytes};
+use futures_util::task::AtomicWaker;
 use parking_lot::Mutex;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::task::{Context, Poll};
 use std::time::Duration;
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 use tonic::codegen::http::Request;
@@ -34,6 +39,8 @@ const STREAMS_BYTES: usize = 128 << 20;
 const CALL_BYTES: usize = 16 << 10;
 /// Requests and responses up to this size are included in [`CALL_BYTES`].
 const INCLUDED_BYTES: usize = 4 << 10;
+/// A response of up to this size is sent even if the server's share for queues is used up.
+const SMALL_RESPONSE_BYTES: usize = 64 << 10;
 /// The memory use of a header field and of a queued chunk, excluding their contents.
 const FIELD_BYTES: usize = 128;
 const CHUNK_BYTES: usize = 512;
@@ -45,9 +52,9 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The memory budgets of one connection.
 pub(crate) struct ConnectionBudget {
-    client: Option<SocketAddr>,
-    /// The unused part of the budget for calls, in bytes.
-    calls: Arc<Semaphore>,
+    pub(super) client: Option<SocketAddr>,
+    /// The budget for calls, which watchers count against too.
+    pub(super) account: Arc<Account>,
     calls_bytes_max: usize,
     response_bytes: AtomicUsize,
     stream_bytes: AtomicUsize,
@@ -57,14 +64,14 @@ pub(crate) struct ConnectionBudget {
     has_warned: AtomicBool,
 }
 
-/// A request extension with the budget that the request's watchers count against.
-#[derive(Clone)]
-pub(crate) struct WatcherBudget(pub(crate) Arc<Semaphore>);
-
 impl ConnectionBudget {
     /// Creates the budgets of a connection. The budget for calls grows to fit the number of streams
     /// and the request size that the operator allows.
-    pub(crate) fn new(limits: &Limits, client: Option<SocketAddr>) -> Arc<Self> {
+    pub(crate) fn new(
+        limits: &Limits,
+        memory: &Arc<Memory>,
+        client: Option<SocketAddr>,
+    ) -> Arc<Self> {
         let streams = match limits.max_concurrent_streams {
             u32::MAX => 0,
             streams => streams as usize,
@@ -72,10 +79,10 @@ impl ConnectionBudget {
         let calls_bytes_max = CALLS_BYTES
             .max(streams.saturating_mul(2 * CALL_BYTES))
             .max(limits.message_bytes_max().saturating_mul(8))
-            .min(Semaphore::MAX_PERMITS);
+            .min(usize::MAX >> 3);
         Arc::new(Self {
             client,
-            calls: Arc::new(Semaphore::new(calls_bytes_max)),
+            account: Account::open(memory, calls_bytes_max),
             calls_bytes_max,
             response_bytes: AtomicUsize::new(0),
             stream_bytes: AtomicUsize::new(0),
@@ -92,9 +99,9 @@ impl ConnectionBudget {
         u32::try_from(self.calls_bytes_max / CALL_BYTES * 2).unwrap_or(u32::MAX)
     }
 
-    /// Returns the budget for the connection's watchers.
-    pub(super) fn watchers(&self) -> WatcherBudget {
-        WatcherBudget(self.calls.clone())
+    /// Returns the memory of the whole server.
+    pub(super) fn memory(&self) -> &Arc<Memory> {
+        self.account.memory()
     }
 
     /// Reserves the memory for a new call.
@@ -113,28 +120,34 @@ impl ConnectionBudget {
             reserved: Mutex::new(reserved),
             request_bytes: AtomicUsize::new(INCLUDED_BYTES),
             unanswered_bytes: AtomicUsize::new(0),
+            unsent_bytes: AtomicUsize::new(0),
+            writes: AtomicUsize::new(0),
+            sent: AtomicWaker::new(),
         }))
     }
 
-    fn reserve(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Status> {
-        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
-        let reserved = self.calls.clone().try_acquire_many_owned(bytes);
-        reserved.map_err(|_| {
-            if !self.has_warned.swap(true, Relaxed) {
-                tracing::warn!(
-                    remote = self.client.map(|client| client.to_string()),
-                    limit = self.calls_bytes_max,
-                    "rejecting calls because their connection has reached its memory limit; the \
-                     client may be leaking streams. If it needs this many, set \
-                     --max-concurrent-streams to their number"
-                );
-            }
-            Status::resource_exhausted(format!(
-                "the calls on this connection have reached their memory limit of {} MiB: close \
-                 unused streams, read pending responses or use more connections",
-                self.calls_bytes_max >> 20
-            ))
-        })
+    fn reserve(&self, bytes: usize) -> Result<Reserved, Status> {
+        self.account.reserve(bytes).map_err(|it| self.reject(it))
+    }
+
+    fn reject(&self, refusal: Refusal) -> Status {
+        if refusal == Refusal::Server {
+            return self.memory().reject("calls").into();
+        }
+        if !self.has_warned.swap(true, Relaxed) {
+            tracing::warn!(
+                remote = self.client.map(|client| client.to_string()),
+                limit = self.calls_bytes_max,
+                "rejecting calls because their connection has reached its memory limit; the \
+                 client may be leaking streams. If it needs this many, set \
+                 --max-concurrent-streams to their number"
+            );
+        }
+        Status::resource_exhausted(format!(
+            "the calls on this connection have reached their memory limit of {} MiB: close \
+             unused streams, read pending responses or use more connections",
+            self.calls_bytes_max >> 20
+        ))
     }
 
     /// Returns whether streams must pause.
@@ -169,11 +182,17 @@ impl ConnectionBudget {
 /// The memory of one call. It stays reserved until the call's last chunk has been written.
 pub(super) struct CallBudget {
     pub(super) connection: Arc<ConnectionBudget>,
-    reserved: Mutex<OwnedSemaphorePermit>,
+    reserved: Mutex<Reserved>,
     /// The size of the largest request so far. A stream keeps a buffer of this size.
     request_bytes: AtomicUsize,
     /// The number of bytes received since the last response chunk.
     unanswered_bytes: AtomicUsize,
+    /// The size of the chunks that have not been written completely.
+    unsent_bytes: AtomicUsize,
+    /// Changes whenever part of a chunk is written to the connection.
+    writes: AtomicUsize,
+    /// Is woken when the last chunk has been written.
+    sent: AtomicWaker,
 }
 
 impl CallBudget {
@@ -181,7 +200,8 @@ impl CallBudget {
     pub(super) fn hold_request(&self, bytes: usize) -> Result<(), Status> {
         let more = bytes.saturating_sub(self.request_bytes.load(Relaxed));
         if more > 0 {
-            self.reserved.lock().merge(self.connection.reserve(more)?);
+            let grown = self.reserved.lock().grow(more);
+            grown.map_err(|refusal| self.connection.reject(refusal))?;
             self.request_bytes.store(bytes, Relaxed);
         }
         Ok(())
@@ -192,9 +212,32 @@ impl CallBudget {
         self.unanswered_bytes.fetch_add(bytes, Relaxed) + bytes
     }
 
-    /// Reserves the memory for the first chunk of the response.
-    pub(super) fn first_chunk(self: &Arc<Self>, data: Bytes) -> Result<Chunk, Status> {
+    /// Returns the size of the chunks that wait for the client, and a number that changes whenever
+    /// the client takes a part of them.
+    pub(super) fn backlog(&self) -> (usize, usize) {
+        (self.unsent_bytes.load(Relaxed), self.writes.load(Relaxed))
+    }
+
+    /// Waits until all chunks have been written.
+    pub(super) fn poll_sent(&self, context: &Context<'_>) -> Poll<()> {
+        self.sent.register(context.waker());
+        match self.unsent_bytes.load(Relaxed) {
+            0 => Poll::Ready(()),
+            _ => Poll::Pending,
+        }
+    }
+
+    /// Reserves the memory for the first chunk of the response, which may be all of it. A stream
+    /// limits its memory before it produces a chunk.
+    pub(super) fn first_chunk(
+        self: &Arc<Self>,
+        data: Bytes,
+        is_all: bool,
+    ) -> Result<Chunk, Status> {
         let connection = &self.connection;
+        if is_all && data.len() > SMALL_RESPONSE_BYTES && !connection.memory().can_queue() {
+            return Err(connection.memory().reject("queues").into());
+        }
         let charge = if data.len() <= INCLUDED_BYTES {
             Charge::Included
         } else if connection.response_bytes.load(Relaxed) < RESPONSES_BYTES {
@@ -216,22 +259,32 @@ impl CallBudget {
 
     fn chunk(self: &Arc<Self>, data: Bytes, charge: Charge) -> Chunk {
         self.unanswered_bytes.store(0, Relaxed);
-        let call = self.clone();
-        Chunk { data, charge, call }
+        let bytes = data.len();
+        self.unsent_bytes.fetch_add(bytes, Relaxed);
+        Chunk {
+            data,
+            bytes,
+            charge,
+            call: self.clone(),
+            _queued: (bytes > INCLUDED_BYTES).then(|| self.connection.memory().queue(bytes)),
+        }
     }
 }
 
 /// Response data that counts against a budget until the HTTP/2 library has written and dropped it.
 pub(super) struct Chunk {
     data: Bytes,
+    /// The initial length of `data`.
+    bytes: usize,
     charge: Charge,
     call: Arc<CallBudget>,
+    _queued: Option<Queued>,
 }
 
 /// The budget that a chunk counts against.
 enum Charge {
     Included,
-    Calls { _reserved: OwnedSemaphorePermit },
+    Calls { _reserved: Reserved },
     Responses(usize),
     Streams(usize),
 }
@@ -247,6 +300,7 @@ impl Buf for Chunk {
 
     fn advance(&mut self, bytes: usize) {
         self.data.advance(bytes);
+        self.call.writes.fetch_add(1, Relaxed);
         if matches!(self.charge, Charge::Streams(_)) {
             self.call.connection.stream_writes.fetch_add(1, Relaxed);
         }
@@ -261,6 +315,9 @@ impl Drop for Chunk {
             Charge::Streams(bytes) => connection.stream_bytes.fetch_sub(bytes, Relaxed),
             Charge::Included | Charge::Calls { .. } => 0,
         };
+        if self.call.unsent_bytes.fetch_sub(self.bytes, Relaxed) == self.bytes {
+            self.call.sent.wake();
+        }
     }
 }
 
@@ -278,7 +335,7 @@ mod tests {
             keepalive_interval: None,
             keepalive_timeout: Duration::MAX,
         };
-        let budget = ConnectionBudget::new(&limits, None);
+        let budget = ConnectionBudget::new(&limits, &Memory::unlimited(), None);
         let request = Request::post("/").header("token", "t".repeat(header_bytes));
         let request = request.body(()).unwrap();
         let admitted = std::iter::from_fn(|| budget.admit(&request).ok());

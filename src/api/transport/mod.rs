@@ -21,7 +21,8 @@ pub(crate) mod write_buffer;
 
 use super::limits::Limits;
 use super::origin::Origin;
-use budget::{ConnectionBudget, WatcherBudget};
+use crate::memory::{Account, Memory};
+use budget::ConnectionBudget;
 use bytes::Bytes;
 use futures_util::future::{Either, Ready};
 use futures_util::{FutureExt, Stream, StreamExt};
@@ -96,12 +97,22 @@ impl ConnectionService for Routes {
 }
 
 /// Serves connections with the given limits.
-pub struct Transport(Limits);
+pub struct Transport(Limits, Arc<Memory>);
 
 impl Transport {
     /// Creates a transport with `limits`.
     pub fn new(limits: &Limits) -> Self {
-        Self(*limits)
+        Self::within(limits, &Memory::unlimited())
+    }
+
+    /// Creates a transport whose connections count against `memory`.
+    pub(crate) fn within(limits: &Limits, memory: &Arc<Memory>) -> Self {
+        Self(*limits, memory.clone())
+    }
+
+    /// Returns the limits of the transport.
+    pub(crate) fn limits(&self) -> Limits {
+        self.0
     }
 
     /// Serves connections until the stream ends or `stopped` completes. Open connections then
@@ -118,11 +129,11 @@ impl Transport {
             // refused immediately.
             let mut connections = pin!(connections.take_until(stopped));
             while let Some(connection) = connections.next().await {
-                let (service, limits) = (service.clone(), self.0);
+                let (service, limits, memory) = (service.clone(), self.0, self.1.clone());
                 let mut stopping = stopping.clone();
                 tokio::spawn(async move {
                     if let Err(error) =
-                        serve_connection(connection, service, &limits, &mut stopping).await
+                        serve_connection(connection, service, &limits, &memory, &mut stopping).await
                     {
                         tracing::debug!(error, "connection failed");
                     }
@@ -140,6 +151,7 @@ async fn serve_connection(
     mut connection: Connection,
     mut service: impl ConnectionService,
     limits: &Limits,
+    memory: &Arc<Memory>,
     stopping: &mut watch::Receiver<bool>,
 ) -> Result<(), StdError> {
     let origin = Arc::new(connection.origin().clone());
@@ -148,21 +160,21 @@ async fn serve_connection(
         is_http2 = begun => is_http2??,
         _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
     };
-    let budget = ConnectionBudget::new(limits, origin.peer);
-    let watchers = budget.watchers();
+    let budget = ConnectionBudget::new(limits, memory, origin.peer);
+    let account = budget.account.clone();
     if is_http2 {
         let calls = move |request: Request<RequestBody>| match service.try_inline(request, &origin)
         {
             Either::Left(responding) => Dispatch::Short(responding),
             Either::Right(request) if is_grpc(request.headers()) => {
-                let responding = call_service(&mut service, &origin, &watchers, request);
+                let responding = call_service(&mut service, &origin, &account, request);
                 Dispatch::Long(Either::Left(responding))
             }
             Either::Right(request) => {
                 let (head, body) = request.into_parts();
                 let (body, rest) = drain::lend(body);
                 let request = Request::from_parts(head, body);
-                let responding = call_service(&mut service, &origin, &watchers, request);
+                let responding = call_service(&mut service, &origin, &account, request);
                 Dispatch::Long(Either::Right(Box::pin(async move {
                     let response = responding.await;
                     rest.drain(drain::HTTP2_BYTES_MAX).await;
@@ -185,7 +197,7 @@ async fn serve_connection(
             deadline.limit(call_service(
                 &mut service.clone(),
                 &origin,
-                &watchers,
+                &account,
                 request,
             ))
         });
@@ -226,7 +238,7 @@ async fn serve_connection(
 fn call_service<S: ConnectionService, B>(
     service: &mut S,
     origin: &Arc<Origin>,
-    watchers: &WatcherBudget,
+    account: &Arc<Account>,
     request: Request<B>,
 ) -> impl Future<Output = Response<S::Body>> + use<S, B>
 where
@@ -235,7 +247,7 @@ where
 {
     let mut request = request.map(Body::new);
     request.extensions_mut().insert(origin.clone());
-    request.extensions_mut().insert(watchers.clone());
+    request.extensions_mut().insert(account.clone());
     service.call(request).map(|Ok(response)| response)
 }
 
@@ -265,7 +277,8 @@ mod tests {
             let mut client = TcpStream::connect(address).await.unwrap();
             client.write_all(said.as_bytes()).await.unwrap();
             let connection = connections.next().await.unwrap();
-            let speaking = serve_connection(connection, Routes::default(), &limits, &mut stopping);
+            let (routes, memory) = (Routes::default(), Memory::unlimited());
+            let speaking = serve_connection(connection, routes, &limits, &memory, &mut stopping);
             let spoken = tokio::time::timeout(IDLE_MAX / 2, speaking).await;
             assert!(spoken.is_ok(), "{said:?}");
         }

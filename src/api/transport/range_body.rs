@@ -10,7 +10,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use http_body::Frame;
 use std::convert::Infallible;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use tonic::body::Body;
 use tonic::codegen::http::Response;
 
@@ -70,8 +70,11 @@ impl http_body::Body for RangeBody {
 
     fn poll_frame(
         mut self: Pin<&mut Self>,
-        _: &mut Context<'_>,
+        context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        if let Self::Begin(range) | Self::Rest(range) = &mut *self {
+            ready!(range.poll_ready(context));
+        }
         let (mut range, is_first) = match std::mem::replace(&mut *self, Self::Over) {
             Self::Begin(range) => (range, true),
             Self::Rest(range) => (range, false),

@@ -13,10 +13,18 @@ use http_body::Body;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use tokio::time::{Sleep, sleep_until};
+use std::time::Duration;
+use tokio::time::{Sleep, sleep, sleep_until};
 use tonic::Status;
 use tonic::codegen::StdError;
 use tonic::codegen::http::Response;
+
+/// How long a response may make no progress while other clients need its memory.
+const STALL_TIMEOUT: Duration = Duration::from_secs(5);
+/// A response with less unsent data than this is not worth aborting.
+const STALL_BYTES_MIN: usize = 16 << 10;
+/// A response that ends with more unsent data than this is watched until it has been written.
+const WATCHED_BYTES_MIN: usize = 64 << 10;
 
 /// An accepted call's stream and limits.
 pub(super) struct Responder {
@@ -89,7 +97,10 @@ where
             self.sending = (!is_all).then(|| BodyWriter::new(stream, body, is_grpc));
         }
         match &mut self.sending {
-            Some(sending) => sending.advance(budget, context),
+            Some(sending) => match sending.advance(budget, context) {
+                Poll::Pending => sending.poll_stalled(budget, context).map(Ok),
+                done => done,
+            },
             None => Poll::Ready(Ok(())),
         }
     }
@@ -120,6 +131,10 @@ struct BodyWriter<B> {
     is_first: bool,
     /// The wait for the connection's backlog to shrink.
     pause: Option<BoxFuture<'static, ()>>,
+    /// Whether the whole response has been passed to the stream.
+    is_queued: bool,
+    /// The timer for the next check for progress, and the progress at the last one.
+    stall: Option<(Pin<Box<Sleep>>, usize)>,
 }
 
 impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
@@ -131,10 +146,54 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
             data: None,
             is_first: true,
             pause: None,
+            is_queued: false,
+            stall: None,
         }
     }
 
     fn advance(
+        &mut self,
+        budget: &Arc<CallBudget>,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<(), h2::Error>> {
+        if !self.is_queued {
+            ready!(self.queue(budget, context))?;
+            self.is_queued = true;
+            if budget.backlog().0 <= WATCHED_BYTES_MIN {
+                return Poll::Ready(Ok(()));
+            }
+        }
+        budget.poll_sent(context).map(Ok)
+    }
+
+    /// Resets the stream and completes if the client has stopped reading while other clients need
+    /// the memory.
+    fn poll_stalled(&mut self, budget: &CallBudget, context: &mut Context<'_>) -> Poll<()> {
+        loop {
+            let (unsent_bytes, progress) = budget.backlog();
+            if unsent_bytes < STALL_BYTES_MIN {
+                return Poll::Pending;
+            }
+            let start = || (Box::pin(sleep(STALL_TIMEOUT)), progress);
+            let (timer, before) = self.stall.get_or_insert_with(start);
+            ready!(timer.poll_unpin(context));
+            let connection = &budget.connection;
+            if *before == progress && connection.memory().is_contended() {
+                connection.memory().record_abort(connection.client);
+                // Clients see RESOURCE_EXHAUSTED for a response of known size, and else INTERNAL,
+                // after which etcd's clients resume a watch.
+                self.stream.send_reset(match self.body.size_hint().upper() {
+                    Some(_) => Reason::ENHANCE_YOUR_CALM,
+                    None => Reason::INTERNAL_ERROR,
+                });
+                return Poll::Ready(());
+            }
+            self.stall = None;
+        }
+    }
+
+    /// Passes the body to the stream.
+    fn queue(
         &mut self,
         budget: &Arc<CallBudget>,
         context: &mut Context<'_>,
@@ -174,7 +233,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 }
             };
             match frame.into_data() {
-                Ok(data) if self.is_first => match budget.first_chunk(data) {
+                Ok(data) if self.is_first => match budget.first_chunk(data, self.has_all_data()) {
                     Ok(chunk) => self.data = Some(chunk),
                     Err(status) => {
                         return Poll::Ready(self.abort(&status, Reason::ENHANCE_YOUR_CALM));
@@ -192,18 +251,26 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
     /// Ends the response early with `status`. If the client would not understand a status or is not
     /// reading, or a message may be half sent, this resets the stream instead.
     fn abort(&mut self, status: &Status, reason: Reason) -> Result<(), h2::Error> {
-        if self.is_grpc && self.data.is_none() && self.pause.is_none() {
+        let is_reading = self.pause.is_none() && !self.is_queued;
+        if self.is_grpc && self.data.is_none() && is_reading {
             return self.stream.send_trailers(trailers(status));
         }
         self.stream.send_reset(reason);
         Ok(())
     }
 
-    /// Waits until the connection may buffer another chunk of this body.
+    /// Returns whether only the trailers of the body are left.
+    fn has_all_data(&self) -> bool {
+        self.body.size_hint().upper() == Some(0)
+    }
+
+    /// Waits until the connection and the server may buffer another chunk of this body.
     fn poll_backlog(&mut self, budget: &CallBudget, context: &mut Context<'_>) -> Poll<()> {
         let connection = &budget.connection;
-        if !self.is_first && connection.is_backlogged() && self.body.size_hint().upper() != Some(0)
-        {
+        if !self.is_first && connection.memory().is_tight() && !self.has_all_data() {
+            ready!(budget.poll_sent(context));
+        }
+        if !self.is_first && connection.is_backlogged() && !self.has_all_data() {
             let drained = || connection.clone().drained().boxed();
             ready!(self.pause.get_or_insert_with(drained).poll_unpin(context));
         }

@@ -85,8 +85,9 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
             // The write fails if the terminal is gone, and there is nowhere to report that.
             let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
         }
-        NodeSettings::validate(&layers, &mut Settings::validate(&layers)?)?;
-        Extras::validate(&layers)?;
+        let mut settings = Settings::validate(&layers)?;
+        NodeSettings::validate(&layers, &mut settings)?;
+        Extras::validate(&layers, &settings)?;
         return print_config(&layers, args.output.unwrap_or(Format::Yaml));
     }
     logging::start(&log)?;
@@ -95,7 +96,8 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
     }
     let mut settings = Settings::validate(&layers)?;
     let node = NodeSettings::validate(&layers, &mut settings)?;
-    serve(&settings, None, node, Extras::validate(&layers)?).await
+    let extras = Extras::validate(&layers, &settings)?;
+    serve(&settings, None, node, extras).await
 }
 
 fn print_config(layers: &Layers, format: Format) -> Result<()> {

@@ -512,7 +512,7 @@ impl EtcdConfig {
             tracing::warn!(problem = warning, "check the configuration");
         }
         let mut settings = Settings::validate(layers)?;
-        let extras = Extras::validate(layers)?;
+        let extras = Extras::validate(layers, &settings)?;
         let registry = self
             .discovery
             .registry(&layers.get("initial-cluster").text)?;

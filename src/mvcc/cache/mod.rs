@@ -399,6 +399,19 @@ impl Fill {
         inner.shrink(capacity_bytes);
     }
 
+    /// Loads the blobs of `items` that the cache has, whatever the revision of `items`.
+    pub fn take_blobs(&self, items: &mut [Item]) {
+        let inner = self.cache.inner.read();
+        for (key, current) in items.iter_mut() {
+            if let Some(blob) = current.value.unloaded()
+                && let Some(Some(cached)) = inner.get(key)
+                && cached.value.blob() == Some(blob)
+            {
+                current.value = cached.value;
+            }
+        }
+    }
+
     /// Adds the loaded blobs of `items` to the keys that are cached with those blobs. A blob never
     /// changes, so the revision of `items` does not matter.
     pub fn add_blobs(&self, items: &[Item]) {

@@ -11,6 +11,7 @@ use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::etcdserverpb::AlarmType;
 use crate::store::disk::spare_bytes;
 use crate::store::{StoreError, Usage};
+use futures_util::FutureExt;
 use futures_util::future::Either;
 use rustix::fs::{StatVfs, statvfs};
 use std::time::Duration;
@@ -31,9 +32,10 @@ impl Instance {
         &self,
         request: Request,
     ) -> impl Future<Output = Result<Response>> + Send + use<'_> {
+        let entry = self.entry_of(&request);
         let call = Call::new(self.caller.clone(), request);
         let cost = call.request.cost();
-        match self.check(&call, cost) {
+        let response = match self.check(&call, cost) {
             Ok(()) if self.has_space(cost) => Either::Left(self.inner.sequencer.submit(call)),
             // Box the slow path, or its state would enlarge the future of every request.
             checked => Either::Right(Box::pin(async move {
@@ -48,7 +50,12 @@ impl Instance {
                 drop(reservation);
                 self.inner.sequencer.submit(call).await
             })),
-        }
+        };
+        response.inspect(|result| {
+            if let Some(mut entry) = entry {
+                entry.finish(result);
+            }
+        })
     }
 
     /// Applies the rate limit and validates the request.

@@ -34,6 +34,7 @@ impl Instance {
             inner: self.inner.clone(),
             caller: self.caller(credentials).await?,
             is_counted: false,
+            remote: None,
         })
     }
 
@@ -72,6 +73,7 @@ impl Instance {
             inner: self.inner.clone(),
             caller,
             is_counted: false,
+            remote: None,
         }
     }
 
@@ -151,7 +153,7 @@ impl Instance {
     }
 
     /// Rejects a caller that may not change server-wide state.
-    pub(super) async fn check_operator(&self) -> Result<()> {
+    pub(crate) async fn check_operator(&self) -> Result<()> {
         match self.inner.options.is_tenant && self.caller != Caller::Server {
             true => Err(Error::TenantDenied),
             false => self.check_admin().await,
@@ -254,7 +256,16 @@ impl Instance {
     ///
     /// Fails if the caller lacks permission, the change is invalid, a limit is exceeded or the
     /// commit fails.
-    pub async fn change_auth(&self, mut change: Change) -> Result<ResponseHeader> {
+    pub async fn change_auth(&self, change: Change) -> Result<ResponseHeader> {
+        let entry = self.entry_of_change(&change);
+        let result = self.submit_change(change).await;
+        if let Some(mut entry) = entry {
+            entry.finish_change(&result);
+        }
+        result
+    }
+
+    async fn submit_change(&self, mut change: Change) -> Result<ResponseHeader> {
         let added_bytes = added_bytes(&change);
         self.check_rate(added_bytes)?;
         // As in etcd, users can be added to a full keyspace. Tenants are the exception, or they

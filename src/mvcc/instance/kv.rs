@@ -2,17 +2,17 @@
 
 use super::{Inner, Instance, unexpected_response};
 use crate::error::{Error, Result};
+use crate::memory::{ReadSlots, Reservation};
 use crate::mvcc::auth::Need;
 use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::{AuthState, KeyRange, State, lookup};
 use crate::mvcc::maintenance::compaction;
-use crate::mvcc::offload::offload;
 use crate::mvcc::overlay::Overlay;
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::read::Cursor;
-use crate::mvcc::read::deferred::{self, DeferredBlobs};
+use crate::mvcc::read::deferred;
 use crate::mvcc::read::encoded_range::{EncodedRange, RangeOutput};
-use crate::mvcc::read::range_stream::RangeChunks;
+use crate::mvcc::read::range_stream::{RangeChunks, STREAM_BYTES};
 use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Request, Response};
 use crate::mvcc::{read, txn};
@@ -37,6 +37,29 @@ enum Admitted {
     Stored,
 }
 
+/// The state of a read across its attempts.
+struct Attempts {
+    memory: Reservation,
+    /// The number of attempts whose revision was compacted.
+    compacted: usize,
+}
+
+impl Attempts {
+    /// Prepares another attempt after `error`, or returns that error. A read of the current revision
+    /// starts again if it is compacted: etcd reads from one snapshot and never fails such a read.
+    async fn retry(&mut self, error: Error, has_revision: bool) -> Result<()> {
+        match error {
+            Error::MemoryLimit => self.memory.wait().await,
+            Error::Compacted if !has_revision && self.compacted < RESTARTS_MAX => {
+                self.compacted += 1;
+                self.memory.restart();
+                Ok(())
+            }
+            error => Err(error),
+        }
+    }
+}
+
 impl Instance {
     /// Reads a key or a range. A cached key is read immediately, before the future is first polled.
     ///
@@ -57,104 +80,158 @@ impl Instance {
             Some(result) => Either::Left(ready(result)),
             // Box the slow path, or its state would enlarge the future of every read.
             None => Either::Right(Box::pin(async move {
-                let rules = self.authorize_cached_read(admitted?, &request).await?;
-                let (cursor, newest) = self.cursor(&request, rules).await?;
+                let (cursor, newest) = self.admitted_cursor(admitted?, &request).await?;
                 let is_cached = cursor.cached_snapshot().is_some_and(Snapshot::has_values);
                 if is_cached || !self.inner.store.is_on_disk() {
                     return self.read_range(cursor, &request, newest).await;
                 }
-                // Disk reads block, and would stall the other requests of this task.
+                // Disk reads block, and would stall the other requests of this thread.
                 let instance = self.clone();
-                offload(async move { instance.read_range(cursor, &request, newest).await }).await
+                let read = async move { instance.read_range(cursor, &request, newest).await };
+                self.inner.resources.disk.run(read).await
             })),
         }
     }
 
-    /// Reads a range that may be large. A cached range, or a large one on a local disk, is returned
-    /// in a form that can be encoded incrementally.
+    /// Reads a range that may be large. A large result is returned in a form that can be encoded
+    /// incrementally.
     ///
     /// # Errors
     ///
     /// Fails for the same reasons as [`range`](Self::range).
     pub async fn list(&self, request: RangeRequest) -> Result<RangeOutput> {
-        let rules = self
-            .authorize_cached_read(self.admit_read(&request)?, &request)
-            .await?;
-        let (mut cursor, newest) = self.cursor(&request, rules).await?;
-        let header = self.header_at(newest);
-        let known = cursor.cached_snapshot();
-        if let Some(encoded) = known.and_then(|known| EncodedRange::new(&request, header, known)) {
-            return Ok(RangeOutput::Listing(encoded));
-        }
-        match self.list_from(&mut cursor, &request, newest).await {
-            Err(Error::Compacted) if request.revision <= 0 => {
-                let (cursor, newest) = self.cursor(&request, None).await?;
-                let response = self.read_range(cursor, &request, newest).await?;
-                Ok(RangeOutput::Whole(response))
+        // The caller cannot wait for blobs, so only those on a local disk can be read later.
+        let may_defer = self.inner.store.is_on_disk();
+        self.list_with(request, None, may_defer).await
+    }
+
+    /// Like [`list`](Self::list), on the threads for long work, for the connection with `slots`. The
+    /// caller must call [`EncodedRange::poll_ready`] before it encodes a chunk.
+    pub(crate) async fn list_for(
+        self,
+        request: RangeRequest,
+        slots: ReadSlots,
+    ) -> Result<RangeOutput> {
+        let threads = self.inner.resources.long.clone();
+        let list = async move { self.list_with(request, Some(slots), true).await };
+        threads.run(list).await
+    }
+
+    async fn list_with(
+        &self,
+        request: RangeRequest,
+        slots: Option<ReadSlots>,
+        may_defer: bool,
+    ) -> Result<RangeOutput> {
+        let mut attempts = self.attempts(slots);
+        let mut admitted = self.admit_read(&request)?;
+        loop {
+            let (cursor, newest) = self.admitted_cursor(admitted, &request).await?;
+            let memory = &mut attempts.memory;
+            let listed = self.list_from(cursor, &request, newest, memory, may_defer);
+            match listed.await {
+                Ok(RangeOutput::Listing(range)) => {
+                    return Ok(RangeOutput::Listing(range.holding(attempts.memory)));
+                }
+                Err(error) => attempts.retry(error, request.revision > 0).await?,
+                whole => return whole,
             }
-            listed => listed,
+            admitted = self.source_of(&request);
         }
     }
 
     /// Builds a range response from a cursor, and defers the reading of its blobs if they are large.
     async fn list_from(
         &self,
-        cursor: &mut Cursor<'_>,
+        mut cursor: Cursor<'_>,
         request: &RangeRequest,
         newest: i64,
+        memory: &mut Reservation,
+        may_defer: bool,
     ) -> Result<RangeOutput> {
-        let Inner { store, layout, .. } = &*self.inner;
-        let mut selection = read::select(cursor, request, newest).await?;
-        self.complete(&mut selection.response.header);
-        if !request.keys_only
-            && deferred::is_worthwhile(&selection.items)
-            && let Some(view) = cursor.local_view().await?
-        {
-            let blobs = DeferredBlobs::new(store.clone(), layout.clone(), view);
-            match EncodedRange::deferred(selection, blobs) {
-                Ok(encoded) => return Ok(RangeOutput::Listing(encoded)),
-                Err(too_large) => selection = *too_large,
-            }
+        let Inner {
+            store,
+            layout,
+            resources,
+            ..
+        } = &*self.inner;
+        let (header, known) = (self.header_at(newest), cursor.cached_snapshot());
+        if let Some(encoded) = known.and_then(|known| EncodedRange::new(request, header, known)) {
+            memory.add_cached(encoded.left_bytes())?;
+            return Ok(RangeOutput::Listing(encoded));
         }
-        let response = read::respond(cursor, request, selection).await?;
-        Ok(RangeOutput::Whole(response))
+        let mut selection = read::select(&mut cursor, request, newest, memory).await?;
+        self.complete(&mut selection.response.header);
+        let at_once_max = resources.memory.share_bytes() / 8;
+        let deferred = deferred::memory_if_worthwhile(&selection.items, at_once_max);
+        if let Some(bytes) = deferred.filter(|_| may_defer) {
+            memory.add(bytes)?;
+            let (revision, view) = (cursor.revision(), cursor.view_of_blobs().await?);
+            let source = deferred::Source::new(store.clone(), layout.clone(), revision, view);
+            let source = Some((source, resources.long.clone()));
+            return EncodedRange::of(selection, source).map(RangeOutput::Listing);
+        }
+        read::load_values(&cursor, &mut selection.items, memory).await?;
+        match memory.is_large() {
+            true => EncodedRange::of(selection, None).map(RangeOutput::Listing),
+            false => Ok(RangeOutput::Whole(selection.into_response())),
+        }
     }
 
-    /// Builds a range response from a cursor. A read of the current revision restarts if it is
-    /// compacted: etcd reads from one snapshot and never fails such a read.
+    /// Builds a range response from a cursor, or from further ones if the read must start again.
     async fn read_range<'a>(
         &'a self,
         mut cursor: Cursor<'a>,
         request: &RangeRequest,
         mut newest: i64,
     ) -> Result<RangeResponse> {
-        let mut restarts = 0;
+        let mut attempts = self.attempts(None);
         let mut response = loop {
-            match read::range(cursor, request, newest).await {
-                Err(Error::Compacted) if request.revision <= 0 && restarts < RESTARTS_MAX => {
-                    restarts += 1;
-                    (cursor, newest) = Box::pin(self.cursor(request, None)).await?;
-                }
-                result => break result?,
+            match read::range(cursor, request, newest, &mut attempts.memory).await {
+                Ok(response) => break response,
+                Err(error) => Box::pin(attempts.retry(error, request.revision > 0)).await?,
             }
+            let again = self.admitted_cursor(self.source_of(request), request);
+            (cursor, newest) = Box::pin(again).await?;
         };
         self.complete(&mut response.header);
         Ok(response)
     }
 
+    fn attempts(&self, slots: Option<ReadSlots>) -> Attempts {
+        Attempts {
+            memory: Reservation::new(&self.inner.resources.memory, slots),
+            compacted: 0,
+        }
+    }
+
     /// Validates and rate-limits a read, and decides where to serve it from.
     fn admit_read(&self, request: &RangeRequest) -> Result<Admitted> {
         txn::check_range(request)?;
-        let Inner { publisher, .. } = &*self.inner;
         self.inner.stats.ranges.add(1);
         self.check_token()?;
         self.check_rate(0)?;
+        Ok(self.source_of(request))
+    }
+
+    fn source_of(&self, request: &RangeRequest) -> Admitted {
         // Counts are kept even if the cache holds no items.
-        let is_cached = publisher.cache.is_enabled() || read::items_wanted(request) == 0;
-        Ok(match is_cached && self.is_newest(request) {
+        let cache = &self.inner.publisher.cache;
+        let is_cached = cache.is_enabled() || read::items_wanted(request) == 0;
+        match is_cached && self.is_newest(request) {
             true => Admitted::Cached(self.known_state(request.serializable)),
             false => Admitted::Stored,
-        })
+        }
+    }
+
+    /// Authorizes an admitted read. Returns its cursor, and the current revision of its source.
+    async fn admitted_cursor(
+        &self,
+        admitted: Admitted,
+        request: &RangeRequest,
+    ) -> Result<(Cursor<'static>, i64)> {
+        let rules = self.authorize_cached_read(admitted, request).await?;
+        self.cursor(request, rules).await
     }
 
     /// Waits until the cache is recent enough for the read and authorizes the caller. Returns the
@@ -282,6 +359,7 @@ impl Instance {
         let store = self.inner.store.clone();
         let cursor = Cursor::open(store, layout.clone(), view, &state, range, request.revision);
         let count_loader = self.inner.count_loader.clone();
+        let cursor = cursor.sharing_blobs(publisher.cache.fill_counts());
         Ok((
             cursor.filling(fill).counted_by(count_loader, wanted),
             state.revision,
@@ -298,7 +376,16 @@ impl Instance {
         &self,
         request: RangeRequest,
     ) -> Result<impl Stream<Item = Result<RangeResponse>> + Send + 'static> {
-        let admitted = self.admit_read(&request)?;
+        self.range_stream_for(request, None).await
+    }
+
+    /// Like [`range_stream`](Self::range_stream), for the connection with `slots`.
+    pub(crate) async fn range_stream_for(
+        &self,
+        request: RangeRequest,
+        slots: Option<ReadSlots>,
+    ) -> Result<impl Stream<Item = Result<RangeResponse>> + Send + use<>> {
+        self.admit_read(&request)?;
         if read::has_custom_order(&request) {
             return Err(Error::Unsupported(
                 "RangeStream does not support custom sort orders",
@@ -309,10 +396,13 @@ impl Instance {
                 "RangeStream does not support revision filters",
             ));
         }
-        let rules = self.authorize_cached_read(admitted, &request).await?;
-        let (cursor, newest) = self.cursor(&request, rules).await?;
+        let resources = &self.inner.resources;
+        let mut memory = Reservation::new(&resources.memory, slots);
+        memory.wait_for(STREAM_BYTES).await?;
+        let admitted = self.source_of(&request);
+        let (cursor, newest) = self.admitted_cursor(admitted, &request).await?;
         let chunks = RangeChunks::new(cursor, request, self.header_at(newest));
-        Ok(chunks.into_stream())
+        Ok(chunks.into_stream(&resources.long, memory))
     }
 
     /// Writes a key. Like all writes, it is queued before the future is first polled.
@@ -401,6 +491,7 @@ impl Instance {
         } else if is_cached {
             is_cached = self.newest().await?.is_some();
         }
+        let mut attempts = self.attempts(None);
         for _ in 0..CACHED_ATTEMPTS {
             if !is_cached {
                 break;
@@ -410,44 +501,52 @@ impl Instance {
             if is_serializable {
                 base.consistency = Consistency::Serializable;
             }
-            let mut overlay = Overlay::new(base, state);
-            match self.run_read_txn(&mut overlay, &request).await {
+            let overlay = Overlay::new(base, state);
+            match self.run_read_txn(overlay, &request, &mut attempts).await {
                 // The cache advanced during the transaction.
                 Err(Error::Store(StoreError::ViewExpired)) => {}
                 Err(Error::Compacted) if !has_revision => {}
-                outcome => {
-                    self.inner.stats.count(&overlay.tally);
-                    return outcome;
-                }
+                Err(Error::MemoryLimit) => attempts.memory.wait().await?,
+                outcome => return outcome,
             }
         }
-        let mut restarts = 0;
         loop {
             let (view, state) = self.view(is_serializable).await?;
             let base = Base::from_view(view, publisher.clone(), layout.clone(), state);
-            let mut overlay = Overlay::new(base, state);
-            match self.run_read_txn(&mut overlay, &request).await {
-                Err(Error::Compacted) if !has_revision && restarts < RESTARTS_MAX => {
-                    restarts += 1;
-                }
-                outcome => {
-                    self.inner.stats.count(&overlay.tally);
-                    return outcome;
-                }
+            let overlay = Overlay::new(base, state);
+            match self.run_read_txn(overlay, &request, &mut attempts).await {
+                Err(error) => attempts.retry(error, has_revision).await?,
+                response => return response,
             }
         }
     }
 
+    /// Makes one attempt at a read-only transaction.
     async fn run_read_txn(
         &self,
-        overlay: &mut Overlay,
+        mut overlay: Overlay,
         request: &TxnRequest,
+        attempts: &mut Attempts,
     ) -> Result<TxnResponse> {
         overlay.options.resume_from = Some(self.inner.store.clone());
-        authorize::check_reads(overlay, &self.caller, request).await?;
-        let result = txn::txn(overlay, request).await?;
-        overlay.check_response_size()?;
-        Ok(result)
+        overlay.options.count_loader = Some(self.inner.count_loader.clone());
+        authorize::check_reads(&mut overlay, &self.caller, request).await?;
+        attempts.memory.restart();
+        let memory = std::mem::replace(&mut attempts.memory, Reservation::up_to(0));
+        overlay.memory = Some(memory);
+        let result = txn::txn(&mut overlay, request).await;
+        if let Some(memory) = overlay.memory.take() {
+            attempts.memory = memory;
+        }
+        let result = result.and_then(|response| overlay.check_response_size().map(|()| response));
+        let may_be_repeated = matches!(
+            result,
+            Err(Error::Store(StoreError::ViewExpired) | Error::Compacted | Error::MemoryLimit)
+        );
+        if !may_be_repeated {
+            self.inner.stats.count(&overlay.tally);
+        }
+        result
     }
 
     /// Compacts the history before a revision. With `physical`, waits until it has been deleted.

@@ -195,6 +195,12 @@ impl Instance {
     }
 
     async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
+        let instance = self.clone();
+        let hashing = async move { instance.read_hash(revision, view, with_leases).await };
+        self.inner.resources.long.run(hashing).await
+    }
+
+    async fn read_hash(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
         let Inner { store, layout, .. } = &*self.inner;
         let mut views = Views::begin(store, layout, view).await?;
         let mut in_progress = None;
@@ -291,8 +297,10 @@ impl Instance {
             term: self.inner.leadership.borrow().term,
             member_id: self.inner.member_id,
         };
+        let (store, layout, scratch) = (store.clone(), layout.clone(), options.scratch.clone());
+        let saving = async move { snapshot::save(&store, &layout, &about, &scratch).await };
         Ok(SnapshotFile {
-            file: snapshot::save(store, layout, &about, &options.scratch).await?,
+            file: self.inner.resources.long.run(saving).await?,
             _permits: permits,
         })
     }

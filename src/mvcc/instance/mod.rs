@@ -1,6 +1,7 @@
 //! An instance: one etcd keyspace, with the operations that the API layer calls.
 
 mod admission;
+pub(crate) mod audit;
 mod auth;
 pub mod corruption_check;
 mod kv;
@@ -16,6 +17,7 @@ pub use maintenance::{InstanceStatus, SnapshotFile};
 pub use observe::Observation;
 pub use options::{Advertised, Options};
 
+use super::Resources;
 use super::cluster::registry::Registration;
 use super::keyspace::background::with_shutdown_timeout;
 use super::keyspace::lookup;
@@ -33,6 +35,7 @@ use super::write::forward;
 use super::write::queue::{Handle, QueueSlots, Taken};
 use super::write::request::Response;
 use crate::error::{Error, Result};
+use crate::memory::Account;
 use crate::mvcc::auth::{Caller, Credentials, Passwords, Tokens};
 use crate::mvcc::keyspace::{Layout, State};
 use crate::mvcc::stats::Stats;
@@ -67,6 +70,8 @@ pub struct Instance {
     caller: Caller,
     /// Whether this handle's operations belong to a request that has already passed the rate limit.
     is_counted: bool,
+    /// The connection that the audit log names for this handle's requests.
+    remote: Option<Arc<audit::Remote>>,
 }
 
 struct Inner {
@@ -74,6 +79,7 @@ struct Inner {
     store: Store,
     layout: Layout,
     options: Options,
+    resources: Resources,
     cluster_id: u64,
     member_id: u64,
     leadership: state_watch::Receiver<Leadership>,
@@ -207,11 +213,11 @@ impl Instance {
         self.watch_within(credentials, None, requests)
     }
 
-    /// Like [`Instance::watch`], but the watchers also count against `budget`, in bytes.
+    /// Like [`Instance::watch`], but the watchers also count against `account`.
     pub(crate) fn watch_within(
         &self,
         credentials: Option<Credentials>,
-        budget: Option<Arc<Semaphore>>,
+        account: Option<Arc<Account>>,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
     ) -> impl Stream<Item = Result<WatchOutput>> + Send + 'static {
         let inner = &self.inner;
@@ -245,7 +251,7 @@ impl Instance {
                 (request, permitted)
             }
         });
-        watch::serve_within(context, budget, requests)
+        watch::serve_within(context, account, requests)
     }
 
     /// Returns the instance's name.
@@ -256,6 +262,19 @@ impl Instance {
     /// Returns the store that holds the instance.
     pub fn store(&self) -> &Store {
         &self.inner.store
+    }
+
+    /// Returns the resources that this instance shares with the server's others.
+    pub(crate) fn resources(&self) -> &Resources {
+        &self.inner.resources
+    }
+
+    /// Returns the name of the user that this handle acts for, if it has authenticated.
+    pub(crate) fn user_name(&self) -> Option<&Arc<str>> {
+        match &self.caller {
+            Caller::User { name, .. } => Some(name),
+            _ => None,
+        }
     }
 
     /// Returns a random ID that is unique to this open of the instance.

@@ -3,6 +3,7 @@
 use super::open::{self, Identity};
 use super::{ELECTION_GRACE, Inner, Instance, Options, corruption_check, members, observe};
 use crate::error::{Error, Result};
+use crate::mvcc::Resources;
 use crate::mvcc::auth::{Caller, Passwords, Tokens};
 use crate::mvcc::cache::Cache;
 use crate::mvcc::cluster::registry::Registration;
@@ -45,6 +46,7 @@ struct Loaded {
     publisher: Arc<Publisher>,
     deletion: Deletion,
     overrides: Overrides,
+    resources: Resources,
 }
 
 /// The ends of an instance's channels that its background tasks own.
@@ -64,7 +66,17 @@ impl Instance {
     /// Fails if the store cannot be read or written, or the instance's records are corrupt or in an
     /// unsupported format.
     pub async fn open(store: Store, name: &str, options: Options) -> Result<Self> {
-        let instance = Self::open_for_replay(store, name, options).await?;
+        Self::open_with(store, name, options, Resources::default()).await
+    }
+
+    /// Like [`open`](Self::open), with the resources of a server.
+    pub(crate) async fn open_with(
+        store: Store,
+        name: &str,
+        options: Options,
+        resources: Resources,
+    ) -> Result<Self> {
+        let instance = Self::start(store, name, options, resources).await?;
         let inner = &instance.inner;
         let job = inner.registration.job.clone();
         inner.spawn(expire_forever(
@@ -81,9 +93,18 @@ impl Instance {
         name: &str,
         options: Options,
     ) -> Result<Self> {
+        Self::start(store, name, options, Resources::default()).await
+    }
+
+    async fn start(
+        store: Store,
+        name: &str,
+        options: Options,
+        resources: Resources,
+    ) -> Result<Self> {
         let (layout, identity) = find_or_create(&store, name, &options.name).await?;
         let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
-        let loaded = load(&store, &layout, &options).await?;
+        let loaded = load(&store, &layout, &options, resources).await?;
         let job = Job {
             runs_everywhere: options.is_tenant && store.member().is_some(),
             leadership: wait_for_leader(&store, &layout, identity.member_id).await,
@@ -98,6 +119,7 @@ impl Instance {
             inner: Arc::new(inner),
             caller: Caller::Server,
             is_counted: false,
+            remote: None,
         };
         let inner = &instance.inner;
         if inner.quota.is_some() && inner.store.member().is_some() {
@@ -127,6 +149,8 @@ impl Inner {
         let (link, linked) = watch::channel(None);
         let (state, timeout) = (publisher.state(), options.request_timeout);
         let (sequencer, queue) = queue::open(&job, state, linked, timeout, stats.clone());
+        let share_bytes = loaded.resources.memory.share_bytes();
+        let sequencer = sequencer.limited_to(share_bytes / 2);
         let channels = TaskChannels {
             queue,
             link,
@@ -155,6 +179,7 @@ impl Inner {
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
             options,
+            resources: loaded.resources,
             cluster_id: identity.cluster_id,
             member_id: identity.member_id,
             sequencer: sequencer.waiting_for(publisher.last_step.clone()),
@@ -187,10 +212,12 @@ impl Inner {
             stats: self.stats.clone(),
             kept: KeptValues::new(self.limits.clone()),
             failed: channels.failed.clone(),
+            count_loader: self.count_loader.clone(),
+            response_bytes_max: self.resources.memory.share_bytes() / 2,
         };
         let (closing, compactions) = (self.closing.subscribe(), self.hub.compactions());
         self.spawn(sequencer::run(context, channels.queue, closing));
-        self.spawn(compaction::delete_forever(
+        self.spawn_reading(compaction::delete_forever(
             job.clone(),
             compactions,
             channels.deletion,
@@ -207,7 +234,7 @@ impl Inner {
             job.leadership.clone(),
             self.stats.clone(),
         ));
-        self.spawn(self.count_loader.clone().run());
+        self.spawn_reading(self.count_loader.clone().run());
         self.spawn(limits::follow_forever(
             job.clone(),
             options.allowance,
@@ -253,6 +280,11 @@ impl Inner {
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         self.tasks.lock().push(tokio::spawn(task));
     }
+
+    /// Like [`spawn`](Self::spawn), for a task that reads much from the store.
+    fn spawn_reading(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.tasks.lock().push(self.resources.disk.spawn(task));
+    }
 }
 
 /// Looks up or creates the instance `name`. Returns its layout and the identity of the server
@@ -275,12 +307,17 @@ async fn find_or_create(store: &Store, name: &str, member: &str) -> Result<(Layo
 }
 
 /// Reads the newest state, and creates an empty cache and watch hub at it.
-async fn load(store: &Store, layout: &Layout, options: &Options) -> Result<Loaded> {
+async fn load(
+    store: &Store,
+    layout: &Layout,
+    options: &Options,
+    resources: Resources,
+) -> Result<Loaded> {
     let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
     let complete = retention::complete(&view, layout).await?;
     let size = Size::load(&view, layout, &state, complete).await?;
     let overrides = Overrides::load(&view, layout).await?;
-    let hub = Arc::new(Hub::new(state));
+    let hub = Arc::new(Hub::of(state, store, layout, &resources));
     let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
     let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
     if let Some(last) = writer_record::last_known(&view, layout, state.batch.writer).await? {
@@ -298,6 +335,7 @@ async fn load(store: &Store, layout: &Layout, options: &Options) -> Result<Loade
             failure: None,
         },
         overrides,
+        resources,
     })
 }
 

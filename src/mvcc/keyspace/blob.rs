@@ -6,7 +6,7 @@
 //! to a write that never committed, and its chunks are garbage-collected.
 
 use super::background::Job;
-use super::clock;
+use super::{clock, lookup};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{
     BLOB_CHUNK_BYTES, BlobRef, Layout, Revision, StagedBlob, Value, successor,
@@ -15,7 +15,7 @@ use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Op, PageLimit, Store, View,
 };
 use bytes::{Bytes, BytesMut};
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, try_join_all};
 use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -53,6 +53,15 @@ pub fn new_ref(value: &Bytes) -> BlobRef {
     }
 }
 
+/// Returns a reference for `value` whose ID directly follows that of `previous`. A compaction can
+/// remove such blobs together: see [`clear_runs`].
+pub(crate) fn next_ref(previous: BlobRef, value: &Bytes) -> BlobRef {
+    BlobRef {
+        id: previous.id + 1,
+        len_bytes: value.len() as u64,
+    }
+}
+
 /// Returns the blob reference for a restored value. Its ID is derived from the revision, and sorts
 /// before every time-based ID of this century.
 pub fn restored_ref(at: Revision, value: &Bytes) -> BlobRef {
@@ -82,6 +91,21 @@ pub fn clear(layout: &Layout, blob: &BlobRef) -> Op {
     }
     let (start, end) = layout.blob_range(blob.id);
     Op::ClearRange(start, end)
+}
+
+/// Returns the ops that remove `blobs`, with one op for each run of consecutive IDs. No other blob
+/// can lie within such a run.
+pub(crate) fn clear_runs(layout: &Layout, mut blobs: Vec<BlobRef>) -> Vec<Op> {
+    blobs.sort_unstable_by_key(|blob| blob.id);
+    let runs = blobs.chunk_by(|one, next| next.id - one.id <= 1);
+    let clear_run = |run: &[BlobRef]| match run {
+        [first, .., last] => {
+            let (start, end) = (layout.blob_range(first.id), layout.blob_range(last.id));
+            Op::ClearRange(start.0, end.1)
+        }
+        _ => clear(layout, &run[0]),
+    };
+    runs.map(clear_run).collect()
 }
 
 /// Like [`clear`], with one op for each chunk. A local store applies these without reading the
@@ -138,6 +162,19 @@ pub fn load<'a>(
         }
         Ok(())
     })
+}
+
+/// Returns the bytes of all `values`, with concurrent reads. After an error, `values` keep the short
+/// blobs that were loaded.
+pub(crate) async fn read_all(
+    view: &View,
+    layout: &Layout,
+    values: &mut [Value],
+) -> Result<Vec<Bytes>> {
+    let loading = load(view, layout, values.iter_mut());
+    loading.await?;
+    let reads = values.iter().map(|it| lookup::value(view, layout, it));
+    try_join_all(Vec::from_iter(reads)).await
 }
 
 /// Returns how many of the leading `values` a reader should [`load`] at a time.
@@ -274,6 +311,16 @@ mod tests {
         let staged = stage(&job.store, &job.layout, job.batch_id(), &value, 0);
         staged.await.unwrap();
         job
+    }
+
+    #[test]
+    fn only_consecutive_blobs_are_cleared_as_a_range() {
+        let layout = Layout::new(Bytes::from_static(b"i"));
+        let blobs = [9, 4, 6, 5].map(|id| BlobRef { id, len_bytes: 1 });
+        let run = Op::ClearRange(layout.blob_range(4).0, layout.blob_range(6).1);
+        assert!(layout.blob_range(6).1 <= layout.blob(7, 0));
+        let single = Op::Clear(layout.blob(9, 0));
+        assert_eq!(clear_runs(&layout, blobs.to_vec()), [run, single]);
     }
 
     /// The writer's clock may be hours behind.

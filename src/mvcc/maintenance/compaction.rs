@@ -350,6 +350,7 @@ async fn plan_deletions(
     let large = Vec::from_iter(large.map(|it| layout.history(it.revision)));
     let mut large = view.get_many(&large).await?.into_iter();
     let (mut ops, mut gone, mut large_bytes) = (Vec::new(), Vec::new(), 0);
+    let mut blobs = Vec::new();
     for (store_key, revision, change) in changes {
         let mut old = None;
         if let Some(replaced) = change.replaced {
@@ -377,7 +378,7 @@ async fn plan_deletions(
         for blob in old.into_iter().chain(own).filter_map(|it| it.value.blob()) {
             match view {
                 View::Local(_) => ops.extend(blob::clear_chunks(layout, blob)),
-                _ => ops.push(blob::clear(layout, &blob)),
+                _ => blobs.push(blob),
             }
             large_bytes += blob.len_bytes;
         }
@@ -389,6 +390,7 @@ async fn plan_deletions(
             break;
         }
     }
+    ops.extend(blob::clear_runs(layout, blobs));
     ops.extend(view.prune(&start, &layout.history(end), gone).await?);
     let progress = match end == last {
         true => Progress {

@@ -6,7 +6,7 @@ use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, changes, lookup};
 use crate::mvcc::publish::Publisher;
-use crate::mvcc::read::{Cursor, KeyOverlay};
+use crate::mvcc::read::Cursor;
 use crate::store::{Consistency, Store, StoreError, View};
 use bytes::Bytes;
 use std::sync::{Arc, OnceLock};
@@ -134,9 +134,7 @@ impl Base {
 
     /// Returns the version of a key at this state's revision, ignoring any later changes.
     async fn visible(&self, key: &[u8]) -> Result<Option<Current>> {
-        let (view, layout) = (self.view().await?.clone(), self.layout.clone());
-        let (unchanged, range) = (KeyOverlay::new(), KeyRange::Point(key.to_vec().into()));
-        let mut cursor = Cursor::over(layout, view, &unchanged, &self.state, range, 0);
+        let mut cursor = self.cursor(KeyRange::Point(key.to_vec().into()), 0).await?;
         while let Some(mut page) = cursor.next_page().await? {
             if let Some((_, found)) = page.pop() {
                 return Ok(Some(found));
@@ -163,6 +161,12 @@ impl Base {
             }
             None => Ok(None),
         }
+    }
+
+    /// Returns a cursor over the committed keys of `range` at `revision`, or at this state for 0.
+    pub async fn cursor(&self, range: KeyRange, revision: i64) -> Result<Cursor<'static>> {
+        let (view, layout) = (self.view().await?.clone(), self.layout.clone());
+        Ok(Cursor::in_view(layout, view, &self.state, range, revision))
     }
 
     /// Returns the auth rules.

@@ -91,6 +91,11 @@ impl Overlay {
         if before.mod_revision > self.state.revision {
             return Ok(self.events.first_prev_kv(key));
         }
+        if let Some(blob) = before.value.unloaded() {
+            let prev_kv = before.to_key_value(key.clone(), Bytes::new());
+            self.events.add_missing(&prev_kv, blob);
+            return Ok(Some(prev_kv));
+        }
         match self.key_value(key, before).await {
             // The write does not need the corrupt value. Watchers read this batch from the store
             // instead, which fails only for those that ask for the value.

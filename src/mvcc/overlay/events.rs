@@ -1,6 +1,7 @@
 //! The watch events of a batch.
 
-use crate::mvcc::watch::{Commit, event_bytes};
+use crate::mvcc::keyspace::BlobRef;
+use crate::mvcc::watch::{Commit, MissingValues, event_bytes};
 use crate::pb::mvccpb::{Event, KeyValue};
 use bytes::Bytes;
 use foldhash::HashMap;
@@ -8,6 +9,9 @@ use foldhash::HashMap;
 /// Limit on the events that a batch keeps in memory. Above it, watchers read the events from the
 /// store.
 pub const EVENTS_BYTES_MAX: usize = 32 << 20;
+
+/// Limit on the previous values that are read after the commit, while all watchers wait.
+const MISSING_BYTES_MAX: u64 = 8 << 20;
 
 /// Collects either all events of a batch or none.
 #[derive(Default)]
@@ -22,6 +26,9 @@ pub struct Events {
     first_events: HashMap<Bytes, usize>,
     /// Total size of the batch's events.
     bytes: usize,
+    /// The previous values that the events lack, and their total size.
+    missing: MissingValues,
+    missing_bytes: u64,
 }
 
 impl Events {
@@ -65,6 +72,16 @@ impl Events {
         self.current.push(event);
     }
 
+    /// Records that the value of `prev_kv` must be read from `blob` after the commit.
+    pub fn add_missing(&mut self, prev_kv: &KeyValue, blob: BlobRef) {
+        let version = (prev_kv.key.clone(), prev_kv.mod_revision);
+        self.missing.push((version, blob));
+        self.missing_bytes += blob.len_bytes;
+        if self.missing_bytes > MISSING_BYTES_MAX {
+            self.stop();
+        }
+    }
+
     /// Returns the `prev_kv` of the current transaction's first event for `key`.
     pub fn first_prev_kv(&mut self, key: &Bytes) -> Option<KeyValue> {
         if self.first_events.is_empty() {
@@ -86,8 +103,8 @@ impl Events {
         }
     }
 
-    /// Returns the events of the transactions that have ended.
-    pub fn into_commits(self) -> Vec<Commit> {
-        self.commits
+    /// Returns the events of the transactions that have ended, and the values that they lack.
+    pub fn into_commits(self) -> (Vec<Commit>, MissingValues) {
+        (self.commits, self.missing)
     }
 }

@@ -69,7 +69,7 @@ impl Overlay {
     /// Loads keys and leases that upcoming requests will need, with concurrent reads.
     pub async fn prefetch(&mut self, keys: Vec<Bytes>, leases: Vec<i64>) -> Result<()> {
         self.prefetch_headers(&keys, leases).await?;
-        match self.options.wants_values || self.events.is_collecting() {
+        match self.options.wants_values {
             true => self.prefetch_values(&keys).await,
             false => Ok(()),
         }

@@ -29,11 +29,12 @@ pub use leases::attached_keys;
 pub use values::Staged;
 
 use crate::error::{Error, Result};
+use crate::memory::Reservation;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
-use crate::mvcc::keyspace::{Current, KeyTransition, Layout, State, blob};
+use crate::mvcc::keyspace::{BlobRef, Current, KeyTransition, Layout, State, blob};
 use crate::mvcc::stats::Tally;
-use crate::mvcc::watch::Commit;
+use crate::mvcc::watch::{Commit, MissingValues};
 use crate::store::{Op, StoreError};
 use base::Base;
 use bytes::Bytes;
@@ -46,10 +47,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use steps::Steps;
 use tokio::time::Instant;
-
-/// Limit on the memory used by a batch's responses. A small transaction can read the same keys many
-/// times.
-const RESPONSES_BYTES_MAX: usize = 256 << 20;
 
 /// How long one request may keep reading, and so block all others, before the sequencer defers it.
 ///
@@ -76,6 +73,8 @@ pub struct Overlay {
     pub tally: Tally,
     /// The settings for the current request.
     pub options: Options,
+    /// The memory of a read-only request, which can wait for more. A write cannot.
+    pub(crate) memory: Option<Reservation>,
     /// The revision of the base.
     base_revision: i64,
     /// Number of changes in the current transaction.
@@ -90,6 +89,8 @@ pub struct Overlay {
     rules: Option<Arc<Rules>>,
     /// Staged values, and whether a put has used each.
     staged: Vec<(Staged, bool)>,
+    /// The last blob that the batch has created.
+    last_blob: Option<BlobRef>,
     /// Commits the changes of a transaction that does not fit in one batch.
     steps: Option<Box<Steps>>,
 }
@@ -106,6 +107,8 @@ pub struct Outcome {
     pub transitions: Vec<KeyTransition>,
     /// Events for watchers. Empty if there were no watchers or the events were too large.
     pub commits: Vec<Commit>,
+    /// The previous values that the events lack.
+    pub missing: MissingValues,
     /// Growth of the instance in bytes.
     pub added_bytes: u64,
 }
@@ -121,6 +124,7 @@ impl Overlay {
             state,
             tally: Tally::default(),
             options: Options::default(),
+            memory: None,
             written: 0,
             response_bytes: 0,
             keys: Keys::default(),
@@ -128,6 +132,7 @@ impl Overlay {
             ops: Ops::default(),
             rules: None,
             staged: Vec::new(),
+            last_blob: None,
             steps: None,
         }
     }
@@ -147,11 +152,6 @@ impl Overlay {
         self.base.is_readable()
     }
 
-    /// Returns whether events are being collected, which hold the previous value of each key.
-    pub fn is_watched(&self) -> bool {
-        self.events.is_collecting()
-    }
-
     /// Returns the approximate size of the batch's ops and responses so far.
     pub fn bytes(&self) -> usize {
         self.ops.total_bytes() + self.response_bytes
@@ -162,12 +162,13 @@ impl Overlay {
     /// Its requests will then be retried in smaller batches or rejected. The responses computed
     /// here are discarded, so evaluation can stop early.
     pub fn is_too_large(&self) -> bool {
-        self.ops.bytes() > self.options.batch_bytes || self.response_bytes > RESPONSES_BYTES_MAX
+        self.ops.bytes() > self.options.batch_bytes
+            || self.response_bytes > self.options.response_bytes_max
     }
 
     /// Fails if the responses use too much memory.
     pub fn check_response_size(&self) -> Result<()> {
-        let (bytes, max) = (self.response_bytes, RESPONSES_BYTES_MAX);
+        let (bytes, max) = (self.response_bytes, self.options.response_bytes_max);
         match bytes > max {
             true => Err(Error::AnswerTooLarge { bytes, max }),
             false => Ok(()),
@@ -254,13 +255,15 @@ impl Overlay {
                 self.ops.push(blob::clear(&self.layout, &staged.blob));
             }
         }
+        let (commits, missing) = self.events.into_commits();
         Outcome {
             state: self.state,
             added_bytes: self.ops.added_bytes,
             ops: self.ops.take(),
             changes,
             transitions: self.keys.transitions,
-            commits: self.events.into_commits(),
+            commits,
+            missing,
         }
     }
 }

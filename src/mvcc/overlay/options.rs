@@ -1,9 +1,15 @@
 //! The limits and modes that a caller sets on an overlay.
 
+use crate::mvcc::read::count_loader::CountLoader;
 use crate::store::Store;
+use std::sync::Arc;
 use tokio::time::Instant;
 
-/// How an overlay evaluates the current request. The default imposes no limit.
+/// The default limit on the memory used by a batch's responses. A small transaction can read the same
+/// keys many times.
+const RESPONSES_BYTES_MAX: usize = 256 << 20;
+
+/// How an overlay evaluates the current request. The default limits only the responses.
 pub struct Options {
     /// The store on which a range read opens a new view, at the same revision, if its view expires.
     /// Set only when the overlay serves a read-only request.
@@ -11,6 +17,10 @@ pub struct Options {
     /// The time after which the current request may not start another read. `None` if the request
     /// blocks no other requests.
     pub deadline: Option<Instant>,
+    /// Counts the keys of a range, so that a read with a limit need not scan the rest.
+    pub count_loader: Option<Arc<CountLoader>>,
+    /// The limit on the memory used by the batch's responses.
+    pub response_bytes_max: usize,
     /// The store's limit on the size of a batch's ops.
     pub batch_bytes: usize,
     /// Budget for the bytes that puts with `ignore_value` rewrite. Once it is spent, further such
@@ -31,6 +41,8 @@ impl Default for Options {
         Self {
             resume_from: None,
             deadline: None,
+            count_loader: None,
+            response_bytes_max: RESPONSES_BYTES_MAX,
             batch_bytes: usize::MAX,
             kept_bytes_max: u64::MAX,
             has_replicas: false,

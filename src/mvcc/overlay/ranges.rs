@@ -1,15 +1,18 @@
 //! Reads ranges of keys through the batch's uncommitted changes.
 
 use super::Overlay;
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::memory::Reservation;
 use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Current, KeyRange, Value};
 use crate::mvcc::read::{self, Cursor, KeyOverlay};
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use crate::pb::mvccpb::KeyValue;
+use crate::store::StoreError;
 use bytes::Bytes;
 use tokio::task::coop::consume_budget;
+use tokio::time::timeout_at;
 
 impl Overlay {
     /// Converts a key's live version to the form that clients see.
@@ -42,13 +45,99 @@ impl Overlay {
 
     /// Executes a range request. The caller must have validated its revision.
     pub async fn range(&mut self, request: &RangeRequest) -> Result<RangeResponse> {
-        let range = KeyRange::new(request.key.clone(), request.range_end.clone());
-        let wanted = read::items_wanted(request);
-        let cursor = self.cursor(&self.keys.changed, range, request.revision, wanted);
-        let cursor = cursor.await?;
-        let response = read::range(cursor, request, self.read_revision()).await?;
+        let left = (self.options.response_bytes_max).saturating_sub(self.response_bytes);
+        let mut memory = self.memory.take();
+        let mut limit = Reservation::up_to(left);
+        let read = self.read(request, memory.as_mut().unwrap_or(&mut limit));
+        let response = read.await;
+        self.memory = memory;
+        let response = match response {
+            // The request may already have written, so the whole batch must be discarded.
+            Err(Error::ReadTooLarge { .. }) if self.memory.is_none() => {
+                self.response_bytes += left + 1;
+                RangeResponse::default()
+            }
+            response => response?,
+        };
         self.response_bytes += response.kvs.iter().map(key_value_bytes).sum::<usize>();
         Ok(response)
+    }
+
+    async fn read(
+        &self,
+        request: &RangeRequest,
+        memory: &mut Reservation,
+    ) -> Result<RangeResponse> {
+        let range = KeyRange::new(request.key.clone(), request.range_end.clone());
+        let (revision, wanted) = (request.revision, read::items_wanted(request));
+        let count = match range {
+            KeyRange::Span(..) if wanted < usize::MAX => {
+                Box::pin(self.count(&range, revision)).await?
+            }
+            _ => None,
+        };
+        let changed = &self.keys.changed;
+        let cursor = match count {
+            Some(count) => {
+                // Each change in the range can hide one committed key.
+                let tail = changed.range::<Bytes, _>(range.start()..);
+                let changes = tail.take_while(|(key, _)| range.contains(key)).count();
+                let needed = if wanted == 0 { 0 } else { wanted + changes };
+                let cursor = self.cursor(changed, range, revision, needed).await?;
+                cursor.with_count(count, wanted)
+            }
+            None => self.cursor(changed, range, revision, usize::MAX).await?,
+        };
+        read::range(cursor, request, self.read_revision(), memory).await
+    }
+
+    /// Returns the number of keys in a span at `revision`, or with the batch's changes if that is 0.
+    /// Returns `None` if the caller must scan the span instead.
+    async fn count(&self, range: &KeyRange, revision: i64) -> Result<Option<usize>> {
+        // The key counts include neither the steps of a large transaction nor the batch itself.
+        if self.steps.is_some() || self.state.is_partial() || revision > self.base_revision {
+            return Ok(None);
+        }
+        self.check_deadline()?;
+        let counting = self.committed_count(range, revision);
+        let committed = match self.options.deadline {
+            Some(deadline) => {
+                let counted = timeout_at(deadline, counting).await;
+                counted.map_err(|_| StoreError::ViewExpired)?
+            }
+            None => counting.await,
+        };
+        let committed = match committed {
+            // The scan of a read-only request can continue in new views.
+            Err(Error::Store(StoreError::ViewExpired)) if self.options.resume_from.is_some() => {
+                None
+            }
+            committed => committed?,
+        };
+        let transitions = self.keys.transitions.iter();
+        let transitions = transitions.filter(|it| revision <= 0 && range.contains(&it.key));
+        let change = transitions.map(|it| if it.came { 1 } else { -1 }).sum();
+        Ok(committed.map(|count| count.saturating_add_signed(change)))
+    }
+
+    /// Like [`count`](Self::count), without the batch's changes.
+    async fn committed_count(&self, range: &KeyRange, revision: i64) -> Result<Option<usize>> {
+        if revision <= 0
+            && let Some(snapshot) = self.base.snapshot(range, 0)?
+        {
+            return Ok(Some(snapshot.count));
+        }
+        let Some(count_loader) = self.options.count_loader.clone() else {
+            return Ok(None);
+        };
+        let cursor = self.base.cursor(range.clone(), revision).await?;
+        let mut cursor = cursor.counted_by(count_loader, 0);
+        loop {
+            if let Some(count) = cursor.count().await? {
+                return Ok(Some(count));
+            }
+            cursor.next_page().await?;
+        }
     }
 
     /// Returns a snapshot of a single-key range, if the key and its value are loaded.
@@ -66,7 +155,8 @@ impl Overlay {
         (!found.as_ref().is_some_and(is_blob)).then(|| Snapshot::point(self.state.revision, found))
     }
 
-    /// Returns a cursor that can yield the first `wanted` items of `range` and its total count.
+    /// Returns a cursor that can yield the first `wanted` committed items of `range`, with `overlay`
+    /// applied to them.
     async fn cursor<'a>(
         &self,
         overlay: &'a KeyOverlay,
@@ -83,15 +173,11 @@ impl Overlay {
         self.check_deadline()?;
         // A transaction can have very many ranges, and short ones never yield on their own.
         consume_budget().await;
-        // The cache's counts exclude uncommitted changes, so with any changes the whole range has
-        // to be scanned.
-        let is_changed = !overlay.is_empty();
-        let limit = if is_changed { usize::MAX } else { wanted };
         if revision <= 0
-            && let Some(snapshot) = self.base.snapshot(&range, limit)?
+            && let Some(snapshot) = self.base.snapshot(&range, wanted)?
             && (wanted == 0 || snapshot.has_values())
         {
-            let overlay = is_changed.then_some(overlay);
+            let overlay = Some(overlay).filter(|changes| !changes.is_empty());
             let cursor = Cursor::cached(layout, snapshot, overlay, range);
             return Ok(cursor.until(self.options.deadline));
         }

@@ -107,6 +107,7 @@ impl Steps {
             admission: Admission::Known,
             transitions: Vec::new(),
             commits: Vec::new(),
+            missing: Vec::new(),
             added_bytes: 0,
         });
         // The memory store never suspends, so let other tasks run.

@@ -32,10 +32,14 @@ impl Overlay {
         }
     }
 
-    /// Returns whether the value of a loaded key is missing from memory.
-    pub fn lacks_value(&self, key: &Bytes) -> bool {
+    /// Returns whether a request would have to read the value of a loaded key from the store. One that
+    /// does not itself read values needs only a long blob, and only for a watch event.
+    pub fn lacks_value(&self, key: &Bytes, reads_values: bool) -> bool {
         let found = self.keys.known.get(key).and_then(Option::as_ref);
-        found.is_some_and(|found| found.value.bytes().is_none())
+        found.is_some_and(|found| match found.value {
+            Value::Blob(blob) => reads_values || (self.events.is_collecting() && !blob.is_short()),
+            Value::Inline(_) | Value::Fresh(_) => false,
+        })
     }
 
     /// Loads the short blobs of those `keys` that are loaded without them.
@@ -86,7 +90,11 @@ impl Overlay {
             *used = true;
             return Value::Fresh(Box::new((staged.blob, value.clone())));
         }
-        let blob = blob::new_ref(value);
+        let blob = match self.last_blob {
+            Some(last) => blob::next_ref(last, value),
+            None => blob::new_ref(value),
+        };
+        self.last_blob = Some(blob);
         let layout = self.layout.clone();
         for chunk in blob::chunks(&layout, &blob, value) {
             self.ops.push(chunk);

@@ -288,6 +288,7 @@ mod tests {
             admission: Admission::All,
             transitions,
             commits: Vec::new(),
+            missing: Vec::new(),
             added_bytes: 77,
         }
     }

@@ -253,6 +253,7 @@ impl Tailer {
                 transitions,
                 // Any watchers read the events from the store.
                 commits: Vec::new(),
+                missing: Vec::new(),
                 added_bytes,
             }),
         }
@@ -344,6 +345,7 @@ impl Tailer {
             state,
             from,
             commits: commits.flatten().unwrap_or_default(),
+            missing: Vec::new(),
             transitions: changes
                 .iter()
                 .filter_map(|(at, it)| it.transition(*at))

@@ -9,6 +9,7 @@ use crate::mvcc::keyspace::lookup::{Item, current, missing_change, open_view};
 use crate::mvcc::keyspace::{Change, Current, KeyRange, Layout, Revision, State, successor};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
@@ -56,6 +57,8 @@ pub struct Cursor<'a> {
     store: Option<Store>,
     layout: Layout,
     source: Source,
+    /// The view from which blobs are read, if `source` has none or its view has expired.
+    blob_view: Mutex<Option<View>>,
     overlay: Option<&'a KeyOverlay>,
     at: At,
     /// The revision that `Latest` refers to.
@@ -64,8 +67,12 @@ pub struct Cursor<'a> {
     rest: Option<KeyRange>,
     /// The cache fill that receives the items read.
     fill: Option<Fill>,
+    /// Exchanges blobs with the cache, at any revision.
+    blob_cache: Option<Fill>,
     /// Counts the remaining keys without scanning them.
     count_loader: Option<Arc<CountLoader>>,
+    /// The number of keys in the whole range, if the caller has counted them.
+    known_count: Option<usize>,
     /// Number of keys returned so far.
     walked: usize,
     /// The last count bucket boundary passed, and the number of keys returned before it.
@@ -98,9 +105,22 @@ impl Cursor<'static> {
         range: KeyRange,
         revision: i64,
     ) -> Self {
-        let source = Source::View(view);
-        let newest = state.revision;
-        Self::new(Some(store), layout, source, None, newest, range, revision).hiding_steps(state)
+        Self {
+            store: Some(store),
+            ..Self::in_view(layout, view, state, range, revision)
+        }
+    }
+
+    /// Like [`open`](Self::open), but the cursor fails if `view` expires.
+    pub fn in_view(
+        layout: Layout,
+        view: View,
+        state: &State,
+        range: KeyRange,
+        revision: i64,
+    ) -> Self {
+        let (source, newest) = (Source::View(view), state.revision);
+        Self::new(None, layout, source, None, newest, range, revision).hiding_steps(state)
     }
 }
 
@@ -153,6 +173,7 @@ impl<'a> Cursor<'a> {
             store,
             layout,
             source,
+            blob_view: Mutex::new(None),
             overlay,
             at: if latest {
                 At::Latest
@@ -162,7 +183,9 @@ impl<'a> Cursor<'a> {
             pinned: newest,
             rest: (!range.is_empty()).then_some(range),
             fill: None,
+            blob_cache: None,
             count_loader: None,
+            known_count: None,
             walked: 0,
             mark: None,
             wanted: usize::MAX,
@@ -197,10 +220,18 @@ impl<'a> Cursor<'a> {
         self
     }
 
+    /// Sets the result of [`count`](Self::count), so that only `wanted` keys need to be scanned.
+    pub fn with_count(mut self, count: usize, wanted: usize) -> Self {
+        (self.known_count, self.wanted) = (Some(count), wanted);
+        self
+    }
+
     fn page_limit(&self) -> PageLimit {
         let items = match self.wanted.saturating_sub(self.walked) {
             _ if matches!(self.rest, Some(KeyRange::Point(_))) => 1,
-            _ if self.count_loader.is_none() => PAGE.items * self.pages,
+            _ if self.count_loader.is_none() && self.known_count.is_none() => {
+                PAGE.items * self.pages
+            }
             0 => TO_BOUNDARY_ITEMS,
             // One extra key shows whether there are more.
             wanted => (wanted.saturating_add(1).max(self.min_items)).min(PAGE.items * self.pages),
@@ -227,6 +258,11 @@ impl<'a> Cursor<'a> {
         }
     }
 
+    /// Returns whether the keys come from the cache.
+    pub fn is_cached(&self) -> bool {
+        matches!(self.source, Source::Cached(_))
+    }
+
     /// Returns the part of the range not yet read.
     pub fn rest(&self) -> Option<&KeyRange> {
         self.rest.as_ref()
@@ -244,8 +280,9 @@ impl<'a> Cursor<'a> {
 
     /// Returns the number of keys in the whole range, if it is available without scanning the rest.
     pub async fn count(&mut self) -> Result<Option<usize>> {
-        if let Some(snapshot) = self.cached_snapshot() {
-            return Ok(Some(snapshot.count));
+        let cached_count = self.cached_snapshot().map(|snapshot| snapshot.count);
+        if let Some(count) = self.known_count.or(cached_count) {
+            return Ok(Some(count));
         }
         let Some(rest) = &self.rest else {
             return Ok(Some(self.walked));
@@ -273,6 +310,7 @@ impl<'a> Cursor<'a> {
     /// Releases the view if the cursor can open another, because an open view keeps an on-disk
     /// store from deleting data.
     pub fn release_view(&mut self) {
+        *self.blob_view.get_mut() = None;
         if matches!(self.source, Source::View(_)) && self.store.is_some() {
             self.source = Source::Released;
             self.fill = None;
@@ -301,6 +339,7 @@ impl<'a> Cursor<'a> {
                     let pinned = self.revision();
                     let view = Box::pin(view_of(store, &self.layout, pinned)).await?;
                     self.source = Source::View(view);
+                    *self.blob_view.get_mut() = None;
                     self.at = At::Revision(pinned);
                     self.fill = None;
                     self.pages = 1;

@@ -1,11 +1,13 @@
 //! Encodes a range into a `RangeResponse` chunk by chunk, as it is sent.
 
 use super::Selection;
-use super::deferred::DeferredBlobs;
+use super::deferred::{self, DeferredBlobs};
 use crate::error::{Error, Result};
+use crate::memory::Reservation;
 use crate::mvcc::cache::{Part, Snapshot};
 use crate::mvcc::keyspace::Current;
 use crate::mvcc::keyspace::lookup::Item;
+use crate::mvcc::offload::Threads;
 use crate::mvcc::read;
 use crate::pb::etcdserverpb::range_request::SortTarget;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
@@ -15,6 +17,7 @@ use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, i
 use std::collections::VecDeque;
 use std::hint::black_box;
 use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 
 /// The target chunk size. A chunk can exceed it by one key-value pair.
 pub const CHUNK_BYTES: usize = 64 * 1024;
@@ -47,6 +50,8 @@ pub struct EncodedRange {
     deferred: Option<Box<DeferredBlobs>>,
     /// The failure of a read from `deferred`.
     error: Option<Box<Error>>,
+    /// The memory of the parts and of the values that are being read.
+    memory: Option<Arc<Reservation>>,
 }
 
 /// The result of a range request.
@@ -104,19 +109,21 @@ impl EncodedRange {
             end: Some(end),
             deferred: None,
             error: None,
+            memory: None,
         })
     }
 
-    /// Builds a response whose blobs are read as it is encoded. Returns the selection if the
-    /// response would exceed the size limit.
-    pub(crate) fn deferred(
+    /// Builds the response for a selection. Values that are not in memory are read from `source`, on
+    /// its threads, as the response is encoded.
+    pub(crate) fn of(
         selection: Selection,
-        blobs: DeferredBlobs,
-    ) -> Result<Self, Box<Selection>> {
+        source: Option<(Arc<deferred::Source>, Threads)>,
+    ) -> Result<Self> {
         let items_bytes: usize = selection.items.iter().map(item_len).sum();
         let left_bytes = selection.response.encoded_len() + items_bytes;
         if left_bytes > RESPONSE_BYTES_MAX {
-            return Err(Box::new(selection));
+            let (bytes, max) = (left_bytes, RESPONSE_BYTES_MAX);
+            return Err(Error::AnswerTooLarge { bytes, max });
         }
         let Selection {
             items,
@@ -126,17 +133,42 @@ impl EncodedRange {
             header: end.header.take(),
             ..Default::default()
         };
+        let items = Arc::new(items);
+        let blobs = |(source, threads)| DeferredBlobs::new(source, threads, items.clone());
         Ok(Self {
             left_bytes,
             begin: Some(begin),
-            parts: VecDeque::from([Part::of(Arc::new(items))]),
+            deferred: source.map(blobs).map(Box::new),
+            parts: VecDeque::from([Part::of(items)]),
             end: Some(end),
-            deferred: Some(Box::new(blobs)),
             error: None,
+            memory: None,
         })
     }
 
-    /// Returns the error that ended the encoding early, if a value could not be read from disk.
+    /// Keeps `memory` reserved until the last chunk has been encoded.
+    pub(crate) fn holding(mut self, mut memory: Reservation) -> Self {
+        memory.trim();
+        self.memory = Some(Arc::new(memory));
+        self
+    }
+
+    /// Waits until the next chunk can be encoded without reading the store.
+    pub(crate) fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        if let Some(blobs) = &mut self.deferred
+            && let Err(error) = ready!(blobs.poll_ready(context))
+        {
+            self.fail(error);
+        }
+        Poll::Ready(())
+    }
+
+    fn fail(&mut self, error: Error) {
+        (self.end, self.deferred) = (None, None);
+        self.error = Some(Box::new(error));
+    }
+
+    /// Returns the error that ended the encoding early, if a value could not be read.
     pub fn error(&self) -> Option<&Error> {
         self.error.as_deref()
     }
@@ -151,7 +183,7 @@ impl EncodedRange {
     pub fn encode_chunk(&mut self, chunk: &mut BytesMut) -> bool {
         let before = chunk.len();
         let has_chunk = self.encode_next(chunk).unwrap_or_else(|error| {
-            (self.end, self.error) = (None, Some(Box::new(error)));
+            self.fail(error);
             false
         });
         self.left_bytes -= chunk.len() - before;
@@ -174,13 +206,16 @@ impl EncodedRange {
                     prefetch(part.items());
                 }
                 let read;
-                let value = match (current.value.bytes(), &self.deferred) {
+                let value = match (current.value.bytes(), &mut self.deferred) {
                     (Some(value), _) => value,
                     (None, Some(blobs)) => {
-                        read = blobs.read(&current.value)?;
+                        let Some(value) = blobs.take()? else {
+                            return Ok(true);
+                        };
+                        read = value;
                         &read
                     }
-                    (None, None) => unreachable!("`new` accepts only values that are in memory"),
+                    (None, None) => unreachable!("a value is either in memory or deferred"),
                 };
                 encode_key(KVS, WireType::LengthDelimited, chunk);
                 encode_varint(key_value_len(key, current) as u64, chunk);
@@ -190,7 +225,7 @@ impl EncodedRange {
             self.parts.pop_front();
         }
         end.encode_raw(chunk);
-        self.end = None;
+        (self.end, self.deferred, self.memory) = (None, None, None);
         Ok(true)
     }
 }

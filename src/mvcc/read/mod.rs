@@ -13,6 +13,7 @@ pub use cursor::{Cursor, KeyOverlay};
 
 use super::keyspace::lookup::Item;
 use crate::error::Result;
+use crate::memory::Reservation;
 use crate::mvcc::keyspace::{Current, Value};
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
@@ -86,16 +87,19 @@ pub async fn range(
     mut cursor: Cursor<'_>,
     request: &RangeRequest,
     revision: i64,
+    memory: &mut Reservation,
 ) -> Result<RangeResponse> {
-    let selection = select(&mut cursor, request, revision).await?;
-    respond(&cursor, request, selection).await
+    let mut selection = select(&mut cursor, request, revision, memory).await?;
+    load_values(&cursor, &mut selection.items, memory).await?;
+    Ok(selection.into_response())
 }
 
-/// Finds, filters, sorts and limits the items of a range request.
+/// Finds, filters, sorts and limits the items of a range request, within `memory`.
 pub async fn select(
     cursor: &mut Cursor<'_>,
     request: &RangeRequest,
     revision: i64,
+    memory: &mut Reservation,
 ) -> Result<Selection> {
     let mut response = RangeResponse {
         header: Some(ResponseHeader {
@@ -113,6 +117,8 @@ pub async fn select(
     };
     let limit = usize::try_from(request.limit).unwrap_or(0);
     let keep = items_wanted(request);
+    let by_value = target == SortTarget::Value;
+    let is_long_scan = may_take_long(request) && !cursor.is_cached();
     let mut kept = Vec::new();
     loop {
         if kept.len() >= keep
@@ -121,24 +127,33 @@ pub async fn select(
             response.count = count as i64;
             break;
         }
+        let _permit = match is_long_scan {
+            true => memory.page_permit().await,
+            false => None,
+        };
         let Some(page) = cursor.next_page().await? else {
             response.count = cursor.walked() as i64;
             break;
         };
-        let remaining = keep - kept.len();
-        kept.extend(
-            page.into_iter()
-                .filter(|(_, item)| matches_filter(request, item))
-                .take(remaining),
-        );
-    }
-    let by_value = target == SortTarget::Value;
-    if by_value {
-        for index in 0..kept.len() {
-            cursor.load_ahead(&mut kept[index..]).await?;
-            let (_, item) = &mut kept[index];
-            item.value = Value::Inline(cursor.value(item).await?);
+        let before = kept.len();
+        let matching = page
+            .into_iter()
+            .filter(|(_, item)| matches_filter(request, item));
+        kept.extend(matching.take(keep - before));
+        if request.keys_only && !by_value {
+            for (key, item) in &mut kept[before..] {
+                // etcd serves `keys_only` from its index, which has no leases.
+                (item.value, item.lease) = (Value::Inline(Bytes::new()), 0);
+                if !cursor.is_cached() {
+                    // A slice would keep the values on its page in memory.
+                    *key = Bytes::copy_from_slice(key);
+                }
+            }
         }
+        reserve(&kept[before..], cursor.is_cached(), memory)?;
+    }
+    if by_value {
+        load_values(cursor, &mut kept, memory).await?;
     }
     if order != SortOrder::None {
         // Ties stay in ascending key order in both directions, as in etcd's short responses.
@@ -151,31 +166,63 @@ pub async fn select(
         kept.truncate(limit);
         response.more = true;
     }
+    if request.keys_only && by_value {
+        for (_, item) in &mut kept {
+            item.value = Value::Inline(Bytes::new());
+        }
+    }
     Ok(Selection {
         items: kept,
         response,
     })
 }
 
-/// Reads the values of the selected items and completes the response.
-pub async fn respond(
-    cursor: &Cursor<'_>,
-    request: &RangeRequest,
-    Selection {
-        items,
-        mut response,
-    }: Selection,
-) -> Result<RangeResponse> {
-    response.kvs.reserve(items.len());
-    let mut items = items.into_iter();
-    while let Some(kv) = next_key_value(cursor, request, &mut items).await? {
-        response.kvs.push(kv);
+/// Reserves the memory of items that a read keeps.
+fn reserve(items: &[Item], is_cached: bool, memory: &mut Reservation) -> Result<()> {
+    let bytes_of = |(key, item): &Item| key.len() + item.value.bytes().map_or(0, Bytes::len);
+    let bytes = items.iter().map(bytes_of).sum();
+    memory.add(size_of_val(items))?;
+    match is_cached {
+        true => memory.add_cached(bytes),
+        false => memory.add(bytes),
     }
-    Ok(response)
 }
 
-/// Takes the next item and builds its `KeyValue`. etcd serves `keys_only` from its index, which has
-/// no leases.
+/// Reads the values of `items` that are not in memory, and makes all values inline.
+pub async fn load_values(
+    cursor: &Cursor<'_>,
+    items: &mut [Item],
+    memory: &mut Reservation,
+) -> Result<()> {
+    memory.add(deferred::unread_sizes(items).sum())?;
+    for index in 0..items.len() {
+        if items[index].1.value.inline().is_none() {
+            cursor.load_ahead(&mut items[index..]).await?;
+            let (_, item) = &mut items[index];
+            item.value = Value::Inline(cursor.value(item).await?);
+        }
+    }
+    Ok(())
+}
+
+impl Selection {
+    /// Completes the response. The items must have gone through [`load_values`].
+    pub fn into_response(self) -> RangeResponse {
+        let key_value = |(key, mut item): Item| match &mut item.value {
+            Value::Inline(value) => {
+                let value = std::mem::take(value);
+                item.to_key_value(key, value)
+            }
+            _ => unreachable!("`load_values` makes all values inline"),
+        };
+        RangeResponse {
+            kvs: self.items.into_iter().map(key_value).collect(),
+            ..self.response
+        }
+    }
+}
+
+/// Takes the next item and builds its `KeyValue`. As in [`select`], `keys_only` omits the lease.
 pub async fn next_key_value(
     cursor: &Cursor<'_>,
     request: &RangeRequest,

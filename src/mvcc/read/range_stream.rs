@@ -1,7 +1,9 @@
 //! Streams a range response in chunks, using constant memory.
 
 use crate::error::Result;
+use crate::memory::Reservation;
 use crate::mvcc::keyspace::lookup::Item;
+use crate::mvcc::offload::Threads;
 use crate::mvcc::read::{self, Cursor};
 use crate::pb::etcdserverpb::range_request::SortTarget;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
@@ -16,6 +18,8 @@ use tokio_stream::wrappers::ReceiverStream;
 
 /// Bytes of keys and values after which a chunk is sent.
 const CHUNK_BYTES: usize = 256 * 1024;
+/// The memory of a stream: a page of keys, the blobs that are loaded ahead, and a few chunks.
+pub const STREAM_BYTES: usize = 6 << 20;
 /// Number of chunks produced ahead of the client.
 const CHUNKS_AHEAD: usize = 1;
 /// How long a view is kept while the client reads nothing. An on-disk store cannot delete data that
@@ -53,11 +57,16 @@ impl RangeChunks {
         }
     }
 
-    /// Returns the chunks as a stream. A spawned task produces them, so that it can release the
-    /// view while the client is not polling.
-    pub fn into_stream(mut self) -> impl Stream<Item = Result<RangeResponse>> + Send + 'static {
+    /// Returns the chunks as a stream. A task on `threads` produces them, so that it can release the
+    /// view while the client is not polling. That task holds `memory`.
+    pub fn into_stream(
+        mut self,
+        threads: &Threads,
+        memory: Reservation,
+    ) -> impl Stream<Item = Result<RangeResponse>> + Send + use<> {
         let (chunks, taken) = mpsc::channel(CHUNKS_AHEAD);
-        tokio::spawn(async move {
+        threads.spawn(async move {
+            let _memory = memory;
             tokio::select! {
                 () = self.send(&chunks) => {}
                 // The client disconnected.

@@ -197,6 +197,7 @@ mod tests {
             admission: Admission::Known,
             transitions: Vec::new(),
             commits: Vec::new(),
+            missing: Vec::new(),
             added_bytes: 0,
         });
         published.await;

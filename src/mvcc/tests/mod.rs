@@ -6,5 +6,6 @@ mod counts;
 mod fdb_costs;
 mod forwarding;
 mod history;
+mod long_reads;
 mod model;
 pub(crate) mod servers;

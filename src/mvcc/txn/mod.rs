@@ -449,7 +449,7 @@ async fn delete_some(
             if overlay.is_too_large() || overlay.is_step_full() {
                 return Ok(());
             }
-            if request.prev_kv || overlay.is_watched() {
+            if request.prev_kv {
                 match items.load_ahead(page.as_mut_slice()).await {
                     // The values are then read one by one, and a corrupt one may not be needed.
                     Err(Error::Store(StoreError::Unreadable(_))) => {}

@@ -9,6 +9,7 @@ use crate::error::Error;
 use crate::mvcc::keyspace::Revision;
 use crate::pb::mvccpb::Event;
 use crate::store::StoreError;
+use bytes::Bytes;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
@@ -76,7 +77,12 @@ impl CatchUpQueue {
     /// Takes the next watchers to serve: those within one page of the first, with the same
     /// [`was_synced`](UnsyncedWatcher::was_synced) flag. They read up to `newest`, or up to the
     /// next waiting watchers, which they then join.
-    pub fn take_cohort(&mut self, newest: i64, page_revisions: usize) -> Option<Cohort> {
+    pub fn take_cohort(
+        &mut self,
+        newest: i64,
+        page_revisions: usize,
+        page_bytes: usize,
+    ) -> Option<Cohort> {
         let page = page_revisions as i64;
         let (last, _) = self.waiting.last_key_value()?;
         let is_sweep = !self.is_sweeping;
@@ -119,6 +125,7 @@ impl CatchUpQueue {
             from,
             newest: further.map_or(newest, |(cursor, _)| cursor - 1),
             page_revisions,
+            page_bytes,
             was_synced,
         };
         Some(Cohort::new(watchers, history, span, is_sweep))
@@ -168,7 +175,13 @@ impl Cohort {
 
     /// Delivers the next page of missed events to each watcher. Also returns the store's compacted
     /// revision if it stopped any of them.
-    pub async fn advance(self, source: Source) -> (Vec<(UnsyncedWatcher, Outcome)>, Option<i64>) {
+    ///
+    /// Watchers that need nothing from a large revision go to `passed` before its values are read.
+    pub async fn advance(
+        mut self,
+        source: Source,
+        passed: impl Fn(Vec<UnsyncedWatcher>) + Sync,
+    ) -> (Vec<(UnsyncedWatcher, Outcome)>, Option<i64>) {
         let commits = match source {
             Source::Memory(commits) => {
                 let commits: Vec<_> = commits.iter().map(AsRef::as_ref).collect();
@@ -177,7 +190,15 @@ impl Cohort {
                     .map_or(self.span.newest, |commit| commit.revision);
                 return (self.distribute(&commits, last + 1, &HashSet::new()), None);
             }
-            Source::Store => self.history.page(&self.span, &self.groups).await,
+            Source::Store => {
+                let (count, watchers) = (self.watchers.len(), &mut self.watchers);
+                let on_large = |keys: &[Bytes], next| passed(take_unaffected(watchers, keys, next));
+                let page = self.history.page(&self.span, &self.groups, on_large).await;
+                if self.watchers.len() < count {
+                    self = Self::new(self.watchers, self.history, self.span, self.is_sweep);
+                }
+                page
+            }
         };
         match commits {
             Ok(Page::Commits {
@@ -311,6 +332,25 @@ impl Cohort {
         }
         refused
     }
+}
+
+/// Removes the watchers that need none of the sorted `keys`, which are all that have changed before
+/// revision `next`, and advances them to that revision.
+fn take_unaffected(
+    watchers: &mut Vec<UnsyncedWatcher>,
+    keys: &[Bytes],
+    next: i64,
+) -> Vec<UnsyncedWatcher> {
+    let is_unaffected = |watcher: &mut UnsyncedWatcher| {
+        let range = &watcher.selector.range;
+        let first = keys.get(keys.partition_point(|key| key < range.start()));
+        watcher.cursor >= next || !first.is_some_and(|key| range.contains(key))
+    };
+    let mut unaffected = Vec::from_iter(watchers.extract_if(.., is_unaffected));
+    for watcher in &mut unaffected {
+        watcher.cursor = watcher.cursor.max(next);
+    }
+    unaffected
 }
 
 /// Returns the part of `batch` that a watcher at `cursor` receives.

@@ -7,12 +7,15 @@ use super::outbox::{Delivery, Outbox};
 use super::selector::{Groups, Selector};
 use super::{Commit, event_bytes};
 use crate::error::{Error, HISTORY_CORRUPT};
+use crate::mvcc::Resources;
 use crate::mvcc::keyspace::State;
+use crate::mvcc::offload::Threads;
 use crate::pb::etcdserverpb::WatchResponse;
 use crate::pb::mvccpb::Event;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 /// The watch ID of a response that applies to no watcher, or to the whole stream.
 pub(super) const NO_WATCHER: i64 = -1;
@@ -20,10 +23,16 @@ pub(super) const NO_WATCHER: i64 = -1;
 /// Maximum number of concurrent catch-up reads.
 pub(super) const CATCH_UPS_AT_ONCE: usize = 4;
 
+/// The size of a catch-up page while memory is tight. Such a page fits into an empty outbox.
+const TIGHT_PAGE_BYTES: usize = 8 << 10;
+/// The pause after a catch-up read whose events the server had no memory for.
+const MEMORY_PAUSE: Duration = Duration::from_millis(10);
+
 /// Owns all watchers of a hub.
 pub(super) struct Dispatcher {
     inbox: Arc<Inbox>,
     limits: Limits,
+    resources: Resources,
     /// Live watchers have received everything up to this state's revision.
     state: State,
     recent: VecDeque<Arc<Commit>>,
@@ -71,10 +80,11 @@ enum Phase {
 }
 
 impl Dispatcher {
-    pub fn new(inbox: Arc<Inbox>, state: State, limits: Limits) -> Self {
+    pub fn new(inbox: Arc<Inbox>, state: State, limits: Limits, resources: Resources) -> Self {
         Self {
             inbox,
             limits,
+            resources,
             state,
             recent: VecDeque::new(),
             recent_bytes: 0,
@@ -95,6 +105,10 @@ impl Dispatcher {
                 match message {
                     Message::Close(error) => return self.close(&error, messages),
                     Message::Published { state, commits } => self.published(state, commits),
+                    // After an error, the watchers read the commits from the store.
+                    Message::Completing { state, commits } => {
+                        self.published(state, commits.await.unwrap_or_default());
+                    }
                     Message::Open {
                         stream,
                         outbox,
@@ -109,6 +123,9 @@ impl Dispatcher {
                         drop(permit);
                     }
                     Message::Drained(stream) => self.drained(stream),
+                    Message::Passed(watchers) => {
+                        watchers.into_iter().for_each(|it| self.schedule(it));
+                    }
                     Message::Stepped {
                         watchers,
                         compacted,
@@ -460,7 +477,13 @@ impl Dispatcher {
     fn park(&mut self, unsynced: UnsyncedWatcher) {
         if unsynced.outbox.has_drained() {
             self.schedule(unsynced);
-        } else if let Some(entry) = self.streams.get_mut(&unsynced.stream) {
+        } else {
+            self.park_until_drained(unsynced);
+        }
+    }
+
+    fn park_until_drained(&mut self, unsynced: UnsyncedWatcher) {
+        if let Some(entry) = self.streams.get_mut(&unsynced.stream) {
             entry.parked.push(unsynced);
         }
     }
@@ -514,7 +537,11 @@ impl Dispatcher {
             let watch_ids = Arc::new(vec![unsynced.watch_id]);
             let delivery = Arc::new(Delivery::new(self.state.revision, events));
             if !unsynced.outbox.push_events(watch_ids, delivery) {
-                return self.park(unsynced);
+                // An empty outbox refuses events if the server has no memory for them.
+                return match unsynced.outbox.has_drained() {
+                    true => self.behind.push(unsynced),
+                    false => self.park_until_drained(unsynced),
+                };
             }
         }
         self.attach(unsynced.stream, unsynced.watch_id);
@@ -534,7 +561,15 @@ impl Dispatcher {
             .flat_map(|commit| unsynced.selector.pick(&commit.events))
             .collect();
         let bytes: usize = events.iter().map(event_bytes).sum();
-        (bytes <= self.limits.page_bytes).then_some(events)
+        (bytes <= self.page_bytes()).then_some(events)
+    }
+
+    /// Returns the size of the events that an unsynced watcher receives at a time.
+    fn page_bytes(&self) -> usize {
+        match self.resources.memory.is_tight() {
+            true => TIGHT_PAGE_BYTES.min(self.limits.page_bytes),
+            false => self.limits.page_bytes,
+        }
     }
 
     /// Cancels a watcher with `compacted` as its compact revision.
@@ -562,7 +597,8 @@ impl Dispatcher {
     fn catch_up(&mut self) {
         while self.catch_ups < CATCH_UPS_AT_ONCE {
             let (newest, page_revisions) = (self.state.revision, self.limits.page_revisions);
-            let Some(cohort) = self.behind.take_cohort(newest, page_revisions) else {
+            let page_bytes = self.page_bytes();
+            let Some(cohort) = self.behind.take_cohort(newest, page_revisions, page_bytes) else {
                 return;
             };
             let source = match self.recent_since(cohort.span.from) {
@@ -571,7 +607,7 @@ impl Dispatcher {
                     let page = commits.take(page_revisions).take_while(|commit| {
                         let is_first = bytes == 0;
                         bytes += commit.size_bytes();
-                        is_first || bytes <= self.limits.page_bytes
+                        is_first || bytes <= page_bytes
                     });
                     Source::Memory(page.cloned().collect())
                 }
@@ -579,9 +615,19 @@ impl Dispatcher {
             };
             let inbox = self.inbox.clone();
             self.catch_ups += 1;
-            tokio::spawn(async move {
+            let threads = match source {
+                Source::Memory(_) => Threads::default(),
+                Source::Store => self.resources.long.clone(),
+            };
+            let memory = self.resources.memory.clone();
+            threads.spawn(async move {
                 let is_sweep = cohort.is_sweep;
-                let (watchers, compacted) = cohort.advance(source).await;
+                let passed = |watchers| inbox.push(Message::Passed(watchers));
+                let (watchers, compacted) = cohort.advance(source, passed).await;
+                // Watchers whose events found no memory would otherwise read them again at once.
+                if !memory.can_queue() && watchers.iter().any(|it| it.1 == Outcome::OutboxFull) {
+                    tokio::time::sleep(MEMORY_PAUSE).await;
+                }
                 inbox.push(Message::Stepped {
                     watchers,
                     compacted,

@@ -4,20 +4,15 @@ use super::Commit;
 use super::selector::{Groups, Wanted};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{
-    Change, Current, Layout, Revision, State, changes, lookup, retention, successor,
+    Change, Current, Layout, Revision, State, blob, changes, lookup, retention, successor,
 };
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
 use bytes::Bytes;
-use futures_util::future::try_join_all;
 use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
-
-/// Limit on a page's bytes of watched keys and values, or of previous values. The revision that
-/// reaches the limit is the last one in the page.
-const PAGE_BYTES: u64 = 1024 * 1024;
 
 /// Limit on the records scanned for a page, watched or not. The revision that reaches the limit is
 /// the last one in the page.
@@ -37,8 +32,15 @@ const SCAN_LIMIT: PageLimit = PageLimit {
     bytes: 1024 * 1024,
 };
 
-/// Number of changes whose blobs and previous versions are read concurrently.
+/// Number of changes whose previous versions are read concurrently.
 const LOADS_AT_ONCE: usize = 64;
+
+/// A batch of values that are read concurrently ends with the change that brings it to this size.
+const VALUES_BYTES: u64 = 4 << 20;
+
+/// A revision with this many watched changes is large. It gets a page of its own, for which only its
+/// own watchers wait.
+const LARGE_CHANGES: usize = 256;
 
 /// Number of previous versions read concurrently within one revision. The limit is higher because a
 /// revision is never split across pages, however long it takes to read.
@@ -61,6 +63,9 @@ pub(super) struct Span {
     pub newest: i64,
     /// Maximum number of revisions with watched events per page.
     pub page_revisions: usize,
+    /// Limit on a page's bytes of watched keys and values, or of previous values. The revision that
+    /// reaches the limit is the last one in the page.
+    pub page_bytes: usize,
     /// Whether to return previous versions even at or below the compacted revision.
     pub was_synced: bool,
 }
@@ -126,12 +131,42 @@ fn first_changes(page: &[Found]) -> HashMap<(i64, &Bytes), &Found> {
         .collect()
 }
 
+/// The reads for one page. They continue in a new view if theirs expires.
+struct Reader<'a> {
+    history: &'a History,
+    span: &'a Span,
+    /// The state of the first view.
+    state: State,
+    view: View,
+    is_renewed: bool,
+}
+
+/// A change's previous version, and whether compaction has deleted that version.
+type Previous = (Option<Current>, bool);
+
 impl History {
-    /// Reads one page of the events in `span` that `groups` watch.
-    pub async fn page<M>(&self, span: &Span, groups: &Groups<M>) -> Result<Page> {
+    /// Reads one page of the events in `span` that `groups` watch. If the page is a large revision,
+    /// `on_large` first gets its watched keys in order, and the next revision.
+    pub async fn page<M>(
+        &self,
+        span: &Span,
+        groups: &Groups<M>,
+        mut on_large: impl FnMut(&[Bytes], i64),
+    ) -> Result<Page> {
         let mut consistency = Consistency::Serializable;
         for _ in 0..VIEW_ATTEMPTS {
-            match self.page_of(consistency, span, groups).await {
+            let read = async {
+                let (view, state) = self.open_view(consistency).await?;
+                let reader = Reader {
+                    history: self,
+                    span,
+                    state,
+                    view,
+                    is_renewed: false,
+                };
+                reader.page(groups, &mut on_large).await
+            };
+            match read.await {
                 Err(Error::Store(StoreError::ViewExpired)) => {}
                 // The view is older than the hub's published state, so retry with a current one.
                 Ok(Page::Commits { next, .. }) if next <= span.from => {
@@ -143,16 +178,26 @@ impl History {
         Err(StoreError::ViewExpired.into())
     }
 
-    async fn page_of<M>(
-        &self,
-        consistency: Consistency,
-        span: &Span,
+    /// Opens a view and returns it with its keyspace state, waiting for a lagging store.
+    async fn open_view(&self, consistency: Consistency) -> Result<(View, State)> {
+        let (view, record) = self
+            .store
+            .view_and_get(&self.layout.state(), consistency)
+            .await?;
+        Ok((view, lookup::decode_state(record)?))
+    }
+}
+
+impl Reader<'_> {
+    async fn page<M>(
+        mut self,
         groups: &Groups<M>,
+        on_large: &mut impl FnMut(&[Bytes], i64),
     ) -> Result<Page> {
-        let (view, state) = &self.open_view(consistency).await?;
+        let (span, state) = (self.span, self.state);
         if span.from < state.compacted {
             // Compaction keeps the changes at the compacted revision itself.
-            let complete_from = retention::next(view, &self.layout).await?;
+            let complete_from = retention::next(&self.view, &self.history.layout).await?;
             let complete_from = complete_from.min(Revision::first_of(state.compacted));
             if complete_from > Revision::first_of(span.from) {
                 let oldest = state.compacted;
@@ -162,24 +207,24 @@ impl History {
                 });
             }
         }
-        let readable = Span {
-            newest: span.newest.min(state.revision),
-            ..*span
-        };
-        let (found, mut next) = self.scan(view, &readable, state, groups).await?;
-        let before = self
-            .page_previous_versions(view, span, state, &found)
-            .await?;
+        let (found, mut next) = self.scan(groups).await?;
+        let last = found.get(LARGE_CHANGES - 1);
+        if last.is_some_and(|last| last.revision.main == found[0].revision.main) {
+            let mut keys = Vec::from_iter(found.iter().map(|it| it.change.key.clone()));
+            keys.sort_unstable();
+            on_large(&keys, next);
+        }
+        let before = self.page_previous_versions(&found).await?;
         if let Some(beyond) = found.get(before.len()) {
             next = beyond.revision.main;
         }
         let (mut commits, mut incomplete) = (Vec::new(), Vec::new());
-        let changes: Vec<_> = found.iter().zip(before).collect();
-        for batch in changes.chunks(LOADS_AT_ONCE) {
-            let load = batch
-                .iter()
-                .map(|(found, (before, _))| self.event(view, span, state, found, before.as_ref()));
-            let events = try_join_all(load).await?;
+        let changes: Vec<_> = found.into_iter().zip(before).collect();
+        let mut rest = &changes[..];
+        while !rest.is_empty() {
+            let events = self.events(rest).await?;
+            let batch;
+            (batch, rest) = rest.split_at(events.len());
             for ((found, (_, is_gone)), event) in batch.iter().zip(events) {
                 if *is_gone {
                     add(&mut incomplete, found.revision.main, event.clone());
@@ -195,47 +240,37 @@ impl History {
         })
     }
 
-    /// Opens a view and returns it with its keyspace state, waiting for a lagging store.
-    async fn open_view(&self, consistency: Consistency) -> Result<(View, State)> {
-        let (view, record) = self
-            .store
-            .view_and_get(&self.layout.state(), consistency)
-            .await?;
-        Ok((view, lookup::decode_state(record)?))
-    }
-
-    /// Returns the watched changes in `span`, in whole revisions, and the next revision to read.
-    async fn scan<M>(
-        &self,
-        view: &View,
-        span: &Span,
-        state: &State,
-        groups: &Groups<M>,
-    ) -> Result<(Vec<Found>, i64)> {
-        let (mut view, mut has_read) = (view.clone(), false);
-        let mut newest = span.newest;
-        let mut end = changes::after(&self.layout, newest);
-        let mut start = self.layout.history(Revision::first_of(span.from));
+    /// Returns the watched changes in the span, in whole revisions, and the next revision to read.
+    async fn scan<M>(&mut self, groups: &Groups<M>) -> Result<(Vec<Found>, i64)> {
+        let (span, state, layout) = (self.span, self.state, &self.history.layout);
+        let mut has_read = false;
+        let mut newest = span.newest.min(state.revision);
+        let mut end = changes::after(layout, newest);
+        let mut start = layout.history(Revision::first_of(span.from));
+        // The index in `found` of the first change in the last revision.
+        let mut revision_start = 0;
         let mut found = Vec::<Found>::new();
         let (mut revisions, mut records, mut bytes) = (0, 0, 0u64);
         let mut read_bytes = 0;
         let mut last_scanned = span.from;
         let begin = Instant::now();
         while start < end {
-            let page = view.scan(&start, &end, SCAN_LIMIT, Direction::Forward);
+            let page = self.view.scan(&start, &end, SCAN_LIMIT, Direction::Forward);
             let page = match page.await {
                 // One revision can outlast any view. Compaction may be deleting older revisions.
                 Err(StoreError::ViewExpired) if has_read && state.compacted <= last_scanned => {
-                    (view, has_read) = (self.renew_view(span, state).await?, false);
+                    self.renew_view().await?;
+                    has_read = false;
                     continue;
                 }
                 page => page?,
             };
             has_read = true;
             for (key, record) in &page.items {
-                let revision = self.layout.history_revision(key)?;
+                let revision = layout.history_revision(key)?;
                 let full = revisions >= span.page_revisions
-                    || bytes >= PAGE_BYTES
+                    || bytes >= span.page_bytes as u64
+                    || found.len() - revision_start >= LARGE_CHANGES
                     || records >= PAGE_RECORDS
                     || read_bytes >= PAGE_READ_BYTES;
                 if full && revision.main != last_scanned {
@@ -250,12 +285,18 @@ impl History {
                     bytes = bytes.saturating_add(put_bytes);
                     bytes = bytes.saturating_add(change.key.len() as u64);
                     let same = |found: &Found| found.revision.main == revision.main;
-                    revisions += usize::from(!found.last().is_some_and(same));
+                    if !found.last().is_some_and(same) {
+                        (revisions, revision_start) = (revisions + 1, found.len());
+                    }
                     found.push(Found {
                         revision,
                         change: change.detached(),
                         wanted,
                     });
+                    if revision_start > 0 && found.len() - revision_start >= LARGE_CHANGES {
+                        found.truncate(revision_start);
+                        return Ok((found, revision.main));
+                    }
                 }
             }
             match page.items.last() {
@@ -265,7 +306,7 @@ impl History {
             if begin.elapsed() >= PAGE_READ_TIME {
                 // End the page at the current revision, which may have more records.
                 newest = last_scanned;
-                end = changes::after(&self.layout, newest);
+                end = changes::after(layout, newest);
             }
             // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
@@ -276,13 +317,8 @@ impl History {
     /// Returns the [previous version](Self::previous_versions) of each change, stopping after the
     /// revision that fills the page. The scan cannot apply this limit because it does not know the
     /// sizes.
-    async fn page_previous_versions(
-        &self,
-        view: &View,
-        span: &Span,
-        state: &State,
-        found: &[Found],
-    ) -> Result<Vec<(Option<Current>, bool)>> {
+    async fn page_previous_versions(&mut self, found: &[Found]) -> Result<Vec<Previous>> {
+        let span = self.span;
         let first_changes = first_changes(found);
         let mut all = Vec::with_capacity(found.len());
         let (mut last, mut bytes) = (span.from, 0u64);
@@ -292,12 +328,10 @@ impl History {
             let alike = rest.iter().take(REVISION_LOADS_AT_ONCE);
             let alike = alike.take_while(|one| one.revision.main == main).count();
             let batch = &rest[..alike.max(LOADS_AT_ONCE).min(rest.len())];
-            let before = self
-                .previous_versions(view, span, state, &first_changes, batch)
-                .await?;
+            let before = self.previous_versions(&first_changes, batch).await?;
             for (one, before) in batch.iter().zip(before) {
                 let revision = one.revision.main;
-                if bytes >= PAGE_BYTES && revision != last {
+                if bytes >= span.page_bytes as u64 && revision != last {
                     return Ok(all);
                 }
                 last = revision;
@@ -316,13 +350,11 @@ impl History {
     /// compaction has deleted that version. All changes step back together, with one batched read
     /// per step.
     async fn previous_versions(
-        &self,
-        view: &View,
-        span: &Span,
-        state: &State,
+        &mut self,
         first_changes: &HashMap<(i64, &Bytes), &Found>,
         batch: &[Found],
-    ) -> Result<Vec<(Option<Current>, bool)>> {
+    ) -> Result<Vec<Previous>> {
+        let (span, state, layout) = (self.span, self.state, &self.history.layout);
         let mut before = vec![(None, false); batch.len()];
         let mut chains = Vec::<(usize, Revision)>::new();
         for (index, found) in batch.iter().enumerate() {
@@ -336,12 +368,12 @@ impl History {
             chains.extend(replaced.map(|version| (index, version.revision)));
         }
         while !chains.is_empty() {
-            let keys = chains.iter().map(|(_, at)| self.layout.history(*at));
+            let keys = chains.iter().map(|(_, at)| layout.history(*at));
             let keys: Vec<_> = keys.collect();
-            let records = match view.get_many(&keys).await {
+            let records = match self.view.get_many(&keys).await {
                 Err(StoreError::ViewExpired) => {
-                    let view = self.renew_view(span, state).await?;
-                    view.get_many(&keys).await?
+                    self.renew_view().await?;
+                    self.view.get_many(&keys).await?
                 }
                 records => records?,
             };
@@ -369,73 +401,66 @@ impl History {
         Ok(before)
     }
 
-    /// Replaces an expired view that had `state`, unless a new compaction has reached the page. The
-    /// new view has all the page's records, except those that an earlier compaction has deleted
-    /// since.
-    async fn renew_view(&self, span: &Span, state: &State) -> Result<View> {
-        let (view, State { compacted, .. }) = self.open_view(Consistency::Linearizable).await?;
-        match compacted < span.from || compacted == state.compacted {
-            true => Ok(view),
-            false => Err(StoreError::ViewExpired.into()),
+    /// Replaces the expired view, unless a new compaction has reached the page. The new view has all
+    /// the page's records, except those that an earlier compaction has deleted since.
+    async fn renew_view(&mut self) -> Result<()> {
+        let opening = self.history.open_view(Consistency::Linearizable);
+        let (view, State { compacted, .. }) = opening.await?;
+        if compacted >= self.span.from && compacted != self.state.compacted {
+            return Err(StoreError::ViewExpired.into());
         }
+        (self.view, self.is_renewed) = (view, true);
+        Ok(())
     }
 
-    async fn event(
-        &self,
-        view: &View,
-        span: &Span,
-        state: &State,
-        found: &Found,
-        before: Option<&Current>,
-    ) -> Result<Event> {
-        let key = &found.change.key;
-        let (kind, kv) = match &found.change.put {
-            Some(put) => (
-                EventType::Put,
-                self.key_value(view, span, state, key, put).await?,
-            ),
-            None => {
-                let kv = KeyValue {
-                    key: key.clone(),
-                    mod_revision: found.revision.main,
-                    ..KeyValue::default()
-                };
-                (EventType::Delete, kv)
+    /// Reads the values of the first few `changes`, and returns their events.
+    async fn events(&mut self, changes: &[(Found, Previous)]) -> Result<Vec<Event>> {
+        let (mut values, mut count, mut bytes) = (Vec::new(), 0, 0);
+        while bytes < VALUES_BYTES
+            && let Some((found, (before, _))) = changes.get(count)
+        {
+            for version in found.change.put.iter().chain(before) {
+                bytes += value_bytes(version);
+                values.push(version.value.clone());
             }
+            count += 1;
+        }
+        let layout = &self.history.layout;
+        let mut read = blob::read_all(&self.view, layout, &mut values).await;
+        if matches!(read, Err(Error::Store(StoreError::ViewExpired))) {
+            self.renew_view().await?;
+            read = blob::read_all(&self.view, layout, &mut values).await;
+        }
+        let may_be_deleted = self.is_renewed && self.span.from <= self.state.compacted;
+        let mut values = match read {
+            // Restart the page to find the watchers that need a blob that compaction has deleted.
+            Err(Error::CorruptRecord { .. }) if may_be_deleted => {
+                return Err(StoreError::ViewExpired.into());
+            }
+            values => values?.into_iter(),
         };
-        let prev_kv = match before {
-            Some(before) => Some(self.key_value(view, span, state, key, before).await?),
-            None => None,
-        };
-        Ok(Event {
-            r#type: kind as i32,
-            kv: Some(kv),
-            prev_kv,
-        })
-    }
-
-    async fn key_value(
-        &self,
-        view: &View,
-        span: &Span,
-        state: &State,
-        key: &Bytes,
-        version: &Current,
-    ) -> Result<KeyValue> {
-        let value = match lookup::value(view, &self.layout, &version.value).await {
-            Err(Error::Store(StoreError::ViewExpired)) => {
-                let view = self.renew_view(span, state).await?;
-                match lookup::value(&view, &self.layout, &version.value).await {
-                    // Compaction may have deleted the blob. Restart the page to find the affected
-                    // watchers.
-                    Err(Error::CorruptRecord { .. }) if span.from <= state.compacted => {
-                        return Err(StoreError::ViewExpired.into());
-                    }
-                    value => value?,
+        let event = |(found, (before, _)): &(Found, Previous)| {
+            let key = &found.change.key;
+            let mut key_value = |version: &Current| {
+                version.to_key_value(key.clone(), values.next().unwrap_or_default())
+            };
+            let (kind, kv) = match &found.change.put {
+                Some(put) => (EventType::Put, key_value(put)),
+                None => {
+                    let kv = KeyValue {
+                        key: key.clone(),
+                        mod_revision: found.revision.main,
+                        ..KeyValue::default()
+                    };
+                    (EventType::Delete, kv)
                 }
+            };
+            Event {
+                r#type: kind as i32,
+                kv: Some(kv),
+                prev_kv: before.as_ref().map(key_value),
             }
-            value => value?,
         };
-        Ok(version.to_key_value(key.clone(), value))
+        Ok(changes[..count].iter().map(event).collect())
     }
 }

@@ -10,9 +10,12 @@ use super::catchup::{Outcome, UnsyncedWatcher};
 use super::dispatch::Dispatcher;
 use super::history::History;
 use super::outbox::Outbox;
+use super::previous::{self, Completing, MissingValues};
 use super::selector::Selector;
 use crate::error::Error;
-use crate::mvcc::keyspace::State;
+use crate::mvcc::Resources;
+use crate::mvcc::keyspace::{Layout, State};
+use crate::store::Store;
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
@@ -104,6 +107,9 @@ pub struct Hub {
     next_stream: AtomicU64,
     requests: Arc<Semaphore>,
     limits: Limits,
+    resources: Resources,
+    /// Where previous values are read. Without it, watchers read their events from the store.
+    history: Option<History>,
 }
 
 impl Hub {
@@ -113,9 +119,21 @@ impl Hub {
         Self::with_limits(state, Limits::default())
     }
 
+    /// Like [`Hub::new`], for an instance in `store` on a server with `resources`.
+    pub(crate) fn of(state: State, store: &Store, layout: &Layout, resources: &Resources) -> Self {
+        let (store, layout) = (store.clone(), layout.clone());
+        let mut hub = Self::start(state, Limits::default(), resources.clone());
+        hub.history = Some(History { store, layout });
+        hub
+    }
+
     pub(super) fn with_limits(state: State, limits: Limits) -> Self {
+        Self::start(state, limits, Resources::default())
+    }
+
+    fn start(state: State, limits: Limits, resources: Resources) -> Self {
         let inbox = Arc::new(Inbox::default());
-        tokio::spawn(Dispatcher::new(inbox.clone(), state, limits).run());
+        tokio::spawn(Dispatcher::new(inbox.clone(), state, limits, resources.clone()).run());
         Self {
             inbox,
             published: watch::Sender::new(state),
@@ -125,6 +143,8 @@ impl Hub {
             next_stream: AtomicU64::new(0),
             requests: Arc::new(Semaphore::new(PENDING_REQUESTS)),
             limits,
+            resources,
+            history: None,
         }
     }
 
@@ -135,6 +155,11 @@ impl Hub {
     /// commits do not cover every revision since the last state, they are dropped and watchers read
     /// them from the store.
     pub fn publish(&self, state: State, commits: Vec<Commit>) {
+        self.publish_with(state, commits, Vec::new());
+    }
+
+    /// Like [`Hub::publish`], for commits whose events lack the `missing` previous values.
+    pub(crate) fn publish_with(&self, state: State, commits: Vec<Commit>, missing: MissingValues) {
         // The closure runs under the channel's lock, so the dispatcher receives states in order.
         self.published.send_if_modified(|last| {
             if state.batch.sequence <= last.batch.sequence {
@@ -142,8 +167,20 @@ impl Hub {
             }
             let is_complete =
                 self.is_watched() && is_contiguous(last.revision, &commits, state.revision);
-            let commits = if is_complete { commits } else { Vec::new() };
-            self.inbox.push_published(state, commits);
+            match &self.history {
+                _ if is_complete && missing.is_empty() => self.inbox.push_published(state, commits),
+                Some(history) if is_complete => {
+                    let bytes = missing
+                        .iter()
+                        .map(|(_, blob)| blob.len_bytes as usize)
+                        .sum();
+                    self.inbox
+                        .push_completing(state, commits, bytes, |commits| {
+                            previous::complete(history, &self.resources.disk, commits, missing)
+                        });
+                }
+                _ => self.inbox.push_published(state, Vec::new()),
+            }
             // Check again, because a stream may have been opened and registered since the first
             // check.
             if self.is_watched() {
@@ -190,6 +227,7 @@ impl Hub {
         let outbox = Arc::new(Outbox::new(
             self.limits.outbox_items,
             self.limits.outbox_bytes,
+            &self.resources.memory,
         ));
         self.streams.fetch_add(1, Ordering::AcqRel);
         self.inbox.push(Message::Open {
@@ -289,6 +327,11 @@ pub(super) enum Message {
         /// Either empty or every commit since the previous state.
         commits: Vec<Commit>,
     },
+    /// Like `Published`, but the previous values of the commits are still being read.
+    Completing {
+        state: State,
+        commits: Completing,
+    },
     Open {
         stream: StreamId,
         outbox: Arc<Outbox>,
@@ -301,6 +344,8 @@ pub(super) enum Message {
         permit: OwnedSemaphorePermit,
     },
     Drained(StreamId),
+    /// Watchers that have left a catch-up read early, because they need nothing from it.
+    Passed(Vec<UnsyncedWatcher>),
     Stepped {
         watchers: Vec<(UnsyncedWatcher, Outcome)>,
         /// The store's compacted revision, if it has passed any of these watchers.
@@ -329,6 +374,12 @@ struct Queue {
     closed: Option<Error>,
 }
 
+impl Queue {
+    fn is_full(&self) -> bool {
+        self.commits >= PENDING_COMMITS || self.bytes >= PENDING_BYTES
+    }
+}
+
 impl Inbox {
     pub fn push(&self, message: Message) {
         let mut queue = self.queue.lock();
@@ -350,7 +401,7 @@ impl Inbox {
         if queue.closed.is_some() {
             return;
         }
-        let full = queue.commits >= PENDING_COMMITS || queue.bytes >= PENDING_BYTES;
+        let full = queue.is_full();
         if full {
             commits.clear();
         }
@@ -369,6 +420,29 @@ impl Inbox {
                 queue.messages.push_back(message);
             }
         }
+    }
+
+    /// Like [`push_published`](Self::push_published), for commits to which `complete` adds
+    /// `missing_bytes`. It is not called if the queue is full.
+    fn push_completing(
+        &self,
+        state: State,
+        commits: Vec<Commit>,
+        missing_bytes: usize,
+        complete: impl FnOnce(Vec<Commit>) -> Completing,
+    ) {
+        let bytes: usize = commits.iter().map(Commit::size_bytes).sum();
+        let mut queue = self.queue.lock();
+        if queue.closed.is_some() || queue.is_full() {
+            drop(queue);
+            return self.push_published(state, Vec::new());
+        }
+        queue.commits += commits.len();
+        queue.bytes += bytes + missing_bytes;
+        let commits = complete(commits);
+        queue
+            .messages
+            .push_back(Message::Completing { state, commits });
     }
 
     /// Waits for at least one message, then takes all queued messages.

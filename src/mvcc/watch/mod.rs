@@ -2,6 +2,7 @@
 //!
 //! - `hub` accepts commits and client requests through a single queue.
 //! - `dispatch` drains that queue and tracks every watcher's position.
+//! - `previous` reads the previous values that a commit's events lack.
 //! - `selector` and `interval` find the watchers of a key.
 //! - `outbox` is a stream's bounded response queue.
 //! - `catchup` and `history` serve unsynced watchers.
@@ -19,6 +20,7 @@ mod history;
 mod hub;
 mod interval;
 mod outbox;
+mod previous;
 mod response;
 mod selector;
 mod stream;
@@ -27,6 +29,7 @@ mod stream;
 mod tests;
 
 pub use hub::{Hub, WatcherCounts};
+pub(crate) use previous::MissingValues;
 pub use response::WatchOutput;
 pub use stream::serve;
 pub(crate) use stream::serve_within;

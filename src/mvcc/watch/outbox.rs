@@ -1,6 +1,7 @@
 //! The ordered queue of responses for one watch stream.
 
 use crate::error::Error;
+use crate::memory::{Memory, Queued};
 use crate::pb::etcdserverpb::{ResponseHeader, WatchResponse};
 use crate::pb::mvccpb::Event;
 use bytes::Bytes;
@@ -10,6 +11,12 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::Notify;
+
+/// What an outbox may hold while the server's memory is tight.
+const TIGHT_BYTES: usize = 32 << 10;
+/// An outbox counts against the server's memory in steps of this size, so that small events do not
+/// touch the shared counter.
+const STEP_BYTES: usize = 4 << 10;
 
 /// The events of one response, shared by all watchers that receive exactly these events.
 #[derive(Debug)]
@@ -82,10 +89,11 @@ pub(super) struct Outbox {
     bytes_max: usize,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Inner {
     items: VecDeque<Item>,
     bytes: usize,
+    memory: Queued,
     /// Number of queued events, counted once per watcher.
     events: usize,
     /// Whether a writer was refused and is waiting to be notified of free space.
@@ -93,10 +101,32 @@ struct Inner {
     end: Option<Error>,
 }
 
+impl Inner {
+    fn set_sizes(&mut self, bytes: usize, events: usize) {
+        (self.bytes, self.events) = (bytes, events);
+        self.memory.resize(bytes / STEP_BYTES * STEP_BYTES);
+    }
+
+    /// Returns whether the server has memory for `bytes` more in this outbox.
+    fn has_memory_for(&self, bytes: usize) -> bool {
+        let memory = self.memory.memory();
+        let is_alone = self.bytes == 0 && memory.can_queue();
+        self.bytes + bytes <= TIGHT_BYTES || is_alone || !memory.is_tight()
+    }
+}
+
 impl Outbox {
-    pub fn new(items_max: usize, bytes_max: usize) -> Self {
+    pub fn new(items_max: usize, bytes_max: usize, memory: &Arc<Memory>) -> Self {
+        let inner = Inner {
+            items: VecDeque::new(),
+            bytes: 0,
+            memory: memory.queue(0),
+            events: 0,
+            refused: false,
+            end: None,
+        };
         Self {
-            inner: Mutex::default(),
+            inner: Mutex::new(inner),
             ready: Notify::new(),
             items_max,
             bytes_max,
@@ -123,14 +153,16 @@ impl Outbox {
 
     fn try_push(&self, delivery: Arc<Delivery>, watch_ids: impl FnOnce() -> Arc<Vec<i64>>) -> bool {
         let mut inner = self.inner.lock();
-        if inner.items.len() >= self.items_max || inner.bytes >= self.bytes_max {
+        let is_full = inner.items.len() >= self.items_max || inner.bytes >= self.bytes_max;
+        if is_full || !inner.has_memory_for(delivery.bytes) {
             inner.refused = true;
             return false;
         }
         let watch_ids = watch_ids();
-        if !watch_ids.is_empty() {
-            inner.bytes += delivery.bytes;
-            inner.events += watch_ids.len() * delivery.events.len();
+        if !watch_ids.is_empty() && inner.end.is_none() {
+            let bytes = inner.bytes + delivery.bytes;
+            let events = inner.events + watch_ids.len() * delivery.events.len();
+            inner.set_sizes(bytes, events);
             let item = Item::Events {
                 watch_ids,
                 delivery,
@@ -173,8 +205,7 @@ impl Outbox {
     pub fn end(&self, error: Error) {
         let mut inner = self.inner.lock();
         inner.items.clear();
-        inner.bytes = 0;
-        inner.events = 0;
+        inner.set_sizes(0, 0);
         inner.end.get_or_insert(error);
         self.ready.notify_one();
     }
@@ -217,8 +248,9 @@ impl Outbox {
             delivery,
         } = &item
         {
-            inner.bytes -= delivery.bytes;
-            inner.events -= watch_ids.len() * delivery.events.len();
+            let bytes = inner.bytes - delivery.bytes;
+            let events = inner.events - watch_ids.len() * delivery.events.len();
+            inner.set_sizes(bytes, events);
         }
         let drained = inner.refused && self.is_low(&inner);
         if drained {
@@ -227,9 +259,11 @@ impl Outbox {
         Some(Popped::Item { item, drained })
     }
 
-    /// Returns whether the queue is at most half full. The hysteresis keeps a slow reader's
-    /// watchers from switching between synced and unsynced on every entry.
+    /// Returns whether the queue is at most half full, or has no events while memory is tight. The
+    /// hysteresis keeps a slow reader's watchers from switching between synced and unsynced on every
+    /// entry.
     fn is_low(&self, inner: &Inner) -> bool {
-        inner.items.len() <= self.items_max / 2 && inner.bytes <= self.bytes_max / 2
+        let is_half = inner.items.len() <= self.items_max / 2 && inner.bytes <= self.bytes_max / 2;
+        is_half && (inner.bytes == 0 || !inner.memory.memory().is_tight())
     }
 }

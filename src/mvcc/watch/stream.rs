@@ -8,6 +8,7 @@ use super::outbox::{Delivery, Item, Outbox, Popped};
 use super::response::WatchOutput;
 use super::selector::Selector;
 use crate::error::Error;
+use crate::memory::{Account, Refusal, Reserved};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{WatchCreateRequest, WatchRequest, WatchResponse};
 use futures_util::{Stream, StreamExt, stream};
@@ -16,7 +17,7 @@ use std::collections::{HashMap, VecDeque};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
 /// The approximate memory use of a stream, and of a watcher excluding its keys.
@@ -36,17 +37,17 @@ pub fn serve(
     serve_within(context, None, requests)
 }
 
-/// Like [`serve`], but the watchers also count against the `budget` of the client's connection.
+/// Like [`serve`], but the watchers also count against the `account` of the client's connection.
 pub(crate) fn serve_within(
     context: WatchContext,
-    budget: Option<Arc<Semaphore>>,
+    account: Option<Arc<Account>>,
     requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
 ) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
     let Some(memory) = context.reserve(STREAM_BYTES) else {
         return stream::iter([Err(Error::TooManyRequests)]).left_stream();
     };
     let mut session = Session::new(context, Box::pin(requests), memory);
-    session.budget = budget;
+    session.account = account;
     let outputs = stream::unfold(session, |mut session| async move {
         let response = session.next().await?;
         Some((response, session))
@@ -74,8 +75,8 @@ struct Session {
     sending: Option<(Arc<Vec<i64>>, Arc<Delivery>, usize)>,
     fragments: VecDeque<WatchResponse>,
     ended: bool,
-    /// The memory budget of the client's connection, in bytes.
-    budget: Option<Arc<Semaphore>>,
+    /// The memory of the client's connection.
+    account: Option<Arc<Account>>,
     _memory: OwnedSemaphorePermit,
 }
 
@@ -88,7 +89,7 @@ struct Watcher {
 }
 
 /// A watcher's share of the budgets of its instance and of its connection.
-type WatcherMemory = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
+type WatcherMemory = (OwnedSemaphorePermit, Option<Reserved>);
 
 impl Session {
     fn new(context: WatchContext, requests: Requests, memory: OwnedSemaphorePermit) -> Self {
@@ -108,7 +109,7 @@ impl Session {
             sending: None,
             fragments: VecDeque::new(),
             ended: false,
-            budget: None,
+            account: None,
             _memory: memory,
         }
     }
@@ -186,6 +187,11 @@ impl Session {
                 None => {}
             }
         };
+        let delivery = delivery.clone();
+        // A slow client may not ask for the next message for a long time.
+        if *index == watch_ids.len() {
+            self.sending = None;
+        }
         let events = delivery.events.len() as u64;
         self.context.stats.events.add(events);
         if !accepts_fragments {
@@ -230,7 +236,7 @@ impl Session {
             return reject(&Error::Compacted.to_string());
         }
         let bytes = WATCHER_BYTES + create.key.len() + create.range_end.len();
-        let memory = permitted.and_then(|()| self.reserve(bytes).ok_or(Error::TooManyRequests));
+        let memory = permitted.and_then(|()| self.reserve(bytes));
         let memory = match memory {
             Ok(memory) => memory,
             Err(error) => {
@@ -263,11 +269,15 @@ impl Session {
         }
     }
 
-    fn reserve(&self, bytes: usize) -> Option<WatcherMemory> {
-        let permits = u32::try_from(bytes).ok()?;
-        let budget = self.budget.clone();
-        let connection = budget.map(|budget| budget.try_acquire_many_owned(permits));
-        Some((self.context.reserve(bytes)?, connection.transpose().ok()?))
+    fn reserve(&self, bytes: usize) -> Result<WatcherMemory, Error> {
+        let of_instance = self.context.reserve(bytes).ok_or(Error::TooManyRequests)?;
+        let of_connection = self.account.as_ref().map(|account| {
+            account.reserve(bytes).map_err(|refusal| match refusal {
+                Refusal::Connection => Error::TooManyRequests,
+                Refusal::Server => account.memory().reject("calls"),
+            })
+        });
+        Ok((of_instance, of_connection.transpose()?))
     }
 
     fn free_id(&mut self) -> i64 {

@@ -265,8 +265,9 @@ impl<'a> Speculation<'a> {
     /// Returns whether evaluating `request` would have to read the value of one of its `keys`.
     fn lacks_values(&self, request: &Request, keys: &[Bytes]) -> bool {
         let overlay = &self.evaluation.overlay;
-        (overlay.is_watched() || request.reads_values())
-            && keys.iter().any(|key| overlay.lacks_value(key))
+        let reads_values = request.reads_values();
+        keys.iter()
+            .any(|key| overlay.lacks_value(key, reads_values))
     }
 
     /// Returns the evaluation, unless it is empty or invalid. It may be used only if the commit

@@ -186,6 +186,8 @@ pub struct Handle {
     /// Queue slots for this server's own clients.
     slots: QueueSlots,
     bytes: Arc<Semaphore>,
+    /// The number of permits of `bytes`.
+    bytes_max: usize,
     backlog: Arc<Semaphore>,
     /// Slots for requests that are being forwarded to the leader.
     forwards: Arc<Semaphore>,
@@ -217,6 +219,7 @@ pub fn open(
         queue: sender,
         slots: QueueSlots::default(),
         bytes: Arc::new(Semaphore::new(MAX_QUEUED_BYTES)),
+        bytes_max: MAX_QUEUED_BYTES,
         backlog: Arc::new(Semaphore::new(MAX_BACKLOG_BYTES)),
         forwards: Arc::new(Semaphore::new(forward::MAX_IN_FLIGHT)),
         link,
@@ -233,6 +236,18 @@ impl Handle {
     /// Lets requests wait for as long as a large transaction makes progress.
     pub fn waiting_for(self, last_step: LastStep) -> Self {
         Self { last_step, ..self }
+    }
+
+    /// Lowers the limit on the total size of queued requests. The memory limit of the connections
+    /// does not cover requests that were forwarded or cancelled.
+    pub fn limited_to(self, bytes: usize) -> Self {
+        let bytes_max = self.bytes_max.min(bytes);
+        let bytes = Arc::new(Semaphore::new(bytes_max));
+        Self {
+            bytes,
+            bytes_max,
+            ..self
+        }
     }
 
     /// Submits a request and returns a future for its response.
@@ -320,7 +335,7 @@ impl Handle {
 
     /// Returns the total size of the requests that are waiting for a response.
     pub fn waiting_bytes(&self) -> usize {
-        MAX_QUEUED_BYTES - self.bytes.available_permits()
+        self.bytes_max - self.bytes.available_permits()
     }
 
     async fn submit_slowly(
@@ -341,7 +356,7 @@ impl Handle {
             // Acquire the slot before staging, so that a rejected request leaves nothing in the
             // store.
             let slot = self.slots.take(&call).await?;
-            let staged = self.stage_if_large(&call.request, &permit).await?;
+            let staged = self.stage_if_large(&call).await?;
             match self.enqueue(slot, call, staged, permit)?.await {
                 Ok(Outcome::Completed(response)) => return response,
                 Ok(Outcome::Redirected(back, bytes)) => (call, permit) = (back, bytes),
@@ -431,7 +446,7 @@ impl Handle {
         let queued = pin!(async {
             let permit = self.permit(&call).await?;
             let slot = slots.take(&call).await?;
-            let staged = self.stage_if_large(&call.request, &permit).await?;
+            let staged = self.stage_if_large(&call).await?;
             self.enqueue(slot, call, staged, permit)
         });
         match timeout_at(deadline, queued).await {
@@ -467,7 +482,12 @@ impl Handle {
 
     fn try_permit(&self, call: &Call) -> Result<OwnedSemaphorePermit, TryAcquireError> {
         let bytes = self.bytes.clone();
-        bytes.try_acquire_many_owned(counted_bytes(call))
+        bytes.try_acquire_many_owned(self.counted_bytes(call))
+    }
+
+    /// Returns the size that the request counts against the limit of the queue.
+    fn counted_bytes(&self, call: &Call) -> u32 {
+        call.size_bytes.min(self.bytes_max) as u32
     }
 
     /// Reserves backlog space for a request that cannot be queued yet. Returns `None` for a
@@ -493,7 +513,7 @@ impl Handle {
     async fn permit(&self, call: &Call) -> Result<OwnedSemaphorePermit> {
         let _reservation = self.reserve_backlog(call)?;
         let bytes = self.bytes.clone();
-        let permit = bytes.acquire_many_owned(counted_bytes(call)).await;
+        let permit = bytes.acquire_many_owned(self.counted_bytes(call)).await;
         permit.map_err(|_| Error::Stopped)
     }
 
@@ -504,14 +524,10 @@ impl Handle {
     }
 
     /// Stages the request's large values, if the request is big enough to have any.
-    async fn stage_if_large(
-        &self,
-        request: &Request,
-        bytes: &OwnedSemaphorePermit,
-    ) -> Result<Vec<Staged>> {
+    async fn stage_if_large(&self, call: &Call) -> Result<Vec<Staged>> {
         let threshold = self.staging_threshold();
-        match bytes.num_permits() > threshold {
-            true => self.stage(request, threshold).await,
+        match call.size_bytes > threshold {
+            true => self.stage(&call.request, threshold).await,
             false => Ok(Vec::new()),
         }
     }
@@ -566,11 +582,6 @@ fn refused(error: Error) -> Option<Result<Response>> {
         Error::Stopped => None,
         error => Some(Err(error)),
     }
-}
-
-/// Returns the size that the request counts against [`MAX_QUEUED_BYTES`].
-fn counted_bytes(call: &Call) -> u32 {
-    call.size_bytes.min(MAX_QUEUED_BYTES) as u32
 }
 
 impl Pending {

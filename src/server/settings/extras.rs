@@ -1,10 +1,12 @@
-//! The settings of a server that are not in [`Settings`](super::Settings). Programs can build that
+//! The settings of a server that are not in [`Settings`]. Programs can build that
 //! struct by a literal, so it cannot get further fields.
 
 use super::disk_cache::disk_cache;
-use super::{Layers, parse};
+use super::memory::MemoryPlan;
+use super::{Layers, Settings, parse};
 use crate::error::UsageError;
 use crate::store::disk_cache;
+use std::path::PathBuf;
 
 /// The validated further settings.
 pub(crate) struct Extras {
@@ -12,13 +14,20 @@ pub(crate) struct Extras {
     pub(crate) cache: Option<disk_cache::Options>,
     /// Whether a Raft member repairs its corrupt state.
     pub(crate) may_repair: bool,
+    /// How the memory limit is divided, if the server has one.
+    pub(crate) memory: Option<MemoryPlan>,
+    /// The file of the audit log, if the server has one.
+    pub(crate) audit_log: Option<PathBuf>,
 }
 
 impl Extras {
     /// Fails if a value is invalid or does not apply to the selected backend.
-    pub(crate) fn validate(layers: &Layers) -> Result<Self, UsageError> {
+    pub(crate) fn validate(layers: &Layers, settings: &Settings) -> Result<Self, UsageError> {
+        let (cache, audit_log) = (disk_cache(layers)?, &layers.get("audit-log").text);
         Ok(Self {
-            cache: disk_cache(layers)?,
+            memory: MemoryPlan::of(layers, settings, cache.as_ref())?,
+            audit_log: (!audit_log.is_empty()).then(|| audit_log.into()),
+            cache,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })
     }

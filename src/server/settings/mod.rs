@@ -8,6 +8,7 @@ mod fdb;
 pub(crate) mod file;
 pub(crate) mod layers;
 mod log;
+pub(crate) mod memory;
 pub(crate) mod raw;
 pub(crate) mod shard;
 pub(crate) mod spelling;
@@ -156,7 +157,7 @@ impl Settings {
         };
         let min_ttl_seconds = cluster.as_ref().map_or(0, ClusterConfig::min_ttl_seconds);
         let tls = tls_files(layers, Side::Client, encrypted)?;
-        let cache_bytes = parse(layers.get("cache-bytes"), size::parse::<usize>)?;
+        let cache_bytes = memory::cache_bytes(layers)?;
         let (blocks, cache_bytes) = match backend {
             Backend::Raft(_) | Backend::Local(_) => BlockCache::divide(cache_bytes),
             Backend::Fdb(_) | Backend::Memory => (BlockCache::default(), cache_bytes),

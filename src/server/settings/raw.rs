@@ -427,8 +427,16 @@ pub struct RawSettings {
         help_heading = "Limits"
     )]
     quota_backend_bytes: Option<String>,
+    /// Memory limit for the server, such as 2GiB [default: auto]
+    ///
+    /// auto is the limit of the cgroup, or else the machine's memory, and 0 is unlimited. Near the
+    /// limit, large reads wait and requests are rejected with RESOURCE_EXHAUSTED. The limit does not
+    /// cover the data of --store memory, or the caches of further instances with --instance-from.
+    #[arg(long, value_name = "BYTES", help_heading = "Limits")]
+    max_memory: Option<String>,
     /// Read cache size, such as 64MiB [default: 268435456]
     ///
+    /// The default shrinks to a quarter of --max-memory if that is less.
     /// With --instance-from, each open instance has its own key cache. With --store raft or local,
     /// a quarter of the size (at most 64MiB) caches disk blocks. 0 disables the key cache.
     #[arg(long, value_name = "BYTES", help_heading = "Limits")]
@@ -492,6 +500,13 @@ pub struct RawSettings {
     /// A comma-separated list of stderr, stdout and file paths.
     #[arg(long, value_name = "OUTPUTS", help_heading = "Logging")]
     log_outputs: Option<String>,
+    /// File for one JSON line about each write of a client
+    ///
+    /// Changes of users, roles and members, and snapshots, get a line too. A line says who did what
+    /// at which revision, and never holds a value or a password. The file is reopened after it has
+    /// been renamed or deleted.
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Logging")]
+    audit_log: Option<String>,
 
     /// etcd version to report to clients [default: 3.7.1]
     ///
@@ -628,6 +643,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("max-request-bytes", "1572864"),
     ("max-txn-ops", "128"),
     ("quota-backend-bytes", "0"),
+    ("max-memory", "auto"),
     ("cache-bytes", "268435456"),
     ("cache-dir", ""),
     ("cache-dir-bytes", "4GiB"),
@@ -639,6 +655,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("warning-unary-request-duration", "300ms"),
     ("log-format", "console"),
     ("log-outputs", "stderr"),
+    ("audit-log", ""),
     ("etcd-version", "3.7.1"),
 ];
 

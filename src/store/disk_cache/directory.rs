@@ -29,6 +29,24 @@ pub(crate) enum OpenError {
     Io(#[from] io::Error),
 }
 
+/// Deletes the cache's file when it is dropped, which frees the space that was reserved for it.
+#[derive(Debug)]
+pub(crate) struct Removal(PathBuf);
+
+impl Removal {
+    /// Prepares to delete the file in `directory`, which this process must have claimed.
+    pub(super) fn of(directory: &Path) -> Self {
+        Self(directory.join(FILE_NAME))
+    }
+}
+
+impl Drop for Removal {
+    fn drop(&mut self) {
+        // A file that remains is emptied by the next server that uses the directory.
+        let _ = fs::remove_file(&self.0);
+    }
+}
+
 /// Creates the directory if necessary, locks the cache's file, empties it and reserves `bytes` for
 /// it, so that other programs cannot take the space. The lock lasts as long as the returned file.
 pub(super) fn claim(directory: &Path, bytes: u64) -> Result<File, OpenError> {

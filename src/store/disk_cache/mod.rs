@@ -14,7 +14,7 @@
 mod directory;
 mod writer;
 
-pub(crate) use directory::OpenError;
+pub(crate) use directory::{OpenError, Removal};
 
 use super::Op;
 use crate::stats::Counter;
@@ -94,13 +94,20 @@ impl DiskCache {
     /// Fails if the directory holds other files, is in use, has no room or cannot be written.
     pub(crate) async fn open(options: Options) -> Result<Self, OpenError> {
         let lock = directory::claim(&options.directory, options.capacity_bytes as u64)?;
-        let (disk, queue) = writer::start(options).await?;
+        let directory = options.directory.clone();
+        let started = writer::start(options).await;
+        let (disk, queue) = started.inspect_err(|_| drop(Removal::of(&directory)))?;
         Ok(Self {
             disk,
             queue,
             epochs: RwLock::default(),
             _lock: lock,
         })
+    }
+
+    /// Returns a value that deletes the cache's file when it is dropped.
+    pub(crate) fn removal(&self) -> Removal {
+        Removal::of(&self.disk.options.directory)
     }
 
     /// Starts a new epoch for the instance with `prefix`. Its earlier entries become unreachable.

@@ -7,7 +7,7 @@
 
 use super::Point;
 use crate::store::local::{LocalView, Staged};
-use crate::store::{PageLimit, StoreError};
+use crate::store::{PageLimit, StoreError, closed};
 use bytes::Bytes;
 use raft::eraftpb::Message;
 use tokio::sync::{mpsc, oneshot};
@@ -42,6 +42,13 @@ pub(super) struct Report {
     pub(super) has_arrived: bool,
 }
 
+fn page_after(view: &LocalView, key: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
+    if let Some(corruption) = view.corruption() {
+        return Err(StoreError::Unreadable(corruption.into()));
+    }
+    Ok(view.after(key, PAGE)?.items)
+}
+
 impl Outgoing {
     /// Creates a snapshot from a view whose applied position matches `message`.
     pub(super) fn new(
@@ -74,10 +81,14 @@ impl Outgoing {
     ///
     /// Fails if the state cannot be read, or if this member has found corruption anywhere in it.
     pub fn after(&self, key: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
-        if let Some(corruption) = self.view.corruption() {
-            return Err(StoreError::Unreadable(corruption.into()));
-        }
-        Ok(self.view.after(key, PAGE)?.items)
+        page_after(&self.view, key)
+    }
+
+    /// Like [`after`](Self::after), on a thread that may block.
+    pub(crate) async fn read_after(&self, key: Bytes) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
+        let view = self.view.clone();
+        let page = tokio::task::spawn_blocking(move || page_after(&view, &key)).await;
+        page.unwrap_or_else(|_| Err(StoreError::Fatal(closed())))
     }
 
     /// Returns whether the local disk has space for further writes during the transfer. The view

@@ -1,18 +1,23 @@
-//! Counts gRPC calls by method and status code, and logs slow calls.
+//! Counts gRPC calls by method, by status code and by client, and logs slow calls.
 
 mod client_versions;
+mod request_key;
+mod slow_log;
 
 pub use client_versions::UNKNOWN;
 
+use crate::api::clients::ClientTable;
+use crate::api::origin::{Origin, Sender};
+use crate::api::transport::unary_body::PREFIX_BYTES;
 use crate::stats::{Distribution, Histogram, STRIPES, stripe};
 use bytes::Bytes;
 use client_versions::Versions;
 use http_body::{Frame, SizeHint};
-use parking_lot::Mutex;
+use slow_log::SlowCallLog;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 use tonic::body::Body;
@@ -21,12 +26,11 @@ use tonic::{Code, Status};
 
 /// The first bucket bound and the bucket count of the call duration histogram.
 const TIMES: (Duration, usize) = (Duration::from_micros(500), 15);
-/// Maximum number of slow calls logged per second, so that logging does not worsen an overload.
-const SLOW_LOGS_PER_SECOND: u32 = 10;
-const SECOND: Duration = Duration::from_secs(1);
 /// The `grpc_type` label of unary calls.
 const UNARY: &str = "unary";
-/// Package prefix of the services that only other servers call.
+/// The service whose slow calls are logged with their keys.
+const KV: &str = "etcdserverpb.KV";
+/// Package prefix of kvtool's own services, which are not counted as client traffic.
 const INTERNAL: &str = "kvtool.";
 
 /// Names of the gRPC status codes in etcd's metrics, indexed by code.
@@ -89,6 +93,7 @@ pub struct Calls {
     lines: Vec<[CounterStripe; STRIPES]>,
     versions: Versions,
     slow: SlowCallLog,
+    pub(crate) clients: ClientTable,
 }
 
 /// One stripe of a method's counters, aligned to avoid false sharing between threads.
@@ -111,51 +116,6 @@ impl Default for CounterStripe {
             handled: Default::default(),
             times: Histogram::of_times(TIMES.0, TIMES.1),
         }
-    }
-}
-
-/// Rate limiter for the slow call log.
-#[derive(Debug)]
-struct SlowCallLog {
-    after: Duration,
-    window: Mutex<LogWindow>,
-}
-
-/// The slow calls logged in the current one-second window.
-#[derive(Debug)]
-struct LogWindow {
-    since: Instant,
-    calls: u32,
-    /// Number of slow calls suppressed since the last one was logged.
-    suppressed: u64,
-}
-
-impl SlowCallLog {
-    fn new(after: Duration) -> Self {
-        let window = LogWindow {
-            since: Instant::now(),
-            calls: 0,
-            suppressed: 0,
-        };
-        Self {
-            after,
-            window: Mutex::new(window),
-        }
-    }
-
-    /// Returns the number of calls suppressed before this one, or `None` if this one must be
-    /// suppressed too.
-    fn admit(&self, now: Instant) -> Option<u64> {
-        let mut window = self.window.lock();
-        if now.duration_since(window.since) >= SECOND {
-            (window.since, window.calls) = (now, 0);
-        }
-        if window.calls == SLOW_LOGS_PER_SECOND {
-            window.suppressed += 1;
-            return None;
-        }
-        window.calls += 1;
-        Some(std::mem::take(&mut window.suppressed))
     }
 }
 
@@ -183,6 +143,7 @@ impl Calls {
             lines: METHODS.iter().map(|_| Default::default()).collect(),
             versions: Versions::default(),
             slow: SlowCallLog::new(slow_after),
+            clients: ClientTable::default(),
         }
     }
 
@@ -194,11 +155,26 @@ impl Calls {
             method,
             index,
             client,
+            sender: None,
+            request: RequestStart::Unknown,
+            sent_bytes: 0,
             began: Instant::now(),
             is_ended: false,
             calls: self.clone(),
         };
         call.line().started.fetch_add(1, Ordering::Relaxed);
+        Some(call)
+    }
+
+    /// Like [`begin`](Self::begin), and also counts the call for the client that has sent it.
+    pub(crate) fn begin_from<B>(
+        self: &Arc<Self>,
+        origin: Option<&Arc<Origin>>,
+        request: &Request<B>,
+    ) -> Option<Call> {
+        let mut call = self.begin(request.uri().path(), origin.and_then(|it| it.peer))?;
+        let origin = origin.filter(|_| !call.method.is_internal());
+        call.sender = origin.map(|origin| Sender::new(origin, request.headers()));
         Some(call)
     }
 
@@ -235,9 +211,41 @@ pub struct Call {
     method: &'static Method,
     index: usize,
     client: Option<SocketAddr>,
+    sender: Option<Sender>,
+    request: RequestStart,
+    sent_bytes: u64,
     began: Instant,
     is_ended: bool,
     calls: Arc<Calls>,
+}
+
+/// The start of a KV request, which is decoded only if the call turns out to be slow.
+enum RequestStart {
+    Unknown,
+    /// The whole message.
+    Message(Bytes),
+    /// The first frame of the body, once it has arrived.
+    Frame(Arc<OnceLock<Bytes>>),
+}
+
+impl RequestStart {
+    fn start(&self) -> Option<&[u8]> {
+        match self {
+            Self::Unknown => None,
+            Self::Message(message) => Some(&message[..]),
+            Self::Frame(frame) => match frame.get()?.split_at_checked(PREFIX_BYTES)? {
+                ([0, ..], message) => Some(message),
+                // The message is compressed.
+                _ => None,
+            },
+        }
+    }
+}
+
+impl std::fmt::Debug for RequestStart {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("RequestStart").finish_non_exhaustive()
+    }
 }
 
 impl Call {
@@ -255,15 +263,28 @@ impl Call {
 
     /// Counts a message from the client.
     pub fn received(&self, bytes: usize) {
-        let received = &self.line().received_bytes;
-        received.fetch_add(bytes as u64, Ordering::Relaxed);
+        count_received(&self.calls, self.index, self.sender.as_ref(), bytes as u64);
+    }
+
+    /// Counts the single request of a KV call.
+    pub(crate) fn received_message(&mut self, message: &Bytes) {
+        self.received(PREFIX_BYTES + message.len());
+        self.request = RequestStart::Message(message.clone());
+    }
+
+    fn sent(&mut self, bytes: u64) {
+        self.line().sent_bytes.fetch_add(bytes, Ordering::Relaxed);
+        self.sent_bytes += bytes;
+        if let Some(sender) = &self.sender {
+            sender.count(&self.calls.clients, |usage| {
+                usage.sent_bytes.fetch_add(bytes, Ordering::Relaxed);
+            });
+        }
     }
 
     /// Counts the single response message and ends the call successfully.
     pub fn finish_unary(&mut self, bytes: usize) {
-        self.line()
-            .sent_bytes
-            .fetch_add(bytes as u64, Ordering::Relaxed);
+        self.sent(bytes as u64);
         self.end(Code::Ok);
     }
 
@@ -277,20 +298,34 @@ impl Call {
         let line = self.line();
         line.handled[code as usize].fetch_add(1, Ordering::Relaxed);
         line.times.note_time(time);
-        if time > self.calls.slow.after
-            && self.method.kind == UNARY
-            && let Some(suppressed) = self.calls.slow.admit(now)
-        {
-            // The message is etcd's.
-            tracing::warn!(
-                "time spent" = ?time,
-                remote = self.client.map(|client| client.to_string()),
-                "response type" = self.method.path,
-                code = CODES[code as usize],
-                untold = suppressed,
-                "request stats"
-            );
+        let is_unary = self.method.kind == UNARY;
+        if let Some(sender) = &self.sender {
+            let nanoseconds = if is_unary { time.as_nanos() as u64 } else { 0 };
+            sender.count(&self.calls.clients, |usage| {
+                usage.requests.fetch_add(1, Ordering::Relaxed);
+                usage.nanoseconds.fetch_add(nanoseconds, Ordering::Relaxed);
+            });
         }
+        if is_unary {
+            self.calls.slow.check(self, code, now);
+        }
+    }
+
+    /// Makes [`received`] keep the start of the request, if this is a KV call.
+    pub(crate) fn keep_request_start(&mut self) {
+        if self.method.service == KV {
+            self.request = RequestStart::Frame(Arc::default());
+        }
+    }
+}
+
+fn count_received(calls: &Calls, index: usize, sender: Option<&Sender>, bytes: u64) {
+    let line = &calls.lines[index][stripe()];
+    line.received_bytes.fetch_add(bytes, Ordering::Relaxed);
+    if let Some(sender) = sender {
+        sender.count(&calls.clients, |usage| {
+            usage.received_bytes.fetch_add(bytes, Ordering::Relaxed);
+        });
     }
 }
 
@@ -302,8 +337,16 @@ impl Drop for Call {
 
 /// Wraps a request body to count the bytes received.
 pub fn received(request: Request<Body>, call: Option<&Call>) -> Request<CountedRequestBody> {
-    let counted = call.map(|call| (call.calls.clone(), call.index));
-    request.map(|body| CountedRequestBody { body, counted })
+    let counted = call.map(|call| (call.calls.clone(), call.index, call.sender.clone()));
+    let first_frame = match call.map(|call| &call.request) {
+        Some(RequestStart::Frame(frame)) => Some(frame.clone()),
+        _ => None,
+    };
+    request.map(|body| CountedRequestBody {
+        body,
+        counted,
+        first_frame,
+    })
 }
 
 /// Wraps a response body to count the bytes sent and record the final status.
@@ -331,8 +374,10 @@ fn data_bytes(frame: &Frame<Bytes>) -> u64 {
 /// A request body that counts the bytes received.
 pub struct CountedRequestBody {
     body: Body,
-    /// The counters and the index of the method.
-    counted: Option<(Arc<Calls>, usize)>,
+    /// The counters, the index of the method, and the client.
+    counted: Option<(Arc<Calls>, usize, Option<Sender>)>,
+    /// Receives the first data.
+    first_frame: Option<Arc<OnceLock<Bytes>>>,
 }
 
 /// A response body that counts the bytes sent and records the final status.
@@ -351,10 +396,13 @@ impl http_body::Body for CountedRequestBody {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         let polled = ready!(Pin::new(&mut self.body).poll_frame(context));
-        if let (Some((calls, index)), Some(Ok(frame))) = (&self.counted, &polled) {
-            let line = &calls.lines[*index][stripe()];
-            let bytes = data_bytes(frame);
-            line.received_bytes.fetch_add(bytes, Ordering::Relaxed);
+        if let Some(data) = polled.iter().flatten().find_map(Frame::data_ref) {
+            if let Some((calls, index, sender)) = &self.counted {
+                count_received(calls, *index, sender.as_ref(), data.len() as u64);
+            }
+            if let Some(first) = self.first_frame.take() {
+                first.get_or_init(|| data.clone());
+            }
         }
         Poll::Ready(polled)
     }
@@ -382,10 +430,7 @@ impl http_body::Body for CountedResponseBody {
             match &polled {
                 Some(Ok(frame)) => match frame.trailers_ref().and_then(code) {
                     Some(code) => call.end(code),
-                    None => {
-                        let bytes = data_bytes(frame);
-                        call.line().sent_bytes.fetch_add(bytes, Ordering::Relaxed);
-                    }
+                    None => call.sent(data_bytes(frame)),
                 },
                 Some(Err(status)) => call.end(status.code()),
                 None => call.end(Code::Unknown),
@@ -408,6 +453,7 @@ impl http_body::Body for CountedResponseBody {
 mod tests {
     use super::*;
 
+    const SECOND: Duration = Duration::from_secs(1);
     const PUT: &str = "/etcdserverpb.KV/Put";
 
     fn put(calls: &Calls) -> MethodCalls {
@@ -444,19 +490,6 @@ mod tests {
         assert_eq!((named("OutOfRange"), named("Canceled")), (1, 1));
         assert_eq!(put.handled.iter().sum::<u64>(), 2);
         assert_eq!(put.times.count, 2);
-    }
-
-    #[test]
-    fn slow_call_log_is_rate_limited() {
-        let slow = SlowCallLog::new(SECOND);
-        let begin = slow.window.lock().since;
-        for _ in 0..SLOW_LOGS_PER_SECOND {
-            assert_eq!(slow.admit(begin), Some(0));
-        }
-        assert_eq!(slow.admit(begin), None);
-        assert_eq!(slow.admit(begin + SECOND / 2), None);
-        assert_eq!(slow.admit(begin + SECOND), Some(2));
-        assert_eq!(slow.admit(begin + SECOND), Some(0));
     }
 
     #[test]

@@ -117,7 +117,7 @@ async fn connect(
 }
 
 fn budget() -> Arc<ConnectionBudget> {
-    ConnectionBudget::new(&LIMITS, None)
+    ConnectionBudget::new(&LIMITS, &crate::memory::Memory::unlimited(), None)
 }
 
 fn request(path: &str) -> Request<()> {

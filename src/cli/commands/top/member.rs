@@ -1,5 +1,6 @@
 //! Polls the status and metrics of one endpoint.
 
+use super::clients::Totals;
 use crate::client::endpoint::Endpoint;
 use crate::client::errors::error_message;
 use crate::client::kine;
@@ -7,10 +8,12 @@ use crate::client::metrics::Metrics;
 use crate::client::{Client, Dialer, header};
 use crate::output::round;
 use crate::pb::etcdserverpb::{StatusRequest, StatusResponse};
-use anyhow::{Result, anyhow};
+use crate::pb::kvtool::admin::v1::ListClientsRequest;
+use anyhow::{Result, anyhow, ensure};
 use serde::Serialize;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
+use tonic::Code;
 
 /// How long each step of a poll may take. An endpoint that hangs delays the whole view.
 const STEP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -44,6 +47,8 @@ pub struct Poll {
     pub growth: Option<Metrics>,
     /// Whether the poll's own read has completed, and so is part of the metrics.
     pub has_read: bool,
+    /// What the clients have asked for since the previous poll.
+    pub clients: Totals,
     pub problems: Vec<String>,
 }
 
@@ -54,6 +59,9 @@ pub struct Poller<'a> {
     metrics_url: Endpoint,
     client: Option<Client>,
     previous: Option<(Metrics, Instant)>,
+    previous_clients: Option<Totals>,
+    /// The ID of the member, if the endpoint comes from the member list.
+    expected_id: Option<u64>,
 }
 
 impl<'a> Poller<'a> {
@@ -65,6 +73,18 @@ impl<'a> Poller<'a> {
             metrics_url,
             client: None,
             previous: None,
+            previous_clients: None,
+            expected_id: None,
+        }
+    }
+
+    /// Treats the endpoint as unreachable unless it is the member `id`. An advertised URL such as
+    /// `http://localhost:2379` can lead to another server from here.
+    pub fn expecting(self, id: u64) -> Self {
+        let expected_id = Some(id);
+        Self {
+            expected_id,
+            ..self
         }
     }
 
@@ -74,9 +94,16 @@ impl<'a> Poller<'a> {
         let mut poll = Poll::default();
         poll.member.endpoint = url.to_owned();
         poll.member.role = "unreachable";
-        let previous = self.previous.take();
+        let (previous, previous_clients) = (self.previous.take(), self.previous_clients.take());
         let status = async {
             let (mut client, mut status) = self.status().await?;
+            let id = status.header.unwrap_or_default().member_id;
+            let expected = self.expected_id.unwrap_or(id);
+            ensure!(
+                id == expected,
+                "member {expected:x} advertises this URL, but another server is there: add the \
+                 member to --endpoints"
+            );
             kine::correct_status(&mut client, &mut status).await?;
             Ok((client, status))
         };
@@ -109,10 +136,13 @@ impl<'a> Poller<'a> {
                 Err(_) => poll.problems.push(format!("{url}: a read timed out")),
             }
         }
+        let mut clients = client.clients.clone();
         self.client = Some(client);
+        let mut is_kvtool = false;
         match in_time(Metrics::fetch(&self.metrics_url)).await {
             Ok(metrics) => {
                 poll.member.set_gauges(&metrics);
+                is_kvtool = metrics.sum("kvtool_build_info").is_some();
                 if let Some((before, at)) = previous {
                     let growth = metrics.since(&before);
                     poll.member.set_rates(&growth, at.elapsed());
@@ -124,6 +154,23 @@ impl<'a> Poller<'a> {
                 "cannot fetch {}/metrics ({error}): see --metrics-urls",
                 self.metrics_url.url()
             )),
+        }
+        // Other servers would count the request as an error.
+        if is_kvtool || self.previous.is_none() {
+            match timeout(STEP_TIMEOUT, clients.list_clients(ListClientsRequest {})).await {
+                Ok(Ok(response)) => {
+                    let totals = Totals::of(response.into_inner().clients);
+                    poll.clients = previous_clients
+                        .map(|it| totals.since(&it))
+                        .unwrap_or_default();
+                    self.previous_clients = Some(totals);
+                }
+                Ok(Err(status)) if status.code() == Code::PermissionDenied => poll.problems.push(
+                    format!("{url}: only a user with the root role sees the clients"),
+                ),
+                // An older kvtool has no such table.
+                Ok(Err(_)) | Err(_) => {}
+            }
         }
         poll
     }
@@ -141,7 +188,8 @@ impl<'a> Poller<'a> {
     }
 }
 
-async fn in_time<T>(step: impl Future<Output = Result<T>>) -> Result<T> {
+/// Waits for one step of a poll.
+pub async fn in_time<T>(step: impl Future<Output = Result<T>>) -> Result<T> {
     let late = |_| Err(anyhow!("no response within {} s", STEP_TIMEOUT.as_secs()));
     timeout(STEP_TIMEOUT, step).await.unwrap_or_else(late)
 }

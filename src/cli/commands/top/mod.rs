@@ -1,9 +1,12 @@
 //! `kvtool top`: a live view of a cluster's load and health.
 //!
-//! - `member` polls one endpoint, `requests` summarizes the endpoints' metrics, and `writes` counts
-//!   watch events by prefix.
+//! - `discover` finds the other members, and `member` polls one endpoint.
+//! - `requests` summarizes the endpoints' metrics, `clients` their tables of clients, and `writes`
+//!   counts watch events by prefix.
 //! - `tables` turns a sample into rows of text, which are printed or shown by `screen`.
 
+mod clients;
+mod discover;
 mod member;
 mod requests;
 mod screen;
@@ -36,12 +39,13 @@ const INTERVALS: RangeInclusive<Duration> = Duration::from_millis(100)..=Duratio
 /// Show a live view of load, latency and health
 ///
 /// Shows each endpoint's role, lag, size and watchers, the rate and latency of each kind of request,
-/// and the prefixes with the most writes. It only reads. Press q to quit, and + or - to change the
+/// the busiest clients of kvtool servers, and the prefixes with the most writes. It finds the other
+/// members of the cluster when it starts, and only reads. Press q to quit, and + or - to change the
 /// depth of the prefixes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kvtool top --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379
+  kvtool top --endpoints http://10.0.0.1:2379
   kvtool top --prefix /registry/ --depth 1
   kvtool top --once --interval 10s -o json
 
@@ -50,15 +54,20 @@ linearizable read took. FSYNC is the 99th percentile of log writes. Rates are su
 endpoints, from their /metrics pages. etcd before 3.7 reports request latencies only if it runs
 with --metrics=extensive. Writes by prefix come from a watch, which receives every written value.
 
+A client is one user at one address, including this command. While authentication is enabled, only
+a user with the root role sees the clients. LOAD is the mean number of a client's unary requests in
+progress. The client with the largest share of the requests, the bytes or the load comes first.
+
 JSON and YAML fields:
-  seconds, requests_per_second, members, requests, prefixes, problems
+  seconds, requests_per_second, members, requests, clients, prefixes, problems
   members: endpoint, role (leader, follower, learner, no leader or unreachable), version, revision,
     lag, db_size_bytes, db_size_in_use_bytes, quota_bytes, read_ms, fsync_p99_ms, watchers,
     slow_watchers, resident_bytes, cpu_percent (each null if unknown)
   requests: method, per_second, errors_per_second, p50_ms, p99_ms
+  clients: address, user, requests_per_second, received_bytes_per_second, sent_bytes_per_second, load
   prefixes: prefix (or prefix_base64), puts_per_second, deletes_per_second, bytes_per_second
 
-With one sample, the exit code is 3 if an endpoint is unreachable.")]
+With one sample, the exit code is 3 if one of --endpoints is unreachable.")]
 pub struct TopArgs {
     /// Time between samples
     #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = interval)]
@@ -82,7 +91,12 @@ pub struct TopArgs {
     /// Do not watch for writes
     #[arg(long, conflicts_with_all = ["prefix", "depth"])]
     no_watch: bool,
+    /// Show only --endpoints, not the other members of their cluster
+    #[arg(long)]
+    no_discovery: bool,
     /// Where to fetch /metrics, one URL per endpoint [default: the endpoints]
+    ///
+    /// This implies --no-discovery.
     #[arg(long, value_name = "URL,...", value_delimiter = ',')]
     metrics_urls: Vec<String>,
     #[command(flatten)]
@@ -106,6 +120,7 @@ struct Sample {
     requests_per_second: f64,
     members: Vec<Member>,
     requests: Vec<Method>,
+    clients: Vec<clients::Client>,
     prefixes: Vec<Prefix>,
     /// Alarms, and the reasons for missing values.
     problems: Vec<String>,
@@ -130,10 +145,11 @@ impl Sampler<'_> {
             ..Sample::default()
         };
         let mut rates = Metrics::default();
-        let mut own = requests::Own::default();
+        let (mut own, mut clients) = (requests::Own::default(), clients::Totals::default());
         for poll in join_all(self.pollers.iter_mut().map(Poller::poll)).await {
             sample.members.push(poll.member);
             sample.problems.extend(poll.problems);
+            clients.add(poll.clients);
             if let Some(growth) = poll.growth {
                 rates.add(growth);
                 own.statuses += 1.0;
@@ -142,6 +158,7 @@ impl Sampler<'_> {
         }
         member::set_lag(&mut sample.members);
         sample.problems.extend(watch_problem);
+        sample.clients = clients.busiest(seconds);
         sample.requests = requests::summarize(&rates, &own, seconds);
         let total = sample
             .requests
@@ -154,6 +171,7 @@ impl Sampler<'_> {
 
 pub(crate) async fn run(args: TopArgs) -> Result<()> {
     let dialer = Arc::new(Dialer::new(&args.client)?);
+    let discovers = !args.no_discovery && args.metrics_urls.is_empty();
     let mut metrics_args = args.client.clone();
     if !args.metrics_urls.is_empty() {
         metrics_args.endpoints = args.metrics_urls;
@@ -165,6 +183,10 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     }
     // Wrong flags should end the command, whereas later failures are only shown.
     let client = dialer.connect().await?;
+    let others = match discovers {
+        true => discover::other_members(&dialer, client.clone(), &args.client).await,
+        false => Vec::new(),
+    };
     let writes = Writes::new(Naming {
         prefix_len: args.prefix.len(),
         depth: args.depth.into(),
@@ -176,8 +198,10 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     }
     let endpoints = dialer.endpoints().iter().zip(metrics_urls);
     let pollers = endpoints.map(|(endpoint, metrics)| Poller::new(&dialer, endpoint, metrics));
+    let found = others.iter();
+    let found = found.map(|(id, it)| Poller::new(&dialer, it, it.clone()).expecting(*id));
     let mut sampler = Sampler {
-        pollers: pollers.collect(),
+        pollers: pollers.chain(found).collect(),
         writes: &writes,
         sampled_at: Instant::now(),
     };
@@ -188,9 +212,8 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     sleep(args.interval).await;
     let sample = sampler.sample().await;
     args.output.print(&sample, tables::text)?;
-    let all = sample.members.len();
-    match sample
-        .members
+    let all = dialer.endpoints().len();
+    match sample.members[..all]
         .iter()
         .filter(|it| it.revision.is_none())
         .count()

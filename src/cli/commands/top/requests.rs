@@ -31,7 +31,8 @@ pub fn summarize(growth: &Metrics, own: &Own, seconds: f64) -> Vec<Method> {
         ("Range", (-own.ranges, 0.0)),
     ]);
     for (labels, count) in growth.series("grpc_server_handled_total") {
-        if let (Some(method), Some(code)) = (labels.get("grpc_method"), labels.get("grpc_code")) {
+        let method = labels.get("grpc_method").filter(|it| *it != "ListClients");
+        if let (Some(method), Some(code)) = (method, labels.get("grpc_code")) {
             let (calls, errors) = counts.entry(method.as_str()).or_default();
             *calls += count;
             // Streams normally end with Canceled.

@@ -85,12 +85,17 @@ fn read_input() -> mpsc::Receiver<Event> {
 fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: usize) {
     let problems = tables::problems(sample).take(PROBLEMS_MAX);
     let problems: Vec<_> = problems.map(|problem| Line::from(problem).red()).collect();
-    let [members, size, trouble, graph, details, help] = Layout::vertical([
+    let clients_height = match sample.clients.len() as u16 {
+        0 => 0,
+        rows => (rows + 3).min(frame.area().height / 4),
+    };
+    let [members, size, trouble, graph, details, clients, help] = Layout::vertical([
         Length(sample.members.len() as u16 + 3),
         Length(1),
         Length(problems.len() as u16),
         Length((frame.area().height / 5).min(8)),
         Fill(1),
+        Length(clients_height),
         Length(1),
     ])
     .areas(frame.area());
@@ -109,6 +114,7 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
         " Busiest prefixes ",
         tables::prefixes(sample),
     );
+    draw_grid(frame, clients, " Busiest clients ", tables::clients(sample));
     let keys = format!(" q: quit   +/-: prefix depth ({depth})");
     frame.render_widget(Line::from(keys).dim(), help);
 }

@@ -87,6 +87,25 @@ pub fn requests(sample: &Sample) -> Grid {
     }
 }
 
+/// Returns a row for each of the busiest clients.
+pub fn clients(sample: &Sample) -> Grid {
+    let rows = sample.clients.iter().map(|client| {
+        vec![
+            name(&client.address),
+            or_dash(Some(name(&client.user)).filter(|user| !user.is_empty())),
+            rate(client.requests_per_second),
+            bytes(client.sent_bytes_per_second),
+            format!("{:.2}", client.load),
+            bytes(client.received_bytes_per_second),
+        ]
+    });
+    Grid {
+        columns: &["CLIENT", "USER", "CALLS/S", "SENT/S", "LOAD", "RECEIVED/S"],
+        names: 2,
+        rows: rows.collect(),
+    }
+}
+
 /// Returns a row for each prefix that was written to.
 pub fn prefixes(sample: &Sample) -> Grid {
     let rows = sample.prefixes.iter().map(|row| {
@@ -115,7 +134,7 @@ pub fn problems(sample: &Sample) -> impl Iterator<Item = String> {
 
 /// Formats a whole sample as plain text.
 pub fn text(sample: &Sample) -> String {
-    let grids = [members(sample), requests(sample), prefixes(sample)];
+    let grids = [members, requests, clients, prefixes].map(|grid| grid(sample));
     let tables = grids
         .into_iter()
         .filter(|grid| !grid.rows.is_empty())

@@ -123,8 +123,9 @@ async fn a_transaction_that_only_reads_outlasts_its_view() {
         }],
         ..TxnRequest::default()
     };
-    let mut overlay = Overlay::new(base, state);
-    let response = instance.run_read_txn(&mut overlay, &request).await.unwrap();
+    let (overlay, mut attempts) = (Overlay::new(base, state), instance.attempts(None));
+    let response = instance.run_read_txn(overlay, &request, &mut attempts);
+    let response = response.await.unwrap();
     let Some(response_op::Response::ResponseRange(found)) = &response.responses[0].response else {
         panic!("{response:?}");
     };

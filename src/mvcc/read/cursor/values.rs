@@ -1,6 +1,6 @@
 //! Reads the blobs of a cursor's items. A cursor's pages hold only their headers.
 
-use super::{Cursor, Source, view_of};
+use super::{Cursor, view_of};
 use crate::error::{Error, Result};
 use crate::mvcc::cache::Fill;
 use crate::mvcc::keyspace::lookup::{self, Item};
@@ -11,7 +11,13 @@ use bytes::Bytes;
 impl Cursor<'_> {
     /// Lets a cursor over the cache read missing blobs from `store` and pass them to `fill`.
     pub fn loading_from(mut self, store: Store, fill: Fill) -> Self {
-        (self.store, self.fill) = (Some(store), Some(fill));
+        self.store = Some(store);
+        self.sharing_blobs(fill)
+    }
+
+    /// Takes blobs from the cache of `fill` if it has them, and passes it the others.
+    pub fn sharing_blobs(mut self, fill: Fill) -> Self {
+        self.blob_cache = Some(fill);
         self
     }
 
@@ -24,14 +30,26 @@ impl Cursor<'_> {
     }
 
     async fn stored_value(&self, of: &Value) -> Result<Bytes> {
-        let read = async { lookup::value(self.view()?, &self.layout, of).await };
-        match (read.await, &self.store) {
-            (Err(Error::Store(StoreError::ViewExpired)), Some(store)) => {
-                let view = view_of(store, &self.layout, self.revision()).await?;
-                lookup::value(&view, &self.layout, of).await
+        let read = async { lookup::value(&self.blob_view()?, &self.layout, of).await };
+        match read.await {
+            Err(Error::Store(StoreError::ViewExpired)) => {
+                lookup::value(&self.renew_blob_view().await?, &self.layout, of).await
             }
-            (result, _) => result,
+            result => result,
         }
+    }
+
+    /// Returns a view that has all blobs of this cursor's items, unless it has expired.
+    fn blob_view(&self) -> Result<View> {
+        let renewed = self.blob_view.lock().clone();
+        renewed.map_or_else(|| self.view().cloned(), Ok)
+    }
+
+    /// Opens the view from which all further blobs are read.
+    async fn renew_blob_view(&self) -> Result<View> {
+        let store = self.store.as_ref().ok_or(StoreError::ViewExpired)?;
+        let view = view_of(store, &self.layout, self.revision()).await?;
+        Ok(self.blob_view.lock().insert(view).clone())
     }
 
     /// If the first of `items` has an unloaded short blob, loads it and the next few together.
@@ -46,24 +64,25 @@ impl Cursor<'_> {
     async fn load(&self, items: &mut [Item]) -> Result<()> {
         let count = blob::loaded_at_once(items.iter().map(|(_, it)| Some(&it.value)));
         let items = &mut items[..count];
-        let loaded = match (&self.source, &self.store) {
-            (Source::View(view), _) => self.load_in(view, items).await,
+        if let Some(cache) = self.blob_cache.as_ref().filter(|_| !self.is_cached()) {
+            cache.take_blobs(items);
+            if items.iter().all(|(_, it)| it.value.unloaded().is_none()) {
+                return Ok(());
+            }
+        }
+        let view = match (self.blob_view(), &self.store) {
             // Any view will do, because a blob never changes. If the view lacks a blob, `value`
             // finds out whether it was compacted.
-            (Source::Cached(_) | Source::Released, Some(store)) => {
-                let view = store.view(Consistency::Serializable).await?;
-                self.load_in(&view, items).await
-            }
-            (Source::Cached(_) | Source::Released, None) => Err(StoreError::ViewExpired.into()),
+            (Err(_), Some(store)) => store.view(Consistency::Serializable).await?,
+            (view, _) => view?,
         };
-        match (loaded, &self.store) {
-            (Err(Error::Store(StoreError::ViewExpired)), Some(store)) => {
-                let view = view_of(store, &self.layout, self.revision()).await?;
-                self.load_in(&view, items).await?;
+        match self.load_in(&view, items).await {
+            Err(Error::Store(StoreError::ViewExpired)) => {
+                self.load_in(&self.renew_blob_view().await?, items).await?;
             }
-            (loaded, _) => loaded?,
+            loaded => loaded?,
         }
-        if let Some(fill) = &self.fill {
+        if let Some(fill) = self.blob_cache.as_ref().or(self.fill.as_ref()) {
             fill.add_blobs(items);
         }
         Ok(())
@@ -75,20 +94,20 @@ impl Cursor<'_> {
         loading.await
     }
 
-    /// Returns a view that has all blobs of this cursor's items, if the store is on a local disk.
-    pub async fn local_view(&self) -> Result<Option<View>> {
-        let view = match (&self.source, &self.store) {
-            (Source::View(view), _) => view.clone(),
-            (_, Some(store)) if store.is_on_disk() => {
+    /// Returns a view that has all blobs of this cursor's items.
+    pub async fn view_of_blobs(&self) -> Result<View> {
+        match (self.blob_view(), &self.store) {
+            // A local store has everything that is cached, even without a quorum.
+            (Err(_), Some(store)) if store.is_on_disk() => {
                 let (view, state) =
                     lookup::open_view(store, &self.layout, Consistency::Serializable).await?;
-                if self.revision() < state.compacted {
-                    return Err(Error::Compacted);
+                match self.revision() < state.compacted {
+                    true => Err(Error::Compacted),
+                    false => Ok(view),
                 }
-                view
             }
-            _ => return Ok(None),
-        };
-        Ok(matches!(view, View::Local(_)).then_some(view))
+            (Err(_), _) => self.renew_blob_view().await,
+            (view, _) => view,
+        }
     }
 }

@@ -202,9 +202,10 @@ impl World {
             from,
             newest: self.state.revision,
             page_revisions: 1000,
+            page_bytes: 1 << 20,
             was_synced: false,
         };
-        match self.history().page(&span, groups).await.unwrap() {
+        match self.history().page(&span, groups, |_, _| {}).await.unwrap() {
             Page::Commits { commits, next, .. } => (commits, next),
             page => panic!("{page:?}"),
         }

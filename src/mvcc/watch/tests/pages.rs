@@ -114,10 +114,11 @@ async fn blob_compacted_during_a_read_is_reported_as_incomplete() {
         from: 3,
         newest: 3,
         page_revisions: 1000,
+        page_bytes: 1 << 20,
         was_synced: true,
     };
     let (history, groups) = (world.history(), all_with_prev_kv());
-    let mut page = std::pin::pin!(history.page(&span, &groups));
+    let mut page = std::pin::pin!(history.page(&span, &groups, |_, _| {}));
     // The read has opened its first view and is scanning.
     assert!(page.as_mut().now_or_never().is_none());
     world.apply(vec![blob::clear(&world.layout, &blob)]);
@@ -187,7 +188,8 @@ async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
     const PAGES_PER_GAP: usize = 5;
     let world = World::new(Limits::default(), None);
     let selector = Arc::new(Selector::new(&watch("a")).unwrap());
-    let (outbox, history) = (Arc::new(Outbox::new(1, 1)), Arc::new(world.history()));
+    let outbox = Outbox::new(1, 1, &crate::memory::Memory::unlimited());
+    let (outbox, history) = (Arc::new(outbox), Arc::new(world.history()));
     let mut behind = CatchUpQueue::default();
     for watch_id in 0..WATCHERS as i64 {
         behind.push(UnsyncedWatcher {
@@ -207,7 +209,7 @@ async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
     let mut arrivals = Vec::new();
     loop {
         while reads.len() < CATCH_UPS_AT_ONCE
-            && let Some(cohort) = behind.take_cohort(NEWEST, 1000)
+            && let Some(cohort) = behind.take_cohort(NEWEST, 1000, 1 << 20)
         {
             reads.push_back(cohort);
             pages += 1;
@@ -221,7 +223,7 @@ async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
             events: Vec::new(),
         };
         let page = Source::Memory(vec![Arc::new(last)]);
-        for (watcher, _) in cohort.advance(page).await.0 {
+        for (watcher, _) in cohort.advance(page, drop).await.0 {
             match watcher.cursor > NEWEST {
                 true => arrivals.push(pages),
                 false => behind.push(watcher),
@@ -236,4 +238,34 @@ async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
     // The watcher closest to the latest revision does not wait for the others.
     let nearest = CATCH_UPS_AT_ONCE * (PAGES_PER_GAP + 1);
     assert!(arrivals[0] <= nearest, "{}", arrivals[0]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn watcher_of_other_keys_does_not_wait_for_a_large_revision() {
+    let mut world = World::new(Limits::default(), None);
+    let keys: Vec<_> = (0..1000).map(|number| format!("a{number}")).collect();
+    let changes = |value| Vec::from_iter(keys.iter().map(|key| (key.as_str(), value)));
+    world.commit(&changes(Some("v")));
+    let slow = Faulty::new(Store::Memory(world.store.clone()), 7, Rates::default());
+    // The previous version of one key cannot be read for now.
+    slow.expire_reads_of(world.layout.history(Revision::first_of(2)));
+    world.context.store = Store::Faulty(slow.clone());
+    let (mut large, mut other) = (world.open(), world.open());
+    large.create(WatchCreateRequest {
+        range_end: "b".into(),
+        prev_kv: true,
+        ..watch("a")
+    });
+    other.create(watch("other"));
+    assert!(large.response().await.created && other.response().await.created);
+    // The hub gets none of these events, so both watchers read the history.
+    world.write(&[("other", Some("before"))]);
+    world.write(&changes(None));
+    world.write(&[("other", Some("after"))]);
+    world.context.hub.publish(world.state, Vec::new());
+    assert_eq!(revisions(&other.response().await), [3]);
+    assert_eq!(revisions(&other.response().await), [5]);
+    large.assert_idle().await;
+    slow.expire_reads_of(Bytes::new());
+    assert_eq!(large.response().await.events.len(), keys.len());
 }

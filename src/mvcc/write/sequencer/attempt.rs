@@ -64,6 +64,7 @@ impl Attempt {
             admission: Admission::All,
             transitions: outcome.transitions,
             commits: outcome.commits,
+            missing: outcome.missing,
             added_bytes: outcome.added_bytes,
         };
         let attempt = Self {

@@ -7,6 +7,7 @@ use crate::mvcc::overlay::base::Base;
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::publish::relay::Relay;
 use crate::mvcc::publish::tailer::Tailer;
+use crate::mvcc::read::count_loader::CountLoader;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::tenant::rate_limit::KeptValues;
 use crate::mvcc::write::batch::Evaluation;
@@ -33,6 +34,10 @@ pub struct Context {
     pub kept: KeptValues,
     /// Receives the error if the store fails permanently.
     pub failed: watch::Sender<Option<Error>>,
+    /// Counts the keys of ranges.
+    pub count_loader: Arc<CountLoader>,
+    /// The memory that the responses of a batch may take.
+    pub response_bytes_max: usize,
 }
 
 impl Context {
@@ -78,11 +83,13 @@ impl Context {
     /// Starts an evaluation over `base`, which must be at `state`.
     pub fn evaluation(&self, base: Base, state: State) -> Evaluation {
         let mut evaluation = Evaluation::new(base, state);
-        evaluation.overlay.options.kept_bytes_max = self.kept.available_bytes();
+        let options = &mut evaluation.overlay.options;
+        options.kept_bytes_max = self.kept.available_bytes();
+        options.count_loader = Some(self.count_loader.clone());
+        options.response_bytes_max = options.response_bytes_max.min(self.response_bytes_max);
         if self.tailer.is_some() && !self.job.leadership.borrow().is_leader {
             let keyspace_ms = self.publisher.clock.now_ms();
-            evaluation.overlay.options.lease_margin_ms =
-                self.publisher.lease_clock.margin_ms(keyspace_ms);
+            options.lease_margin_ms = self.publisher.lease_clock.margin_ms(keyspace_ms);
         }
         evaluation
     }

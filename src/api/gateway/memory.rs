@@ -1,0 +1,114 @@
+//! Counts the messages that the gateway holds against the server's memory. Unlike the gRPC
+//! transport, the gateway has each message in memory as a whole.
+
+use crate::api::transport::request_body::MessageSizes;
+use crate::error::Error;
+use crate::memory::{Account, Memory, Queued};
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use http_body::Frame;
+use parking_lot::Mutex;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use tonic::Status;
+use tonic::body::Body;
+
+/// How many times its size a response takes, as a message and as JSON.
+const RESPONSE_COPIES: usize = 4;
+/// A response that takes no more than this is never rejected.
+const SMALL_BYTES: usize = 64 << 10;
+
+/// Counts an HTTP/1.1 request against `account` as it arrives, up to `bytes_max`. The HTTP/2
+/// transport counts its requests itself.
+pub(super) fn counted_request(body: Body, account: &Arc<Account>, bytes_max: usize) -> Body {
+    let (account, mut left) = (account.clone(), bytes_max);
+    let mut reserved = account.reserve(0).ok();
+    let chunks = axum::body::Body::new(body).into_data_stream();
+    let chunks = chunks.map_err(|error| Status::from_error(error.into_inner()));
+    let chunks = chunks.and_then(move |chunk| {
+        let bytes = chunk.len().min(left);
+        left -= bytes;
+        let has_grown = reserved.as_mut().is_some_and(|it| it.grow(bytes).is_ok());
+        std::future::ready(match has_grown {
+            true => Ok(chunk),
+            false => Err(account.memory().reject("calls").into()),
+        })
+    });
+    Body::new(axum::body::Body::from_stream(chunks))
+}
+
+/// The memory of the latest response of one call. Clones share it.
+#[derive(Clone)]
+pub(super) struct ResponseMemory(Arc<Mutex<Queued>>);
+
+impl ResponseMemory {
+    pub(super) fn new(memory: &Arc<Memory>) -> Self {
+        Self(Arc::new(Mutex::new(memory.queue(0))))
+    }
+
+    /// Returns `body`, which fails at a message that the server has no memory for.
+    pub(super) fn count<B>(&self, body: B) -> CountedResponse<B> {
+        CountedResponse {
+            body,
+            sizes: MessageSizes::default(),
+            memory: self.clone(),
+        }
+    }
+
+    /// Returns `text`, which keeps the memory counted until it has been sent.
+    pub(super) fn attach(self, text: Vec<u8>) -> Bytes {
+        struct Owner(Vec<u8>, ResponseMemory);
+        impl AsRef<[u8]> for Owner {
+            fn as_ref(&self) -> &[u8] {
+                &self.0
+            }
+        }
+        let owner = Owner(text, self);
+        (owner.1.0.lock()).resize(owner.0.capacity());
+        Bytes::from_owner(owner)
+    }
+
+    fn reserve(&self, message_bytes: usize) -> Result<(), Error> {
+        let (mut queued, bytes) = (self.0.lock(), message_bytes.saturating_mul(RESPONSE_COPIES));
+        queued.resize(0);
+        let (memory, max) = (queued.memory(), queued.memory().share_bytes());
+        if bytes > max {
+            return Err(Error::ReadTooLarge { max });
+        }
+        if bytes > SMALL_BYTES && !memory.can_queue() {
+            return Err(memory.reject("queues"));
+        }
+        queued.resize(bytes);
+        Ok(())
+    }
+}
+
+/// The body of a gRPC response, whose messages count from when their sizes are known.
+pub(super) struct CountedResponse<B> {
+    body: B,
+    sizes: MessageSizes,
+    memory: ResponseMemory,
+}
+
+impl<B> http_body::Body for CountedResponse<B>
+where
+    B: http_body::Body<Data = Bytes, Error = Status> + Unpin,
+{
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let frame = ready!(Pin::new(&mut self.body).poll_frame(context));
+        if let Some(data) = frame.iter().flatten().find_map(Frame::data_ref) {
+            let bytes = self.sizes.largest(data);
+            if bytes > 0 {
+                self.memory.reserve(bytes)?;
+            }
+        }
+        Poll::Ready(frame)
+    }
+}

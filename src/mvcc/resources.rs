@@ -1,0 +1,31 @@
+//! What all instances of a server share.
+
+use super::offload::Threads;
+use crate::audit_log::AuditLog;
+use crate::memory::Memory;
+use std::sync::Arc;
+
+/// The resources of a server. The default has no limit, no threads of its own and no audit log.
+#[derive(Debug, Clone)]
+pub(crate) struct Resources {
+    /// The memory for clients.
+    pub(crate) memory: Arc<Memory>,
+    /// The threads for lists, hashes, snapshots and catch-up reads. They have a lower priority.
+    pub(crate) long: Threads,
+    /// The threads for short reads that may wait for a local disk, and for background jobs that must
+    /// keep up with the writes.
+    pub(crate) disk: Threads,
+    /// The log of `--audit-log`.
+    pub(crate) audit_log: Option<Arc<AuditLog>>,
+}
+
+impl Default for Resources {
+    fn default() -> Self {
+        Self {
+            memory: Memory::unlimited(),
+            long: Threads::default(),
+            disk: Threads::default(),
+            audit_log: None,
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Finds the memory that the machine and the cgroups allow this process.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Returns the lowest of the machine's memory and the limits of the process's cgroups.
+pub(super) fn detect() -> Option<usize> {
+    detect_in(Path::new("/"))
+}
+
+fn detect_in(root: &Path) -> Option<usize> {
+    let read = |path: &Path| fs::read_to_string(root.join(path)).unwrap_or_default();
+    let machine = read("proc/meminfo".as_ref()).lines().find_map(|line| {
+        let kib = line.strip_prefix("MemTotal:")?.trim().strip_suffix("kB")?;
+        kib.trim().parse::<usize>().ok()?.checked_mul(1024)
+    });
+    let cgroups = read("proc/self/cgroup".as_ref());
+    let files = cgroups.lines().flat_map(limit_files);
+    // A cgroup without a limit has the text `max`.
+    let limits = files.filter_map(|file| read(&file).trim().parse().ok());
+    limits.chain(machine).min()
+}
+
+/// Returns the files with the limits of a cgroup in `/proc/self/cgroup` and of its ancestors. In a
+/// container, only the last of them may exist, and it then describes the container.
+fn limit_files(line: &str) -> Vec<PathBuf> {
+    let (mount, name, cgroup) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
+        [_, "", cgroup] => ("sys/fs/cgroup", "memory.max", cgroup),
+        [_, controllers, cgroup] if controllers.split(',').any(|it| it == "memory") => {
+            ("sys/fs/cgroup/memory", "memory.limit_in_bytes", cgroup)
+        }
+        _ => return Vec::new(),
+    };
+    let cgroups = Path::new(cgroup.trim_start_matches('/')).ancestors();
+    Vec::from_iter(cgroups.map(|cgroup| Path::new(mount).join(cgroup).join(name)))
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn detected(cgroups: &str, limits: &[(&str, &str)]) -> Option<usize> {
+        let root = tempfile::tempdir().unwrap();
+        let write = |path: &str, text: &str| {
+            let path = root.path().join(path);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        };
+        write("proc/meminfo", "MemTotal:       8 kB\nMemFree: 1 kB\n");
+        write("proc/self/cgroup", cgroups);
+        for (path, limit) in limits {
+            write(&format!("sys/fs/cgroup/{path}"), limit);
+        }
+        detect_in(root.path())
+    }
+
+    #[test]
+    fn lowest_limit_applies_in_both_cgroup_versions() {
+        assert_eq!(detected("0::/\n", &[("memory.max", "max\n")]), Some(8192));
+        let nested = [("a/b/memory.max", "max\n"), ("a/memory.max", "4096\n")];
+        assert_eq!(detected("0::/a/b\n", &nested), Some(4096));
+        let container = [("memory/memory.limit_in_bytes", "2048\n")];
+        let cgroups = "5:cpu:/\n4:memory:/docker/1\n0::/\n";
+        assert_eq!(detected(cgroups, &container), Some(2048));
+    }
+}

@@ -1,0 +1,89 @@
+//! Creates and ends the resources that the instances of a server share.
+
+use super::settings::extras::Extras;
+use super::settings::memory::MemoryPlan;
+use crate::audit_log::AuditLog;
+use crate::memory::Memory;
+use crate::mvcc::Resources;
+use crate::mvcc::offload::Threads;
+use anyhow::{Context, Result};
+use rustix::process::{getpriority_process, setpriority_process};
+use tokio::runtime::{Builder, Handle, Runtime};
+
+/// How much lower the priority of long work is. Such a thread gets about a tenth of a busy CPU.
+const LONG_NICENESS: i32 = 10;
+/// The least number of threads for reads from a local disk, each of which blocks its thread.
+const DISK_THREADS_MIN: usize = 8;
+
+/// The owner of a server's resources.
+pub(super) struct OwnedResources {
+    pub(super) shared: Resources,
+    runtimes: Vec<Runtime>,
+}
+
+impl OwnedResources {
+    /// Opens the audit log and starts the threads.
+    pub(super) fn start(extras: &Extras) -> Result<Self> {
+        let mut owned = Self {
+            shared: Resources {
+                memory: Memory::new(extras.memory.map_or(usize::MAX, |it| it.client_bytes())),
+                ..Resources::default()
+            },
+            runtimes: Vec::new(),
+        };
+        let cpus = Handle::current().metrics().num_workers();
+        let nice = getpriority_process(None).unwrap_or(0) + LONG_NICENESS;
+        let mut long = Builder::new_multi_thread();
+        // Linux sets the priority of the calling thread. If that fails, only the isolation suffers.
+        long.on_thread_start(move || _ = setpriority_process(None, nice));
+        owned.shared.long = owned.start_threads(long.thread_name("kvtool-long"), cpus)?;
+        let (mut disk, count) = (Builder::new_multi_thread(), cpus.max(DISK_THREADS_MIN));
+        owned.shared.disk = owned.start_threads(disk.thread_name("kvtool-disk"), count)?;
+        if let Some(path) = &extras.audit_log {
+            let context = format!("cannot open --audit-log {}", path.display());
+            owned.shared.audit_log = Some(AuditLog::open(path).context(context)?);
+        }
+        Ok(owned)
+    }
+
+    fn start_threads(&mut self, builder: &mut Builder, count: usize) -> Result<Threads> {
+        let runtime = builder.worker_threads(count).enable_all().build();
+        let runtime = runtime.context("cannot start the server's threads")?;
+        let threads = Threads::of(runtime.handle());
+        self.runtimes.push(runtime);
+        Ok(threads)
+    }
+
+    /// Waits until the threads have dropped their tasks and the audit log has its last lines.
+    pub(super) async fn stop(mut self) {
+        let runtimes = std::mem::take(&mut self.runtimes);
+        let stopping = tokio::task::spawn_blocking(move || drop((runtimes, self)));
+        // The task fails only if it panics, which has then been reported.
+        let _ = stopping.await;
+    }
+}
+
+impl Drop for OwnedResources {
+    fn drop(&mut self) {
+        self.runtimes
+            .drain(..)
+            .for_each(Runtime::shutdown_background);
+        if let Some(log) = &self.shared.audit_log {
+            log.close();
+        }
+    }
+}
+
+/// Logs how the memory limit is divided.
+pub(super) fn log_plan(plan: MemoryPlan) {
+    let (limit, fixed, clients) = (plan.limit_bytes, plan.fixed_bytes, plan.client_bytes());
+    tracing::info!(limit, fixed, clients, "divided the memory limit");
+    if plan.is_overcommitted() {
+        tracing::warn!(
+            limit,
+            fixed,
+            "the caches and the store can exceed the memory limit under load; allow the server \
+             more memory, or lower --cache-bytes"
+        );
+    }
+}
