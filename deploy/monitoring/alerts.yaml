@@ -36,6 +36,14 @@ groups:
         expr: kvtool_repairs_total > 0
         annotations:
           summary: "{{ $labels.instance }} has repaired corrupt data. Check its disk."
+      - alert: KvtoolMemoryLimit
+        expr: increase(kvtool_memory_rejected_total[10m]) > 0
+        annotations:
+          summary: "{{ $labels.instance }} rejects requests at its memory limit."
+      - alert: KvtoolAuditLogDrops
+        expr: increase(kvtool_audit_log_dropped_total[10m]) > 0
+        annotations:
+          summary: "{{ $labels.instance }} drops lines of its audit log."
       - alert: KvtoolSlowCommits
         expr: histogram_quantile(0.99, rate(kvtool_commit_duration_seconds_bucket[5m])) > 0.5
         for: 10m
