@@ -4,9 +4,11 @@
 //! dropped and counted, and the next line that reaches the file says how many.
 
 use parking_lot::{Condvar, Mutex};
+use rustix::fs::{OFlags, fcntl_setfl};
 use serde_json::json;
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -90,8 +92,24 @@ pub(crate) fn now() -> String {
 }
 
 fn open(path: &Path) -> io::Result<File> {
+    if let Some(stream) = standard_stream(path) {
+        return stream.map(File::from);
+    }
     let mut options = File::options();
-    options.append(true).create(true).mode(0o600).open(path)
+    options.append(true).create(true).mode(0o600);
+    // A named pipe without a reader must fail instead of blocking the start.
+    let file = options.custom_flags(libc::O_NONBLOCK).open(path)?;
+    fcntl_setfl(&file, OFlags::APPEND)?;
+    Ok(file)
+}
+
+/// Duplicates the stream that `path` names, if any. Opening its path would fail for a socket.
+fn standard_stream(path: &Path) -> Option<io::Result<OwnedFd>> {
+    match path.to_str()? {
+        "-" | "stdout" | "/dev/stdout" => Some(io::stdout().as_fd().try_clone_to_owned()),
+        "stderr" | "/dev/stderr" => Some(io::stderr().as_fd().try_clone_to_owned()),
+        _ => None,
+    }
 }
 
 struct Writer {
@@ -199,6 +217,17 @@ mod tests {
         let notice: serde_json::Value = serde_json::from_str(notice).unwrap();
         assert!(notice["action"] == "dropped" && notice["lines"] == 1);
         assert_eq!(rest, "last\n");
+    }
+
+    #[test]
+    fn named_pipe_without_a_reader_is_an_error_and_stream_names_are_no_files() {
+        let root = tempfile::tempdir().unwrap();
+        let pipe = root.path().join("pipe");
+        let created = std::process::Command::new("mkfifo").arg(&pipe).status();
+        assert!(created.unwrap().success());
+        assert_eq!(open(&pipe).unwrap_err().raw_os_error(), Some(libc::ENXIO));
+        open("stderr".as_ref()).unwrap();
+        assert!(!Path::new("stderr").exists());
     }
 
     #[test]

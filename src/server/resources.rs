@@ -1,5 +1,6 @@
 //! Creates and ends the resources that the instances of a server share.
 
+use super::memory_limit;
 use super::settings::extras::Extras;
 use super::settings::memory::MemoryPlan;
 use crate::audit_log::AuditLog;
@@ -78,6 +79,13 @@ impl Drop for OwnedResources {
 pub(super) fn log_plan(plan: MemoryPlan) {
     let (limit, fixed, clients) = (plan.limit_bytes, plan.fixed_bytes, plan.client_bytes());
     tracing::info!(limit, fixed, clients, "divided the memory limit");
+    if let Some(available) = memory_limit::detect().filter(|it| *it < limit) {
+        tracing::warn!(
+            limit,
+            available,
+            "--max-memory exceeds the memory that this process may use; lower it, or set it to auto"
+        );
+    }
     if plan.is_overcommitted() {
         tracing::warn!(
             limit,

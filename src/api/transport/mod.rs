@@ -15,6 +15,7 @@ pub mod range_body;
 pub(crate) mod request_body;
 pub(crate) mod resolve;
 mod response_writer;
+mod stall_guard;
 pub(crate) mod unary_body;
 pub(crate) mod watchdog;
 pub(crate) mod write_buffer;
@@ -34,6 +35,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use listener::{Connection, OPENING_TIMEOUT};
 use request_body::RequestBody;
+use stall_guard::StallGuard;
 use std::convert::Infallible;
 use std::future::pending;
 use std::pin::pin;
@@ -186,6 +188,7 @@ async fn serve_connection(
         let meter = connection.meter;
         return Ok(http2::serve(connection, meter, limits, budget, calls, stopping).await?);
     }
+    let connection = StallGuard::new(connection, memory, origin.peer);
     let asked = Arc::new(Notify::new());
     let asking = asked.clone();
     let calls = service_fn(move |request: Request<Incoming>| {

@@ -20,7 +20,7 @@ use tonic::codegen::StdError;
 use tonic::codegen::http::Response;
 
 /// How long a response may make no progress while other clients need its memory.
-const STALL_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// A response with less unsent data than this is not worth aborting.
 const STALL_BYTES_MIN: usize = 16 << 10;
 /// A response that ends with more unsent data than this is watched until it has been written.

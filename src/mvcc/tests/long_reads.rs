@@ -181,3 +181,31 @@ async fn watcher_gets_previous_values_that_the_write_did_not_read() {
     }
     instance.close().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn watcher_of_small_events_catches_up_while_a_large_event_waits_for_memory() {
+    let (instance, _) = open(0, 0).await;
+    for (number, value_bytes) in [(0, 100_000), (1, 4000), (1, 4000), (1, 4000)] {
+        let request = txn([put(key(number), value_bytes)]);
+        instance.txn(request).await.unwrap();
+    }
+    let watch = |number| {
+        let create = WatchCreateRequest {
+            key: key(number),
+            start_revision: 1,
+            ..WatchCreateRequest::default()
+        };
+        let request_union = Some(RequestUnion::CreateRequest(create));
+        let responses = instance.watch(None, stream::iter([WatchRequest { request_union }]));
+        let events = responses.map(|it| stream::iter(WatchResponse::from(it.unwrap()).events));
+        Box::pin(events.flatten())
+    };
+    let full = instance.resources().memory.queue(SHARE_BYTES);
+    let (mut large, patience) = (watch(0), Duration::from_secs(5));
+    assert!(tokio::time::timeout(patience, large.next()).await.is_err());
+    let small = tokio::time::timeout(patience, watch(1).take(3).count());
+    assert_eq!(small.await.unwrap(), 3);
+    drop(full);
+    assert_eq!(large.next().await.unwrap().kv.unwrap().value.len(), 100_000);
+    instance.close().await;
+}

@@ -25,8 +25,8 @@ pub(super) const CATCH_UPS_AT_ONCE: usize = 4;
 
 /// The size of a catch-up page while memory is tight. Such a page fits into an empty outbox.
 const TIGHT_PAGE_BYTES: usize = 8 << 10;
-/// The pause after a catch-up read whose events the server had no memory for.
-const MEMORY_PAUSE: Duration = Duration::from_millis(10);
+/// How long a watcher waits if the server had no memory for its events.
+const MEMORY_PAUSE: Duration = Duration::from_millis(200);
 
 /// Owns all watchers of a hub.
 pub(super) struct Dispatcher {
@@ -623,16 +623,24 @@ impl Dispatcher {
             threads.spawn(async move {
                 let is_sweep = cohort.is_sweep;
                 let passed = |watchers| inbox.push(Message::Passed(watchers));
-                let (watchers, compacted) = cohort.advance(source, passed).await;
-                // Watchers whose events found no memory would otherwise read them again at once.
-                if !memory.can_queue() && watchers.iter().any(|it| it.1 == Outcome::OutboxFull) {
-                    tokio::time::sleep(MEMORY_PAUSE).await;
-                }
+                let (mut watchers, compacted) = cohort.advance(source, passed).await;
+                // A watcher that an empty outbox refused would read the same events again at once,
+                // and would hold back the watchers that share that read.
+                let starved = watchers.extract_if(.., |(watcher, outcome)| {
+                    *outcome == Outcome::OutboxFull
+                        && !memory.can_queue()
+                        && watcher.outbox.events() == 0
+                });
+                let starved: Vec<_> = starved.map(|(watcher, _)| watcher).collect();
                 inbox.push(Message::Stepped {
                     watchers,
                     compacted,
                     is_sweep,
                 });
+                if !starved.is_empty() {
+                    tokio::time::sleep(MEMORY_PAUSE).await;
+                    passed(starved);
+                }
             });
         }
     }

@@ -344,7 +344,8 @@ pub(super) enum Message {
         permit: OwnedSemaphorePermit,
     },
     Drained(StreamId),
-    /// Watchers that have left a catch-up read early, because they need nothing from it.
+    /// Watchers that return apart from their catch-up read, because they needed nothing from it or
+    /// have waited for memory.
     Passed(Vec<UnsyncedWatcher>),
     Stepped {
         watchers: Vec<(UnsyncedWatcher, Outcome)>,

@@ -26,7 +26,7 @@ fn limit(layers: &Layers) -> Result<Option<usize>, UsageError> {
         "auto" => Ok(memory_limit::detect()),
         _ => match size::parse(text)? {
             0 => Ok(None),
-            ..LIMIT_BYTES_MIN => Err(format!(
+            1..LIMIT_BYTES_MIN => Err(format!(
                 "the limit must be {}MiB or more, auto, or 0 for none",
                 LIMIT_BYTES_MIN / MIB
             )),

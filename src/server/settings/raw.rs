@@ -504,7 +504,7 @@ pub struct RawSettings {
     ///
     /// Changes of users, roles and members, and snapshots, get a line too. A line says who did what
     /// at which revision, and never holds a value or a password. The file is reopened after it has
-    /// been renamed or deleted.
+    /// been renamed or deleted. The names stdout and stderr stand for those streams.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Logging")]
     audit_log: Option<String>,
 
