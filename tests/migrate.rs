@@ -16,6 +16,7 @@ use serde_json::Value;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 fn migrate(endpoint: &str, backend: &[&str]) -> (bool, String) {
     let args = ["migrate", "--endpoints", endpoint, "-o", "json"];
@@ -54,6 +55,9 @@ async fn check(source: &Server, backend: &[&str], expected: &str) {
                 if stopping.load(Ordering::Relaxed) {
                     return;
                 }
+                // The comparison reads every revision, so a slow copy must not allow many more.
+                let pause = Duration::from_millis((number - WRITES) as u64);
+                tokio::time::sleep(pause).await;
             }
         }
     });

@@ -127,7 +127,8 @@ pub async fn describe_keyspace(endpoint: &str) -> Vec<String> {
             .lease_time_to_live(LeaseTimeToLiveRequest { id, keys: true });
         let mut left = left.await.expect("a response").into_inner();
         left.keys.sort();
-        assert!((900..=1000).contains(&left.ttl), "{left:?}");
+        // A slow machine needs minutes for a test. A placeholder would have 60 seconds.
+        assert!((300..=1000).contains(&left.ttl), "{left:?}");
         lines.push(format!("{} {:?}", left.granted_ttl, left.keys));
     }
     let missing = RangeRequest {

@@ -267,5 +267,7 @@ async fn watcher_of_other_keys_does_not_wait_for_a_large_revision() {
     assert_eq!(revisions(&other.response().await), [5]);
     large.assert_idle().await;
     slow.expire_reads_of(Bytes::new());
+    // The read in progress must fail first.
+    tokio::time::sleep(Duration::from_secs(10)).await;
     assert_eq!(large.response().await.events.len(), keys.len());
 }
