@@ -112,6 +112,7 @@ pub mod stats;
 pub mod store;
 #[cfg_attr(doc, doc(hidden))]
 pub mod units;
+mod upstream;
 mod yaml;
 
 #[cfg(test)]

@@ -9,22 +9,14 @@ use crate::mvcc::snapshot::reader::{Index, SnapshotReader};
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
 use crate::server::takeover::unapplied_entries;
-use crate::store::StoreError;
+use crate::upstream::snapshot::{corrupt, matches_hash};
 use anyhow::{Context, Result, bail};
-use aws_lc_rs::digest;
 use bytes::Bytes;
 use std::collections::HashMap;
 use std::fs::{File, TryLockError};
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
-
-/// A database is a whole number of sectors. In a snapshot, its SHA-256 follows.
-const SECTOR_BYTES: u64 = 512;
-const HASH_BYTES: u64 = 32;
-/// The size of the buffer for hashing.
-const CHUNK_BYTES: u64 = 1 << 20;
 
 /// An open snapshot.
 pub(crate) struct Snapshot {
@@ -36,38 +28,10 @@ pub(crate) struct Snapshot {
     leases: OnceLock<Result<HashMap<i64, i64>, Error>>,
 }
 
-/// Returns whether a file matches the hash at its end, or `None` if it has none. `progress`
-/// receives the numbers of bytes read.
-pub(crate) fn matches_hash(file: &File, progress: &dyn Fn(u64)) -> io::Result<Option<bool>> {
-    let length = file.metadata()?.len();
-    match length % SECTOR_BYTES {
-        0 => return Ok(None),
-        HASH_BYTES => {}
-        // The file was cut off within its hash, or something was appended.
-        _ => return Ok(Some(false)),
-    }
-    let end = length - HASH_BYTES;
-    let mut hash = digest::Context::new(&digest::SHA256);
-    let mut buffer = vec![0; CHUNK_BYTES as usize];
-    for at in (0..end).step_by(buffer.len()) {
-        let chunk = &mut buffer[..CHUNK_BYTES.min(end - at) as usize];
-        file.read_exact_at(chunk, at)?;
-        hash.update(chunk);
-        progress(chunk.len() as u64);
-    }
-    let mut expected = [0; HASH_BYTES as usize];
-    file.read_exact_at(&mut expected, end)?;
-    Ok(Some(hash.finish().as_ref() == expected))
-}
-
-fn corrupt(message: &str) -> anyhow::Error {
-    Error::Store(StoreError::Unreadable(message.into())).into()
-}
-
 /// Gives the error of opening a file the exit code that fits its kind.
 pub(super) fn unreadable(error: io::Error) -> anyhow::Error {
     match error.kind() {
-        io::ErrorKind::InvalidData => corrupt(&error.to_string()),
+        io::ErrorKind::InvalidData => corrupt(&error.to_string()).into(),
         io::ErrorKind::Unsupported | io::ErrorKind::NotFound => {
             UsageError::new(error.to_string()).into()
         }
@@ -90,7 +54,7 @@ impl Snapshot {
             if hash == HashCheck::Verify && matches_hash(&file, &|_| ())? == Some(false) {
                 let message = "the snapshot does not match its hash: to read the damaged data, \
                                add --skip-hash-check";
-                return Err(corrupt(message));
+                bail!(corrupt(message));
             }
             Ok((reader, file))
         };

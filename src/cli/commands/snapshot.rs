@@ -3,37 +3,32 @@
 use super::restore_target::{Target, TargetArgs};
 use crate::bolt::{BoltError, Database, open_snapshot};
 use crate::cli::{interrupted, interruptible};
+use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
 use crate::input;
 use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
-use crate::mvcc::snapshot::{Bump, Restored, SpaceCheckedFile, has_copy};
-use crate::output::{OutputArgs, progress};
-use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
+use crate::mvcc::snapshot::{Bump, Restored, has_copy};
+use crate::output::OutputArgs;
 use crate::pb::mvccpb::KeyValue;
 use crate::server::member;
 use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
-use crate::store::StoreError;
 use crate::store::raft::bootstrap_with_state;
+use crate::upstream::snapshot::{corrupt, database, download, verify_hash};
 use anyhow::{Context, Result, anyhow, bail};
 use aws_lc_rs::digest;
 use clap::{Args, Subcommand};
-use futures_util::{Stream, TryStreamExt};
 use prost::Message;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::fs::File;
-use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
+use std::io::{ErrorKind, Read, Seek};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tempfile::NamedTempFile;
 
-/// The size of the SHA-256 trailer. A file has one if it exceeds a whole number of sectors by this
-/// much.
-const HASH_BYTES: u64 = 32;
-const SECTOR_BYTES: u64 = 512;
 /// The read buffer size.
 const CHUNK_BYTES: usize = 1 << 20;
 /// The maximum revision bump: a thousand years at a million writes per second, and still a small
@@ -156,20 +151,29 @@ pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
     }
 }
 
-async fn save(args: &SaveArgs) -> Result<()> {
-    let shown = args.file.display();
+/// Returns a temporary file next to `output`, and the path that it must get once it is complete.
+pub(super) fn create_output(output: &Path) -> Result<(NamedTempFile, PathBuf)> {
+    let shown = output.display();
     // The snapshot replaces the existing file, following symlinks, but must not replace a device.
-    let path = args.file.canonicalize().unwrap_or(args.file.clone());
+    let path = output.canonicalize().unwrap_or(output.to_owned());
     if path.exists() && !path.is_file() {
         return Err(UsageError::new(format!("{shown} is not a regular file")).into());
     }
-    let client = Client::connect(&args.client).await?;
     let directory = match path.parent() {
         Some(directory) if directory != Path::new("") => directory,
         _ => Path::new("."),
     };
-    let made = tempfile::NamedTempFile::new_in(directory);
+    let made = NamedTempFile::new_in(directory);
     let file = made.with_context(|| format!("cannot create a temporary file next to {shown}"))?;
+    Ok((file, path))
+}
+
+async fn save(args: &SaveArgs) -> Result<()> {
+    let shown = args.file.display();
+    // Ctrl-C at the password prompt kills the process, so no file may exist yet.
+    let dialer = Dialer::new(&args.client)?;
+    let (file, path) = create_output(&args.file)?;
+    let client = dialer.connect().await?;
     let saved = download(&client, file.reopen()?).await;
     saved.with_context(|| format!("{shown} was not saved"))?;
     file.persist(&path)
@@ -177,51 +181,6 @@ async fn save(args: &SaveArgs) -> Result<()> {
     let size = path.metadata()?.len();
     let saved = serde_json::json!({"file": shown.to_string(), "total_size": size});
     args.output.print(&saved, |_| format!("saved {shown}"))
-}
-
-/// Downloads a snapshot to `file` and verifies its hash.
-pub(super) async fn download(client: &Client, file: File) -> Result<()> {
-    let mut maintenance = client
-        .maintenance
-        .clone()
-        .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
-    let response = maintenance.snapshot(SnapshotRequest {}).await;
-    let blobs = response
-        .context("the snapshot request failed")?
-        .into_inner();
-    let mut written = file.try_clone()?;
-    // Leave free space, because the server may use the same disk.
-    receive(blobs, SpaceCheckedFile(file)).await?;
-    // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
-    let check = tokio::task::spawn_blocking(move || {
-        written.sync_all()?;
-        verify_hash(&mut written)
-    });
-    match check.await?.context("cannot write the snapshot")? {
-        Some(true) => Ok(()),
-        _ => Err(corrupt("the downloaded snapshot does not match its hash").into()),
-    }
-}
-
-/// Writes a snapshot stream to a file.
-async fn receive(
-    mut blobs: impl Stream<Item = Result<SnapshotResponse, tonic::Status>> + Unpin,
-    mut file: impl Write,
-) -> Result<()> {
-    let bar = progress::sized("downloading");
-    while let Some(message) = blobs
-        .try_next()
-        .await
-        .context("the snapshot stream was cut off")?
-    {
-        file.write_all(&message.blob)
-            .context("cannot write the snapshot")?;
-        let done = bar.position() + message.blob.len() as u64;
-        progress::advance(&bar, done, done.saturating_add(message.remaining_bytes));
-        // Yield, or a stream that is always ready would keep interrupts from being noticed.
-        tokio::task::yield_now().await;
-    }
-    Ok(())
 }
 
 #[derive(Debug, Serialize)]
@@ -403,7 +362,7 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
 /// database, its size and the open file, because the path may be replaced later.
 fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
     let shown = input::name(path);
-    let mut file = open_snapshot(path).map_err(|error| {
+    let file = open_snapshot(path).map_err(|error| {
         let message = format!("cannot read {shown}: {error}");
         match error.kind() {
             ErrorKind::InvalidData => anyhow!(corrupt(&message)),
@@ -411,7 +370,7 @@ fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
             _ => anyhow!(UsageError::new(message)),
         }
     })?;
-    match verify_hash(&mut file).with_context(|| format!("cannot read {shown}"))? {
+    match verify_hash(&file).with_context(|| format!("cannot read {shown}"))? {
         Some(true) => {}
         Some(false) => bail!(corrupt("the snapshot does not match its hash")),
         None if optional => {}
@@ -427,41 +386,6 @@ fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
     Ok((database, bytes, file))
 }
 
-/// Opens the database in a snapshot file, and returns it with its size excluding the hash.
-pub(crate) fn database(file: &File) -> Result<(Database, u64)> {
-    let bytes = file.metadata()?.len();
-    let bytes = bytes - bytes % SECTOR_BYTES;
-    let database = Database::open(file.try_clone()?, bytes).map_err(Error::from)?;
-    Ok((database, bytes))
-}
-
-/// Returns whether the file's trailing hash is correct, or `None` if it has no hash.
-fn verify_hash(file: &mut File) -> Result<Option<bool>> {
-    let length = file.seek(SeekFrom::End(0))?;
-    if length % SECTOR_BYTES != HASH_BYTES {
-        return Ok(None);
-    }
-    file.seek(SeekFrom::Start(0))?;
-    let mut hash = digest::Context::new(&digest::SHA256);
-    let mut left = length - HASH_BYTES;
-    let mut chunk = vec![0; CHUNK_BYTES];
-    let bar = progress::sized("checking the hash");
-    while left > 0 {
-        progress::advance(&bar, length - left, length);
-        let length = chunk.len().min(usize::try_from(left).unwrap_or(usize::MAX));
-        file.read_exact(&mut chunk[..length])?;
-        hash.update(&chunk[..length]);
-        left -= length as u64;
-    }
-    let mut expected = [0; HASH_BYTES as usize];
-    file.read_exact(&mut expected)?;
-    Ok(Some(hash.finish().as_ref() == expected))
-}
-
-pub(crate) fn corrupt(what: &str) -> Error {
-    Error::Store(StoreError::Unreadable(what.to_owned().into()))
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -469,7 +393,7 @@ mod tests {
     use crate::bolt::Writer;
     use crate::error::Interrupted;
     use clap::FromArgMatches;
-    use futures_util::{FutureExt, stream};
+    use futures_util::FutureExt;
     use std::fs;
     use std::future::{pending, ready};
     use std::sync::mpsc;
@@ -483,14 +407,6 @@ mod tests {
         };
         assert!(restore(1_000_000_000).is_ok());
         assert!(restore(i64::MAX).is_err());
-    }
-
-    /// Otherwise the process would exit without removing its partial file.
-    #[test]
-    fn always_ready_snapshot_stream_can_be_interrupted() {
-        let blobs = stream::iter([Ok(SnapshotResponse::default())]);
-        let received = receive(blobs, std::io::sink());
-        assert!(received.now_or_never().is_none());
     }
 
     /// A failed or interrupted restore may have filled a server's disk.

@@ -1,12 +1,12 @@
 //! Applies the source's watch events to the copy.
 
-use super::source::Source;
 use super::{kine, verify};
 use crate::cli::commands::restore_target::Target;
 use crate::client::watch::{RangeWatch, Step};
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
 use crate::pb::mvccpb::Event;
+use crate::upstream::Upstream;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use futures_util::stream::{self, LocalBoxStream, StreamExt};
@@ -48,7 +48,7 @@ pub struct Feed {
 
 /// Copies all changes up to the source's current revision, and shows a progress bar.
 pub async fn catch_up(
-    source: &mut Source<'_>,
+    source: &mut Upstream<'_>,
     target: &Target,
     mirror: &mut Mirror<'_>,
 ) -> Result<()> {
@@ -81,7 +81,7 @@ fn revision(event: &Event) -> i64 {
 impl Feed {
     /// Watches from the copy's last revision, not the next one: a compaction at the next one may
     /// have dropped its deletions.
-    pub async fn open(source: &Source<'_>, mirror: &Mirror<'_>) -> Result<Self> {
+    pub async fn open(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Self> {
         let watch = RangeWatch::open_unfragmented(
             &source.client,
             source.range.clone(),
@@ -104,7 +104,7 @@ impl Feed {
     /// revision as it goes.
     pub async fn advance(
         &mut self,
-        source: &Source<'_>,
+        source: &Upstream<'_>,
         target: &Target,
         mirror: &mut Mirror<'_>,
         wanted: i64,
@@ -168,7 +168,7 @@ impl Feed {
     /// Applies the events up to the revision `whole`, and returns whether there were any.
     async fn apply(
         &mut self,
-        source: &Source<'_>,
+        source: &Upstream<'_>,
         target: &Target,
         mirror: &mut Mirror<'_>,
         whole: i64,

@@ -1,7 +1,6 @@
 //! `migrate --follow`: keeps the copy caught up until the cut-over.
 
 use super::feed::{Feed, WatchFailed, check_not_ahead};
-use super::source::Source;
 use super::unversioned::copy_leases;
 use crate::cli::commands::restore_target::Target;
 use crate::client::ConnectError;
@@ -11,6 +10,7 @@ use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
 use crate::retry::{Backoff, may_succeed_later};
 use crate::server::signals::{Signals, hangup};
+use crate::upstream::Upstream;
 use anyhow::Result;
 use futures_util::future::OptionFuture;
 use indicatif::ProgressBar;
@@ -70,7 +70,7 @@ impl CutOver {
 
 /// Copies new changes until the cut-over, reconnecting whenever the source is unavailable.
 pub async fn follow(
-    source: &mut Source<'_>,
+    source: &mut Upstream<'_>,
     target: &Target,
     mirror: &mut Mirror<'_>,
     cut_over: &CutOver,
@@ -109,7 +109,7 @@ pub async fn follow(
 
 /// Copies new changes over one connection.
 async fn stay_caught_up(
-    source: &mut Source<'_>,
+    source: &mut Upstream<'_>,
     target: &Target,
     mirror: &mut Mirror<'_>,
     cut_over: &CutOver,

@@ -1,6 +1,6 @@
 //! `kvtool migrate`: copies the keyspace of a running server to another backend.
 //!
-//! - `source` reads the server, and `kine` applies the events of kine.
+//! - `kine` applies the events of kine.
 //! - `feed` applies watch events to the copy, and `follow` does so until the cut-over.
 //! - `unversioned` copies leases, alarms, users and roles.
 //! - `verify` compares both sides, and `plan` is the dry run.
@@ -9,7 +9,6 @@ mod feed;
 mod follow;
 mod kine;
 mod plan;
-mod source;
 mod unversioned;
 mod verify;
 
@@ -25,12 +24,12 @@ use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy};
 use crate::output::{OutputArgs, progress};
 use crate::server::takeover::check_space_in;
+use crate::upstream::{Snapshot, Upstream};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use feed::{HistoryGone, catch_up};
 use follow::{CutOver, follow};
 use serde::Serialize;
-use source::{Snapshot, Source};
 use std::cell::Cell;
 use std::time::Duration;
 use unversioned::{copy_leases, copy_users};
@@ -117,7 +116,7 @@ struct Report {
 
 /// One run of the command.
 struct Migration<'a> {
-    source: Source<'a>,
+    source: Upstream<'a>,
     target: &'a Target,
     /// The end of `--follow`, if that flag is set.
     cut_over: Option<&'a CutOver>,
@@ -128,7 +127,7 @@ struct Migration<'a> {
 pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let (backend, instance) = args.target.backend()?;
-    let mut source = Source::connect(&dialer).await?;
+    let mut source = Upstream::connect(&dialer).await?;
     if args.dry_run {
         return interruptible(async {
             let plan = plan::make(&mut source, backend, instance, args.anew).await?;

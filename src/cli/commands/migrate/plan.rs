@@ -1,7 +1,6 @@
 //! `migrate --dry-run`: checks both sides and describes what a run would copy.
 
 use super::feed::{HistoryGone, check_not_ahead};
-use super::source::Source;
 use crate::cli::commands::restore_target::Target;
 use crate::client::{is_compacted, kine};
 use crate::mvcc::snapshot::copied_revision;
@@ -10,6 +9,7 @@ use crate::pb::etcdserverpb::{RangeRequest, StatusRequest};
 use crate::server::settings::Backend;
 use crate::store::disk::{check_room, spare_bytes};
 use crate::store::local::FORMAT;
+use crate::upstream::Upstream;
 use anyhow::{Context, Result};
 use rustix::fs::statvfs;
 use serde::Serialize;
@@ -38,7 +38,7 @@ enum Method {
 
 /// Returns the plan, or the error that a run would start with.
 pub async fn make(
-    source: &mut Source<'_>,
+    source: &mut Upstream<'_>,
     backend: Backend,
     instance: String,
     anew: bool,
@@ -85,7 +85,7 @@ pub async fn make(
 
 /// Returns the revision of an earlier run's copy, without creating a store.
 async fn existing_copy(
-    source: &Source<'_>,
+    source: &Upstream<'_>,
     backend: Backend,
     instance: String,
 ) -> Result<Option<i64>> {
@@ -103,7 +103,7 @@ async fn existing_copy(
 }
 
 /// Returns whether the source can still read at `revision`.
-async fn has_history(source: &mut Source<'_>, revision: i64) -> Result<bool> {
+async fn has_history(source: &mut Upstream<'_>, revision: i64) -> Result<bool> {
     let request = source.client.request(RangeRequest {
         key: kine::HEALTH_KEY,
         revision,

@@ -1,8 +1,8 @@
 //! Copies what watch events do not carry: leases, alarms, users and roles.
 
-use super::source::Source;
 use crate::cli::commands::restore_target::Target;
 use crate::mvcc::snapshot::{Lease, Mirror};
+use crate::upstream::Upstream;
 use anyhow::Result;
 
 /// The number of leases in the copy.
@@ -15,7 +15,7 @@ pub struct Leases {
 
 /// Replaces the copy's leases and alarms. The caller must catch up afterwards, to copy the
 /// deletions caused by leases that have expired in the meantime.
-pub async fn copy_leases(source: &mut Source<'_>, mirror: &mut Mirror<'_>) -> Result<Leases> {
+pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> Result<Leases> {
     let ids = source.lease_ids().await?;
     let is_listed = ids.is_some();
     let ttl_of = source.assumed_ttl();
@@ -41,7 +41,7 @@ pub async fn copy_leases(source: &mut Source<'_>, mirror: &mut Mirror<'_>) -> Re
 /// etcd before 3.5 cannot report whether they have changed, so they are assumed stale unless the
 /// copy `is_fresh` from a snapshot.
 pub async fn copy_users(
-    source: &mut Source<'_>,
+    source: &mut Upstream<'_>,
     target: &Target,
     mirror: &mut Mirror<'_>,
     is_fresh: bool,

@@ -1,12 +1,12 @@
 //! Compares the copy with its source.
 
-use super::source::{Source, is_unsupported};
-use crate::cli::commands::snapshot::corrupt;
 use crate::client::is_compacted;
 use crate::mvcc::snapshot::Mirror;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
 use crate::pb::etcdserverpb::HashKvRequest;
+use crate::upstream::snapshot::corrupt;
+use crate::upstream::{Upstream, is_unsupported};
 use anyhow::Result;
 use serde::Serialize;
 
@@ -22,7 +22,7 @@ pub enum Comparison {
 
 /// Compares the hashes or, if the source has no comparable hash, the keys. Fails if they differ.
 /// Returns `None` if the source has compacted the copy's revision.
-pub async fn compare(source: &Source<'_>, mirror: &Mirror<'_>) -> Result<Option<Comparison>> {
+pub async fn compare(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Option<Comparison>> {
     let what = "comparing hashes".to_owned();
     let hashes = progress::waiting(what, &source.client, hashes_match(source, mirror));
     let difference = match hashes.await? {
@@ -43,7 +43,7 @@ pub async fn compare(source: &Source<'_>, mirror: &Mirror<'_>) -> Result<Option<
 
 /// Returns whether the hashes match, or `None` if the source has no comparable hash. A source that
 /// has compacted the copy's revision caches at most one older hash.
-async fn hashes_match(source: &Source<'_>, mirror: &Mirror<'_>) -> Result<Option<bool>> {
+async fn hashes_match(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Option<bool>> {
     if !mirror.has_sources_hash().await? {
         return Ok(None);
     }
@@ -64,7 +64,7 @@ async fn hashes_match(source: &Source<'_>, mirror: &Mirror<'_>) -> Result<Option
 
 /// Describes the first difference between the copy's keys and the source's at `revision`.
 pub async fn first_difference(
-    source: &Source<'_>,
+    source: &Upstream<'_>,
     mirror: &Mirror<'_>,
     revision: i64,
 ) -> Result<Option<String>> {

@@ -1,7 +1,8 @@
-//! The server that a migration reads from.
+//! The running etcd, kine or kvtool that a migration or a backup reads from.
+
+pub(crate) mod snapshot;
 
 use crate::bolt::Database;
-use crate::cli::commands::snapshot::{database, download};
 use crate::client::kine::{self, Kine};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::{Client, Dialer, LEASES_AT_ONCE, header, is_too_many};
@@ -16,6 +17,7 @@ use crate::retry::Backoff;
 use anyhow::{Context, Result, bail};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use indicatif::ProgressBar;
+use snapshot::{database, download};
 use std::path::Path;
 use std::sync::Arc;
 use tonic::{Code, Response, Status};
@@ -24,7 +26,8 @@ use tonic::{Code, Response, Status};
 pub type Snapshot = (Arc<Database>, u64);
 
 /// A connection to the source.
-pub struct Source<'a> {
+#[derive(Clone)]
+pub struct Upstream<'a> {
     dialer: &'a Dialer,
     /// The current connection.
     pub client: Client,
@@ -34,7 +37,7 @@ pub struct Source<'a> {
     pub range: KeyRange,
 }
 
-impl<'a> Source<'a> {
+impl<'a> Upstream<'a> {
     /// Connects to the source. It fails on a learner, which serves snapshots but nothing else.
     pub async fn connect(dialer: &'a Dialer) -> Result<Self> {
         let mut client = dialer.connect().await?;
@@ -122,6 +125,11 @@ impl<'a> Source<'a> {
             return Ok(snapshot);
         }
         let revision = self.revision().await?;
+        self.list(directory, revision).await
+    }
+
+    /// Builds a snapshot in `directory` from the keys that are live at `revision`.
+    pub async fn list(&self, directory: &Path, revision: i64) -> Result<Snapshot> {
         let mut listing = Listing::new(directory).with_context(|| cannot_save(directory))?;
         let mut scan = self.scan(revision).await?;
         let bar = progress::counted("listing", "keys");

@@ -1,0 +1,133 @@
+//! Downloads snapshot files, and handles the hash at their end.
+
+use crate::bolt::Database;
+use crate::client::{Client, MESSAGE_LIMIT_BYTES};
+use crate::error::Error;
+use crate::mvcc::snapshot::SpaceCheckedFile;
+use crate::output::progress;
+use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
+use crate::store::StoreError;
+use anyhow::{Context, Result};
+use aws_lc_rs::digest::{self, Digest};
+use futures_util::{Stream, TryStreamExt};
+use std::fs::File;
+use std::io::{self, Write};
+use std::os::unix::fs::FileExt;
+
+/// A database is a whole number of sectors. In a snapshot, its SHA-256 follows.
+const SECTOR_BYTES: u64 = 512;
+const HASH_BYTES: u64 = 32;
+/// The size of the buffer for hashing.
+const CHUNK_BYTES: u64 = 1 << 20;
+
+/// Downloads a snapshot to `file` and verifies its hash.
+pub(crate) async fn download(client: &Client, file: File) -> Result<()> {
+    let mut maintenance = client
+        .maintenance
+        .clone()
+        .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
+    let response = maintenance.snapshot(SnapshotRequest {}).await;
+    let blobs = response
+        .context("the snapshot request failed")?
+        .into_inner();
+    let written = file.try_clone()?;
+    // Leave free space, because the server may use the same disk.
+    receive(blobs, SpaceCheckedFile(file)).await?;
+    // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
+    let check = tokio::task::spawn_blocking(move || {
+        written.sync_all()?;
+        verify_hash(&written)
+    });
+    match check.await?.context("cannot write the snapshot")? {
+        Some(true) => Ok(()),
+        _ => Err(corrupt("the downloaded snapshot does not match its hash").into()),
+    }
+}
+
+/// Writes a snapshot stream to a file.
+async fn receive(
+    mut blobs: impl Stream<Item = Result<SnapshotResponse, tonic::Status>> + Unpin,
+    mut file: impl Write,
+) -> Result<()> {
+    let bar = progress::sized("downloading");
+    while let Some(message) = blobs
+        .try_next()
+        .await
+        .context("the snapshot stream was cut off")?
+    {
+        file.write_all(&message.blob)
+            .context("cannot write the snapshot")?;
+        let done = bar.position() + message.blob.len() as u64;
+        progress::advance(&bar, done, done.saturating_add(message.remaining_bytes));
+        // Yield, or a stream that is always ready would keep interrupts from being noticed.
+        tokio::task::yield_now().await;
+    }
+    Ok(())
+}
+
+/// Opens the database in a snapshot file, and returns it with its size excluding the hash.
+pub(crate) fn database(file: &File) -> Result<(Database, u64)> {
+    let bytes = file.metadata()?.len();
+    let bytes = bytes - bytes % SECTOR_BYTES;
+    let database = Database::open(file.try_clone()?, bytes).map_err(Error::from)?;
+    Ok((database, bytes))
+}
+
+/// Returns whether a file matches the hash at its end, or `None` if it has none. `progress`
+/// receives the numbers of bytes read.
+pub(crate) fn matches_hash(file: &File, progress: &dyn Fn(u64)) -> io::Result<Option<bool>> {
+    let length = file.metadata()?.len();
+    match length % SECTOR_BYTES {
+        0 => return Ok(None),
+        HASH_BYTES => {}
+        // The file was cut off within its hash, or something was appended.
+        _ => return Ok(Some(false)),
+    }
+    let end = length - HASH_BYTES;
+    let mut expected = [0; HASH_BYTES as usize];
+    file.read_exact_at(&mut expected, end)?;
+    Ok(Some(hash_of(file, end, progress)?.as_ref() == expected))
+}
+
+/// Like [`matches_hash`], but shows a progress bar, and takes a partial hash for a missing one.
+pub(crate) fn verify_hash(file: &File) -> io::Result<Option<bool>> {
+    let length = file.metadata()?.len();
+    if length % SECTOR_BYTES != HASH_BYTES {
+        return Ok(None);
+    }
+    let bar = progress::sized("checking the hash");
+    progress::advance(&bar, 0, length);
+    matches_hash(file, &|bytes| bar.inc(bytes))
+}
+
+/// Returns the SHA-256 of the first `end` bytes of a file.
+pub(crate) fn hash_of(file: &File, end: u64, progress: &dyn Fn(u64)) -> io::Result<Digest> {
+    let mut hash = digest::Context::new(&digest::SHA256);
+    let mut buffer = vec![0; CHUNK_BYTES as usize];
+    for at in (0..end).step_by(buffer.len()) {
+        let chunk = &mut buffer[..CHUNK_BYTES.min(end - at) as usize];
+        file.read_exact_at(chunk, at)?;
+        hash.update(chunk);
+        progress(chunk.len() as u64);
+    }
+    Ok(hash.finish())
+}
+
+/// Returns the error for corrupt data.
+pub(crate) fn corrupt(what: &str) -> Error {
+    Error::Store(StoreError::Unreadable(what.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures_util::{FutureExt, stream};
+
+    /// Otherwise the process would exit without removing its partial file.
+    #[test]
+    fn always_ready_snapshot_stream_can_be_interrupted() {
+        let blobs = stream::iter([Ok(SnapshotResponse::default())]);
+        let received = receive(blobs, std::io::sink());
+        assert!(received.now_or_never().is_none());
+    }
+}
