@@ -22,6 +22,7 @@ pub mod disk;
 // Only the FoundationDB backend reads and fills the disk cache.
 #[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
 pub(crate) mod disk_cache;
+mod erased;
 #[cfg_attr(not(feature = "foundationdb"), path = "fdb/disabled.rs")]
 pub mod fdb;
 pub mod local;

@@ -17,6 +17,7 @@ mod writer;
 pub(crate) use directory::{OpenError, Removal};
 
 use super::Op;
+use super::erased::Erased;
 use crate::stats::Counter;
 use bytes::Bytes;
 use foyer::{HybridCache, Load};
@@ -78,7 +79,7 @@ pub(crate) struct DiskCache {
 /// The part of a cache that the writer and overdue reads share.
 #[derive(Debug)]
 struct Disk {
-    entries: HybridCache<Key, Bytes>,
+    entries: Erased<HybridCache<Key, Bytes>>,
     options: Options,
     stats: Stats,
     has_failed: AtomicBool,

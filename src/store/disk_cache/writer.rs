@@ -96,7 +96,7 @@ async fn open(options: Options) -> foyer::Result<Arc<Disk>> {
         .with_engine_config(engine)
         .with_recover_mode(RecoverMode::None);
     Ok(Arc::new(Disk {
-        entries: entries.build().await?,
+        entries: entries.build().await?.into(),
         options,
         stats: Default::default(),
         has_failed: Default::default(),

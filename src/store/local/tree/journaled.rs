@@ -18,6 +18,7 @@ use super::{
     Trees, compaction_strategy, require,
 };
 use crate::store::apply::ChangeSet;
+use crate::store::erased::Erased;
 use fjall::{
     AbstractTree, CompressionType, Database, Keyspace, KeyspaceCreateOptions, OwnedWriteBatch,
     PersistMode, SeqNo,
@@ -53,8 +54,8 @@ const REQUIRED_FILES: [&str; 3] = ["version", "keyspaces/0/current", "keyspaces/
 /// See [`super::Tree`].
 pub(in super::super) struct Tree {
     trees: Trees,
-    keyspace: Keyspace,
-    database: Database,
+    keyspace: Erased<Keyspace>,
+    database: Erased<Database>,
     shutdown: ShutdownSignal,
     /// Whether write stalls are disabled because the tree is closing.
     is_closing: AtomicBool,
@@ -147,8 +148,8 @@ impl Tree {
         Ok(Self {
             latest: RwLock::new(snapshot(&database, &trees)),
             trees,
-            keyspace,
-            database,
+            keyspace: keyspace.into(),
+            database: database.into(),
             shutdown,
             is_closing: AtomicBool::default(),
             #[cfg(test)]
