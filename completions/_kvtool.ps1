@@ -39,6 +39,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('move-leader', 'move-leader', [CompletionResultType]::ParameterValue, 'Transfer leadership to another member')
             [CompletionResult]::new('force-new-cluster', 'force-new-cluster', [CompletionResultType]::ParameterValue, 'Turn a surviving member into a single-member cluster')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save, inspect and restore snapshots')
+            [CompletionResult]::new('backup', 'backup', [CompletionResultType]::ParameterValue, 'Back up continuously, and restore any time or revision')
             [CompletionResult]::new('migrate', 'migrate', [CompletionResultType]::ParameterValue, 'Copy a running etcd, kine or kvtool to another backend')
             [CompletionResult]::new('shard', 'shard', [CompletionResultType]::ParameterValue, 'Shard keys across several kvtool or etcd clusters')
             [CompletionResult]::new('bench', 'bench', [CompletionResultType]::ParameterValue, 'Benchmark a server, alone or against others')
@@ -236,6 +237,10 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--data-dir', '--data-dir', [CompletionResultType]::ParameterName, 'Read the data directory of a stopped etcd or kvtool')
             [CompletionResult]::new('--store', '--store', [CompletionResultType]::ParameterName, 'Read this storage backend directly')
             [CompletionResult]::new('--instance', '--instance', [CompletionResultType]::ParameterName, 'Instance to read in the store [default: `default`, or the only one]')
+            [CompletionResult]::new('--backup', '--backup', [CompletionResultType]::ParameterName, 'Read an archive of `kvtool backup`')
+            [CompletionResult]::new('--at', '--at', [CompletionResultType]::ParameterName, 'Time or revision to read in the archive [default: latest]')
+            [CompletionResult]::new('--timeline', '--timeline', [CompletionResultType]::ParameterName, 'Use only this timeline of the archive')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'Decrypt the archive with the age secret keys in this file (repeatable)')
             [CompletionResult]::new('--fdb-cluster-file', '--fdb-cluster-file', [CompletionResultType]::ParameterName, 'Path to the FoundationDB cluster file')
             [CompletionResult]::new('--fdb-connection-string', '--fdb-connection-string', [CompletionResultType]::ParameterName, 'Connection string to use instead of a cluster file')
             [CompletionResult]::new('--fdb-client-library', '--fdb-client-library', [CompletionResultType]::ParameterName, 'Client library, version 7.1 or later')
@@ -263,6 +268,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--show-managed-fields', '--show-managed-fields', [CompletionResultType]::ParameterName, 'Show the managedFields of Kubernetes objects')
             [CompletionResult]::new('--keys-only', '--keys-only', [CompletionResultType]::ParameterName, 'Omit values')
             [CompletionResult]::new('--skip-hash-check', '--skip-hash-check', [CompletionResultType]::ParameterName, 'Read a snapshot even if it does not match its hash')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -316,6 +322,10 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--data-dir', '--data-dir', [CompletionResultType]::ParameterName, 'Read the data directory of a stopped etcd or kvtool')
             [CompletionResult]::new('--store', '--store', [CompletionResultType]::ParameterName, 'Read this storage backend directly')
             [CompletionResult]::new('--instance', '--instance', [CompletionResultType]::ParameterName, 'Instance to read in the store [default: `default`, or the only one]')
+            [CompletionResult]::new('--backup', '--backup', [CompletionResultType]::ParameterName, 'Read an archive of `kvtool backup`')
+            [CompletionResult]::new('--at', '--at', [CompletionResultType]::ParameterName, 'Time or revision to read in the archive [default: latest]')
+            [CompletionResult]::new('--timeline', '--timeline', [CompletionResultType]::ParameterName, 'Use only this timeline of the archive')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'Decrypt the archive with the age secret keys in this file (repeatable)')
             [CompletionResult]::new('--fdb-cluster-file', '--fdb-cluster-file', [CompletionResultType]::ParameterName, 'Path to the FoundationDB cluster file')
             [CompletionResult]::new('--fdb-connection-string', '--fdb-connection-string', [CompletionResultType]::ParameterName, 'Connection string to use instead of a cluster file')
             [CompletionResult]::new('--fdb-client-library', '--fdb-client-library', [CompletionResultType]::ParameterName, 'Client library, version 7.1 or later')
@@ -342,6 +352,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--skip-hash-check', '--skip-hash-check', [CompletionResultType]::ParameterName, 'Read a snapshot even if it does not match its hash')
             [CompletionResult]::new('--show-secrets', '--show-secrets', [CompletionResultType]::ParameterName, 'Show the values of Kubernetes Secrets')
             [CompletionResult]::new('--show-managed-fields', '--show-managed-fields', [CompletionResultType]::ParameterName, 'Show the managedFields of Kubernetes objects')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -360,6 +371,10 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--data-dir', '--data-dir', [CompletionResultType]::ParameterName, 'Read the data directory of a stopped etcd or kvtool')
             [CompletionResult]::new('--store', '--store', [CompletionResultType]::ParameterName, 'Read this storage backend directly')
             [CompletionResult]::new('--instance', '--instance', [CompletionResultType]::ParameterName, 'Instance to read in the store [default: `default`, or the only one]')
+            [CompletionResult]::new('--backup', '--backup', [CompletionResultType]::ParameterName, 'Read an archive of `kvtool backup`')
+            [CompletionResult]::new('--at', '--at', [CompletionResultType]::ParameterName, 'Time or revision to read in the archive [default: latest]')
+            [CompletionResult]::new('--timeline', '--timeline', [CompletionResultType]::ParameterName, 'Use only this timeline of the archive')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'Decrypt the archive with the age secret keys in this file (repeatable)')
             [CompletionResult]::new('--fdb-cluster-file', '--fdb-cluster-file', [CompletionResultType]::ParameterName, 'Path to the FoundationDB cluster file')
             [CompletionResult]::new('--fdb-connection-string', '--fdb-connection-string', [CompletionResultType]::ParameterName, 'Connection string to use instead of a cluster file')
             [CompletionResult]::new('--fdb-client-library', '--fdb-client-library', [CompletionResultType]::ParameterName, 'Client library, version 7.1 or later')
@@ -382,6 +397,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--keepalive-time', '--keepalive-time', [CompletionResultType]::ParameterName, 'Interval between keepalive pings')
             [CompletionResult]::new('--keepalive-timeout', '--keepalive-timeout', [CompletionResultType]::ParameterName, 'Timeout for the response to a keepalive ping')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -440,6 +456,10 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--data-dir', '--data-dir', [CompletionResultType]::ParameterName, 'Read the data directory of a stopped etcd or kvtool')
             [CompletionResult]::new('--store', '--store', [CompletionResultType]::ParameterName, 'Read this storage backend directly')
             [CompletionResult]::new('--instance', '--instance', [CompletionResultType]::ParameterName, 'Instance to read in the store [default: `default`, or the only one]')
+            [CompletionResult]::new('--backup', '--backup', [CompletionResultType]::ParameterName, 'Read an archive of `kvtool backup`')
+            [CompletionResult]::new('--at', '--at', [CompletionResultType]::ParameterName, 'Time or revision to read in the archive [default: latest]')
+            [CompletionResult]::new('--timeline', '--timeline', [CompletionResultType]::ParameterName, 'Use only this timeline of the archive')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'Decrypt the archive with the age secret keys in this file (repeatable)')
             [CompletionResult]::new('--fdb-cluster-file', '--fdb-cluster-file', [CompletionResultType]::ParameterName, 'Path to the FoundationDB cluster file')
             [CompletionResult]::new('--fdb-connection-string', '--fdb-connection-string', [CompletionResultType]::ParameterName, 'Connection string to use instead of a cluster file')
             [CompletionResult]::new('--fdb-client-library', '--fdb-client-library', [CompletionResultType]::ParameterName, 'Client library, version 7.1 or later')
@@ -467,6 +487,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--raw', '--raw', [CompletionResultType]::ParameterName, 'Show the size of each subspace of the store')
             [CompletionResult]::new('--all-instances', '--all-instances', [CompletionResultType]::ParameterName, 'Show all instances (the default)')
             [CompletionResult]::new('--count', '--count', [CompletionResultType]::ParameterName, 'Count exactly instead of using FoundationDB''s estimates')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -850,6 +871,127 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;snapshot;help;help' {
+            break
+        }
+        'kvtool;backup' {
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Keep an archive up to date with a running server')
+            [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write the state at a time or revision as a snapshot file')
+            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'Show the restorable periods of an archive, and the gaps between them')
+            [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Read a whole archive and verify it')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs')
+            [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
+            break
+        }
+        'kvtool;backup;run' {
+            [CompletionResult]::new('--recipient', '--recipient', [CompletionResultType]::ParameterName, 'Encrypt to this age public key (repeatable)')
+            [CompletionResult]::new('--recipients-file', '--recipients-file', [CompletionResultType]::ParameterName, 'Encrypt to the age public keys in this file, one per line')
+            [CompletionResult]::new('--interval', '--interval', [CompletionResultType]::ParameterName, 'Time between two segments of changes')
+            [CompletionResult]::new('--base-interval', '--base-interval', [CompletionResultType]::ParameterName, 'Longest time between two bases')
+            [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'Prune after each base, and keep this much time [default: keep all]')
+            [CompletionResult]::new('--listen-metrics', '--listen-metrics', [CompletionResultType]::ParameterName, 'Serve /metrics over HTTP at this address')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Server endpoints, tried in order')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA bundle for verifying the server certificate')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate file')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Private key file for --cert')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User to authenticate as')
+            [CompletionResult]::new('--password', '--password', [CompletionResultType]::ParameterName, 'Password for --user [default: KVTOOL_PASSWORD]')
+            [CompletionResult]::new('--dial-timeout', '--dial-timeout', [CompletionResultType]::ParameterName, 'Timeout for establishing a connection')
+            [CompletionResult]::new('--command-timeout', '--command-timeout', [CompletionResultType]::ParameterName, 'Timeout for short requests')
+            [CompletionResult]::new('--keepalive-time', '--keepalive-time', [CompletionResultType]::ParameterName, 'Interval between keepalive pings')
+            [CompletionResult]::new('--keepalive-timeout', '--keepalive-timeout', [CompletionResultType]::ParameterName, 'Timeout for the response to a keepalive ping')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
+            [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'kvtool;backup;restore' {
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'Restore the state at this time')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'Restore the state at this revision')
+            [CompletionResult]::new('--timeline', '--timeline', [CompletionResultType]::ParameterName, 'Use only this timeline of the archive')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'Decrypt the archive with the age secret keys in this file (repeatable)')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'kvtool;backup;list' {
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'kvtool;backup;verify' {
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'Decrypt the archive with the age secret keys in this file (repeatable)')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'kvtool;backup;prune' {
+            [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'How far back restores must still reach')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show what would be deleted')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'kvtool;backup;help' {
+            [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Keep an archive up to date with a running server')
+            [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write the state at a time or revision as a snapshot file')
+            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'Show the restorable periods of an archive, and the gaps between them')
+            [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Read a whole archive and verify it')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs')
+            [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
+            break
+        }
+        'kvtool;backup;help;run' {
+            break
+        }
+        'kvtool;backup;help;restore' {
+            break
+        }
+        'kvtool;backup;help;list' {
+            break
+        }
+        'kvtool;backup;help;verify' {
+            break
+        }
+        'kvtool;backup;help;prune' {
+            break
+        }
+        'kvtool;backup;help;help' {
             break
         }
         'kvtool;migrate' {
@@ -2229,6 +2371,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('move-leader', 'move-leader', [CompletionResultType]::ParameterValue, 'Transfer leadership to another member')
             [CompletionResult]::new('force-new-cluster', 'force-new-cluster', [CompletionResultType]::ParameterValue, 'Turn a surviving member into a single-member cluster')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save, inspect and restore snapshots')
+            [CompletionResult]::new('backup', 'backup', [CompletionResultType]::ParameterValue, 'Back up continuously, and restore any time or revision')
             [CompletionResult]::new('migrate', 'migrate', [CompletionResultType]::ParameterValue, 'Copy a running etcd, kine or kvtool to another backend')
             [CompletionResult]::new('shard', 'shard', [CompletionResultType]::ParameterValue, 'Shard keys across several kvtool or etcd clusters')
             [CompletionResult]::new('bench', 'bench', [CompletionResultType]::ParameterValue, 'Benchmark a server, alone or against others')
@@ -2324,6 +2467,29 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;help;snapshot;restore' {
+            break
+        }
+        'kvtool;help;backup' {
+            [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Keep an archive up to date with a running server')
+            [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write the state at a time or revision as a snapshot file')
+            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'Show the restorable periods of an archive, and the gaps between them')
+            [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Read a whole archive and verify it')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs')
+            break
+        }
+        'kvtool;help;backup;run' {
+            break
+        }
+        'kvtool;help;backup;restore' {
+            break
+        }
+        'kvtool;help;backup;list' {
+            break
+        }
+        'kvtool;help;backup;verify' {
+            break
+        }
+        'kvtool;help;backup;prune' {
             break
         }
         'kvtool;help;migrate' {

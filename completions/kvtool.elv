@@ -36,6 +36,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand move-leader 'Transfer leadership to another member'
             cand force-new-cluster 'Turn a surviving member into a single-member cluster'
             cand snapshot 'Save, inspect and restore snapshots'
+            cand backup 'Back up continuously, and restore any time or revision'
             cand migrate 'Copy a running etcd, kine or kvtool to another backend'
             cand shard 'Shard keys across several kvtool or etcd clusters'
             cand bench 'Benchmark a server, alone or against others'
@@ -229,6 +230,10 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --data-dir 'Read the data directory of a stopped etcd or kvtool'
             cand --store 'Read this storage backend directly'
             cand --instance 'Instance to read in the store [default: `default`, or the only one]'
+            cand --backup 'Read an archive of `kvtool backup`'
+            cand --at 'Time or revision to read in the archive [default: latest]'
+            cand --timeline 'Use only this timeline of the archive'
+            cand --identity 'Decrypt the archive with the age secret keys in this file (repeatable)'
             cand --fdb-cluster-file 'Path to the FoundationDB cluster file'
             cand --fdb-connection-string 'Connection string to use instead of a cluster file'
             cand --fdb-client-library 'Client library, version 7.1 or later'
@@ -256,6 +261,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --show-managed-fields 'Show the managedFields of Kubernetes objects'
             cand --keys-only 'Omit values'
             cand --skip-hash-check 'Read a snapshot even if it does not match its hash'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
             cand -h 'Print help (see more with ''--help'')'
@@ -307,6 +313,10 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --data-dir 'Read the data directory of a stopped etcd or kvtool'
             cand --store 'Read this storage backend directly'
             cand --instance 'Instance to read in the store [default: `default`, or the only one]'
+            cand --backup 'Read an archive of `kvtool backup`'
+            cand --at 'Time or revision to read in the archive [default: latest]'
+            cand --timeline 'Use only this timeline of the archive'
+            cand --identity 'Decrypt the archive with the age secret keys in this file (repeatable)'
             cand --fdb-cluster-file 'Path to the FoundationDB cluster file'
             cand --fdb-connection-string 'Connection string to use instead of a cluster file'
             cand --fdb-client-library 'Client library, version 7.1 or later'
@@ -333,6 +343,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --skip-hash-check 'Read a snapshot even if it does not match its hash'
             cand --show-secrets 'Show the values of Kubernetes Secrets'
             cand --show-managed-fields 'Show the managedFields of Kubernetes objects'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
             cand -h 'Print help (see more with ''--help'')'
@@ -350,6 +361,10 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --data-dir 'Read the data directory of a stopped etcd or kvtool'
             cand --store 'Read this storage backend directly'
             cand --instance 'Instance to read in the store [default: `default`, or the only one]'
+            cand --backup 'Read an archive of `kvtool backup`'
+            cand --at 'Time or revision to read in the archive [default: latest]'
+            cand --timeline 'Use only this timeline of the archive'
+            cand --identity 'Decrypt the archive with the age secret keys in this file (repeatable)'
             cand --fdb-cluster-file 'Path to the FoundationDB cluster file'
             cand --fdb-connection-string 'Connection string to use instead of a cluster file'
             cand --fdb-client-library 'Client library, version 7.1 or later'
@@ -372,6 +387,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --keepalive-time 'Interval between keepalive pings'
             cand --keepalive-timeout 'Timeout for the response to a keepalive ping'
             cand --password-file 'File whose first line is the password for --user'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
             cand -h 'Print help (see more with ''--help'')'
@@ -428,6 +444,10 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --data-dir 'Read the data directory of a stopped etcd or kvtool'
             cand --store 'Read this storage backend directly'
             cand --instance 'Instance to read in the store [default: `default`, or the only one]'
+            cand --backup 'Read an archive of `kvtool backup`'
+            cand --at 'Time or revision to read in the archive [default: latest]'
+            cand --timeline 'Use only this timeline of the archive'
+            cand --identity 'Decrypt the archive with the age secret keys in this file (repeatable)'
             cand --fdb-cluster-file 'Path to the FoundationDB cluster file'
             cand --fdb-connection-string 'Connection string to use instead of a cluster file'
             cand --fdb-client-library 'Client library, version 7.1 or later'
@@ -455,6 +475,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --raw 'Show the size of each subspace of the store'
             cand --all-instances 'Show all instances (the default)'
             cand --count 'Count exactly instead of using FoundationDB''s estimates'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
             cand -h 'Print help (see more with ''--help'')'
@@ -803,6 +824,114 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;snapshot;help;restore'= {
         }
         &'kvtool;snapshot;help;help'= {
+        }
+        &'kvtool;backup'= {
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+            cand run 'Keep an archive up to date with a running server'
+            cand restore 'Write the state at a time or revision as a snapshot file'
+            cand list 'Show the restorable periods of an archive, and the gaps between them'
+            cand verify 'Read a whole archive and verify it'
+            cand prune 'Delete what no restore of a recent time needs'
+            cand help 'Print this message or the help of the given subcommand(s)'
+        }
+        &'kvtool;backup;run'= {
+            cand --recipient 'Encrypt to this age public key (repeatable)'
+            cand --recipients-file 'Encrypt to the age public keys in this file, one per line'
+            cand --interval 'Time between two segments of changes'
+            cand --base-interval 'Longest time between two bases'
+            cand --keep 'Prune after each base, and keep this much time [default: keep all]'
+            cand --listen-metrics 'Serve /metrics over HTTP at this address'
+            cand -o 'Output format'
+            cand -w 'Output format'
+            cand --output 'Output format'
+            cand --endpoints 'Server endpoints, tried in order'
+            cand --cacert 'CA bundle for verifying the server certificate'
+            cand --cert 'Client certificate file'
+            cand --key 'Private key file for --cert'
+            cand --user 'User to authenticate as'
+            cand --password 'Password for --user [default: KVTOOL_PASSWORD]'
+            cand --dial-timeout 'Timeout for establishing a connection'
+            cand --command-timeout 'Timeout for short requests'
+            cand --keepalive-time 'Interval between keepalive pings'
+            cand --keepalive-timeout 'Timeout for the response to a keepalive ping'
+            cand --password-file 'File whose first line is the password for --user'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
+            cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
+            cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'kvtool;backup;restore'= {
+            cand --to-time 'Restore the state at this time'
+            cand --to-revision 'Restore the state at this revision'
+            cand --timeline 'Use only this timeline of the archive'
+            cand --identity 'Decrypt the archive with the age secret keys in this file (repeatable)'
+            cand -o 'Output format'
+            cand -w 'Output format'
+            cand --output 'Output format'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'kvtool;backup;list'= {
+            cand -o 'Output format'
+            cand -w 'Output format'
+            cand --output 'Output format'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'kvtool;backup;verify'= {
+            cand --identity 'Decrypt the archive with the age secret keys in this file (repeatable)'
+            cand -o 'Output format'
+            cand -w 'Output format'
+            cand --output 'Output format'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'kvtool;backup;prune'= {
+            cand --keep 'How far back restores must still reach'
+            cand -o 'Output format'
+            cand -w 'Output format'
+            cand --output 'Output format'
+            cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
+            cand --dry-run 'Show what would be deleted'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'kvtool;backup;help'= {
+            cand run 'Keep an archive up to date with a running server'
+            cand restore 'Write the state at a time or revision as a snapshot file'
+            cand list 'Show the restorable periods of an archive, and the gaps between them'
+            cand verify 'Read a whole archive and verify it'
+            cand prune 'Delete what no restore of a recent time needs'
+            cand help 'Print this message or the help of the given subcommand(s)'
+        }
+        &'kvtool;backup;help;run'= {
+        }
+        &'kvtool;backup;help;restore'= {
+        }
+        &'kvtool;backup;help;list'= {
+        }
+        &'kvtool;backup;help;verify'= {
+        }
+        &'kvtool;backup;help;prune'= {
+        }
+        &'kvtool;backup;help;help'= {
         }
         &'kvtool;migrate'= {
             cand --until-quiet 'Cut over when the source has had no writes for this long'
@@ -2109,6 +2238,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand move-leader 'Transfer leadership to another member'
             cand force-new-cluster 'Turn a surviving member into a single-member cluster'
             cand snapshot 'Save, inspect and restore snapshots'
+            cand backup 'Back up continuously, and restore any time or revision'
             cand migrate 'Copy a running etcd, kine or kvtool to another backend'
             cand shard 'Shard keys across several kvtool or etcd clusters'
             cand bench 'Benchmark a server, alone or against others'
@@ -2178,6 +2308,23 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;help;snapshot;status'= {
         }
         &'kvtool;help;snapshot;restore'= {
+        }
+        &'kvtool;help;backup'= {
+            cand run 'Keep an archive up to date with a running server'
+            cand restore 'Write the state at a time or revision as a snapshot file'
+            cand list 'Show the restorable periods of an archive, and the gaps between them'
+            cand verify 'Read a whole archive and verify it'
+            cand prune 'Delete what no restore of a recent time needs'
+        }
+        &'kvtool;help;backup;run'= {
+        }
+        &'kvtool;help;backup;restore'= {
+        }
+        &'kvtool;help;backup;list'= {
+        }
+        &'kvtool;help;backup;verify'= {
+        }
+        &'kvtool;help;backup;prune'= {
         }
         &'kvtool;help;migrate'= {
         }

@@ -40,6 +40,7 @@ complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "member" -d 'List and 
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "move-leader" -d 'Transfer leadership to another member'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "force-new-cluster" -d 'Turn a surviving member into a single-member cluster'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "shard" -d 'Shard keys across several kvtool or etcd clusters'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "bench" -d 'Benchmark a server, alone or against others'
@@ -245,6 +246,10 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l store -d 'Read th
 local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l at -d 'Time or revision to read in the archive [default: latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
@@ -273,6 +278,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l show-secrets -d '
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l keys-only -d 'Omit values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l skip-hash-check -d 'Read a snapshot even if it does not match its hash'
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -317,6 +323,10 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l store -d 'Read th
 local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l at -d 'Time or revision to read in the archive [default: latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
@@ -344,6 +354,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l keys-only -d 'Lis
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l skip-hash-check -d 'Read a snapshot even if it does not match its hash'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -358,6 +369,10 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l store -d 'Read t
 local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l at -d 'Time or revision to read in the archive [default: latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
@@ -381,6 +396,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l command-timeout 
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -433,6 +449,10 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l store
 local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l at -d 'Time or revision to read in the archive [default: latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
@@ -461,6 +481,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l versi
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l raw -d 'Show the size of each subspace of the store'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l all-instances -d 'Show all instances (the default)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l count -d 'Count exactly instead of using FoundationDB\'s estimates'
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -706,6 +727,76 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "status" -d 'Show the hash, revision and size of a snapshot'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "restore" -d 'Restore a snapshot to a new keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "run" -d 'Keep an archive up to date with a running server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "restore" -d 'Write the state at a time or revision as a snapshot file'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "list" -d 'Show the restorable periods of an archive, and the gaps between them'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "verify" -d 'Read a whole archive and verify it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "prune" -d 'Delete what no restore of a recent time needs'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l recipient -d 'Encrypt to this age public key (repeatable)' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l recipients-file -d 'Encrypt to the age public keys in this file, one per line' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l interval -d 'Time between two segments of changes' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l base-interval -d 'Longest time between two bases' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l keep -d 'Prune after each base, and keep this much time [default: keep all]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l listen-metrics -d 'Serve /metrics over HTTP at this address' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l to-time -d 'Restore the state at this time' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l to-revision -d 'Restore the state at this revision' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l keep -d 'How far back restores must still reach' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would be deleted'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "run" -d 'Keep an archive up to date with a running server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "restore" -d 'Write the state at a time or revision as a snapshot file'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "list" -d 'Show the restorable periods of an archive, and the gaps between them'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Read a whole archive and verify it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "prune" -d 'Delete what no restore of a recent time needs'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l until-quiet -d 'Cut over when the source has had no writes for this long' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -1843,25 +1934,26 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand completions" -s h -l help -d 'Print help'
 complete -c kvtool -n "__fish_kvtool_using_subcommand completions" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "serve" -d 'Run an etcd v3 server'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "status" -d 'Show the status of each endpoint'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "top" -d 'Show a live view of load, latency and health'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "dump" -d 'Print keys and values from a server, snapshot or data directory'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "load" -d 'Write the keys of a dump to a server'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "diff" -d 'Show the keys that differ between two sources or revisions'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "compact" -d 'Discard old revisions'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "instance" -d 'List, create, limit and delete instances'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "member" -d 'List and change the members of the cluster'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "move-leader" -d 'Transfer leadership to another member'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "force-new-cluster" -d 'Turn a surviving member into a single-member cluster'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "shard" -d 'Shard keys across several kvtool or etcd clusters'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "bench" -d 'Benchmark a server, alone or against others'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "completions" -d 'Print a shell completion script'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot migrate shard bench completions help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "serve" -d 'Run an etcd v3 server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "status" -d 'Show the status of each endpoint'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "top" -d 'Show a live view of load, latency and health'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "dump" -d 'Print keys and values from a server, snapshot or data directory'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "load" -d 'Write the keys of a dump to a server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "diff" -d 'Show the keys that differ between two sources or revisions'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "compact" -d 'Discard old revisions'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "instance" -d 'List, create, limit and delete instances'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "member" -d 'List and change the members of the cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "move-leader" -d 'Transfer leadership to another member'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "force-new-cluster" -d 'Turn a surviving member into a single-member cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "shard" -d 'Shard keys across several kvtool or etcd clusters'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "bench" -d 'Benchmark a server, alone or against others'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "completions" -d 'Print a shell completion script'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate shard bench completions help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "list" -d 'List all instances'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "create" -d 'Create an instance before its first client connects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "quota" -d 'Show or change the limits of an instance'
@@ -1874,6 +1966,11 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "save" -d 'Save a snapshot of a running server'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "status" -d 'Show the hash, revision and size of a snapshot'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "restore" -d 'Restore a snapshot to a new keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "run" -d 'Keep an archive up to date with a running server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "restore" -d 'Write the state at a time or revision as a snapshot file'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "list" -d 'Show the restorable periods of an archive, and the gaps between them'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "verify" -d 'Read a whole archive and verify it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "prune" -d 'Delete what no restore of a recent time needs'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "list" -d 'List the partitions and groups'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "join" -d 'Add a group or update its URLs'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "leave" -d 'Move all partitions off a group and remove it'

@@ -84,6 +84,8 @@
 #[cfg_attr(doc, doc(hidden))]
 pub mod api;
 mod audit_log;
+#[cfg(feature = "backup")]
+mod backup;
 mod bench;
 #[cfg_attr(doc, doc(hidden))]
 pub mod bolt;

@@ -19,7 +19,7 @@ fn corrupt<T>(what: &'static str) -> Result<T> {
 
 /// A bbolt file opened for reading.
 pub struct Database {
-    file: File,
+    pub(crate) file: File,
     pub(super) page_bytes: usize,
     pub(super) pages: u64,
     pub(super) root: u64,

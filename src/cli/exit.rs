@@ -65,6 +65,10 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
     if let Some(error) = cause.downcast_ref::<error::Error>() {
         return Some(error.exit_code());
     }
+    #[cfg(feature = "backup")]
+    if let Some(error) = cause.downcast_ref::<crate::backup::ArchiveError>() {
+        return Some(error.exit_code());
+    }
     if cause.is::<UsageError>() {
         return Some(EXIT_USAGE);
     }

@@ -74,6 +74,8 @@ enum CliCommand {
     MoveLeader(member::MoveLeaderArgs),
     ForceNewCluster(force_new_cluster::ForceArgs),
     Snapshot(snapshot::SnapshotArgs),
+    #[cfg(feature = "backup")]
+    Backup(commands::backup::BackupArgs),
     Migrate(Box<migrate::MigrateArgs>),
     Shard(Box<shard::ShardArgs>),
     Bench(bench::BenchArgs),
@@ -181,6 +183,8 @@ fn run(Cli { subcommand }: Cli) -> Result<()> {
             CliCommand::MoveLeader(args) => interruptible(member::move_leader(args)).await,
             CliCommand::ForceNewCluster(args) => force_new_cluster::run(&args),
             CliCommand::Snapshot(args) => snapshot::run(args).await,
+            #[cfg(feature = "backup")]
+            CliCommand::Backup(args) => commands::backup::run(args).await,
             CliCommand::Migrate(args) => migrate::run(*args).await,
             CliCommand::Shard(args) => shard::run(*args).await,
             CliCommand::Bench(args) => bench::run(args).await,

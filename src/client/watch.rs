@@ -46,6 +46,9 @@ pub struct RangeWatch {
     prev_kv: bool,
     /// The first revision not yet received, while the watch does not ask for fragments.
     unfragmented_from: Option<i64>,
+    /// Whether more events of the last revision may follow.
+    #[cfg_attr(not(feature = "backup"), allow(dead_code))]
+    pub(crate) is_fragment: bool,
     requests: mpsc::Sender<WatchRequest>,
     responses: Streaming<WatchResponse>,
 }
@@ -68,6 +71,7 @@ impl RangeWatch {
             wanted,
             prev_kv,
             unfragmented_from: None,
+            is_fragment: false,
             requests,
             responses,
         })
@@ -92,6 +96,7 @@ impl RangeWatch {
             wanted: None,
             prev_kv,
             unfragmented_from: Some(start),
+            is_fragment: false,
             requests,
             responses,
         })
@@ -147,6 +152,7 @@ impl RangeWatch {
                 if let Some(wanted) = &self.wanted {
                     kine::correct_events(&mut response.events, wanted);
                 }
+                self.is_fragment = response.fragment;
                 return Ok(Step::Events(response.events));
             }
             if !response.created

@@ -1,5 +1,9 @@
 //! The flags and operands that name a source.
 
+#[cfg(feature = "backup")]
+use super::backup::{Archived, BackupArgs};
+#[cfg(feature = "backup")]
+use crate::backup::{Archive, Target};
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::input::{self, STDIN};
@@ -19,6 +23,44 @@ pub(crate) enum Location {
     File(PathBuf),
     /// A store, and the name of the instance if one was given.
     Store(Backend, Option<String>),
+    #[cfg(feature = "backup")]
+    Backup(Box<Archived>),
+}
+
+impl Location {
+    /// Returns whether the source is an archive, of which each state must be opened separately.
+    pub(crate) fn is_archive(&self) -> bool {
+        #[cfg(feature = "backup")]
+        if let Self::Backup(_) = self {
+            return true;
+        }
+        false
+    }
+
+    /// Selects the state of an archive by its revision. Other sources take one with each read.
+    pub(crate) fn at_revision(self, revision: Option<i64>) -> Self {
+        match (self, revision) {
+            #[cfg(feature = "backup")]
+            (Self::Backup(mut archived), Some(revision)) => {
+                archived.target = Target::Revision(revision);
+                Self::Backup(archived)
+            }
+            (location, _) => location,
+        }
+    }
+
+    /// Selects the state of an archive by its time.
+    pub(crate) fn at_time(self, time: &str) -> Result<Self, UsageError> {
+        #[cfg(feature = "backup")]
+        if let Self::Backup(mut archived) = self {
+            let invalid = |cause| UsageError::new(format!("@{time} is invalid: {cause}"));
+            archived.target = time.parse().map_err(invalid)?;
+            return Ok(Self::Backup(archived));
+        }
+        Err(UsageError::new(format!(
+            "@{time} is not a revision, and only a backup archive has times"
+        )))
+    }
 }
 
 /// The flags that select a source. Flatten this struct last, because of its help headings.
@@ -42,6 +84,9 @@ pub(crate) struct SourceArgs {
     /// Instance to read in the store [default: `default`, or the only one]
     #[arg(long, value_name = "NAME")]
     pub(crate) instance: Option<String>,
+    #[cfg(feature = "backup")]
+    #[command(flatten)]
+    backup: BackupArgs,
     #[command(flatten)]
     fdb: FdbArgs,
     #[command(flatten)]
@@ -71,6 +116,15 @@ impl SourceArgs {
             return Err(UsageError::new(
                 "--endpoints conflicts with --snapshot, --data-dir and --store: give one source",
             ));
+        }
+        #[cfg(feature = "backup")]
+        if let Some(url) = &self.backup.backup {
+            return match self.endpoints_flag.0 {
+                true => Err(UsageError::new(
+                    "--endpoints conflicts with --backup: give one source",
+                )),
+                false => Ok(Location::Backup(Archived::new(url, &self.backup))),
+            };
         }
         Ok(match &self.snapshot {
             Some(path) => Location::Snapshot(path.clone()),
@@ -103,6 +157,10 @@ impl SourceArgs {
     /// Returns the source that an operand names: a path, endpoints or `fdb:INSTANCE`. An empty
     /// operand names the source that the flags select.
     pub(crate) fn named(&self, operand: &str) -> Result<Location, UsageError> {
+        #[cfg(feature = "backup")]
+        if Archive::is_named_by(operand) {
+            return Ok(Location::Backup(Archived::new(operand, &self.backup)));
+        }
         let path = Path::new(operand);
         let port = operand.rsplit_once(':').map(|(_, port)| port);
         if operand.is_empty() {
@@ -132,6 +190,8 @@ impl fmt::Display for Location {
         match self {
             Self::Server(client) => f.write_str(&client.endpoints.join(",")),
             Self::Snapshot(path) | Self::File(path) => f.write_str(&input::name(path)),
+            #[cfg(feature = "backup")]
+            Self::Backup(archived) => f.write_str(&archived.url),
             Self::Store(backend, instance) => match backend.directory() {
                 Some(path) => write!(f, "{}", path.display()),
                 None => write!(f, "fdb:{}", instance.as_deref().unwrap_or("default")),

@@ -1,11 +1,13 @@
 //! The sources that the toolkit reads: a server, a snapshot, a data directory, an instance in
-//! FoundationDB or a dump. All of them yield the same [`Records`], and none of them is modified.
+//! FoundationDB, a backup archive or a dump. All yield the same [`Records`], and none is modified.
 //!
 //! - `args`: the flags and operands that name a source.
 //! - `records`: the stream of records.
-//! - `server`, `snapshot`, `store`, `dump`: the four ways of reading.
+//! - `server`, `snapshot`, `store`, `backup`, `dump`: the ways of reading.
 
 mod args;
+#[cfg(feature = "backup")]
+mod backup;
 pub(crate) mod dump;
 mod records;
 pub(crate) mod server;
@@ -62,6 +64,8 @@ impl Source {
                 let open = move || Self::open_file(&path, may_be_dump, hash);
                 tokio::task::spawn_blocking(open).await??
             }
+            #[cfg(feature = "backup")]
+            Location::Backup(archived) => Self::Snapshot(Arc::new(archived.open().await?)),
             Location::Store(backend, instance) => {
                 let (stored, _scratch) = Stored::open(backend, instance.as_deref()).await?;
                 let stored = Arc::new(stored);

@@ -67,13 +67,17 @@ impl Snapshot {
             )),
             Err(error) => progress::note(format!("{name} may lack the newest writes: {error:#}")),
         }
-        Ok(Self {
-            name,
+        Ok(Self::new(path, reader, file))
+    }
+
+    pub(super) fn new(path: &Path, reader: SnapshotReader, file: File) -> Self {
+        Self {
+            name: input::name(path),
             path: path.to_owned(),
             reader,
             file,
             leases: OnceLock::new(),
-        })
+        }
     }
 
     pub(super) fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {

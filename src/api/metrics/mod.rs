@@ -12,7 +12,7 @@ mod process;
 mod resources;
 pub(crate) mod shard;
 mod tenants;
-mod text;
+pub(crate) mod text;
 
 pub use process::descriptors_max;
 pub use text::CONTENT_TYPE;

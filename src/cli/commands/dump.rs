@@ -34,6 +34,7 @@ Examples:
   kvtool dump --rev 4711 --from a --to m -o json >dump.json
   kvtool dump | jq -r 'select(.version > 100) | .key'
   kvtool dump --snapshot backup.db.gz --namespace shop --decode kubernetes -o yaml
+  kvtool dump --backup s3://backups/prod --at '10m ago' --namespace shop | kvtool load
   kvtool dump --data-dir /var/lib/etcd --history /app/config -o table
 
 Record fields:
@@ -132,7 +133,7 @@ impl DumpArgs {
 }
 
 pub(crate) async fn run(args: DumpArgs) -> Result<()> {
-    let (range, location) = (args.range()?, args.source.location()?);
+    let (range, location) = (args.range()?, args.source.location()?.at_revision(args.rev));
     if args.decryption.encryption_config.is_some() && args.decode.is_none() {
         bail!(UsageError::new(
             "--encryption-config requires --decode kubernetes: other dumps keep values as stored"

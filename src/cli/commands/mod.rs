@@ -1,5 +1,7 @@
 //! One module per subcommand.
 
+#[cfg(feature = "backup")]
+pub(crate) mod backup;
 pub(crate) mod check;
 pub(crate) mod compact;
 pub mod completions;

@@ -67,17 +67,7 @@ impl Listing {
                 out.put(revision_key(main, sub, false), record)?;
             }
         }
-        out.bucket(bucket::LEASE)?;
-        let mut leases: Vec<_> = self.leases.into_iter().collect();
-        leases.sort_unstable_by_key(|id| id.to_be_bytes());
-        for id in leases {
-            let stored = StoredLease {
-                id,
-                ttl: ttl_of(id),
-                remaining_ttl: 0,
-            };
-            out.put(id.to_be_bytes().to_vec(), stored.encode_to_vec())?;
-        }
+        put_leases(&mut out, self.leases, ttl_of)?;
         out.bucket(bucket::META)?;
         let compacted = revision_key(revision, 0, false);
         out.put(SCHEDULED_COMPACTION.to_vec(), compacted)?;
@@ -85,10 +75,30 @@ impl Listing {
     }
 }
 
-fn buffered(file: File) -> BufWriter<SpaceCheckedFile> {
+/// Writes the bucket of leases.
+pub(super) fn put_leases(
+    out: &mut Writer<BufWriter<SpaceCheckedFile>>,
+    ids: impl IntoIterator<Item = i64>,
+    ttl_of: impl Fn(i64) -> i64,
+) -> io::Result<()> {
+    out.bucket(bucket::LEASE)?;
+    let mut leases: Vec<_> = ids.into_iter().collect();
+    leases.sort_unstable_by_key(|id| id.to_be_bytes());
+    for id in leases {
+        let stored = StoredLease {
+            id,
+            ttl: ttl_of(id),
+            remaining_ttl: 0,
+        };
+        out.put(id.to_be_bytes().to_vec(), stored.encode_to_vec())?;
+    }
+    Ok(())
+}
+
+pub(super) fn buffered(file: File) -> BufWriter<SpaceCheckedFile> {
     BufWriter::with_capacity(BUFFER_BYTES, SpaceCheckedFile(file))
 }
 
-fn unbuffered(file: BufWriter<SpaceCheckedFile>) -> io::Result<File> {
+pub(super) fn unbuffered(file: BufWriter<SpaceCheckedFile>) -> io::Result<File> {
     Ok(file.into_inner().map_err(IntoInnerError::into_error)?.0)
 }

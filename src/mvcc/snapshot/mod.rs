@@ -4,6 +4,8 @@
 //! Members are omitted, because a restore starts a new cluster. Compacted history that has not been
 //! deleted yet is included, and the server that opens the file deletes it.
 
+#[cfg(feature = "backup")]
+pub(crate) mod extension;
 pub(crate) mod first_open;
 mod listing;
 mod loader;

@@ -70,7 +70,7 @@ struct Report {
 }
 
 pub(crate) async fn run(args: CheckArgs) -> Result<()> {
-    let location = args.source.location()?;
+    let location = args.source.location()?.at_revision(args.rev);
     let mut report = Report {
         source: location.to_string(),
         ..Report::default()
@@ -101,6 +101,10 @@ pub(crate) async fn run(args: CheckArgs) -> Result<()> {
 }
 
 fn is_damage(error: &anyhow::Error) -> bool {
+    #[cfg(feature = "backup")]
+    if let Some(crate::backup::ArchiveError::NewerFormat(_)) = error.downcast_ref() {
+        return false;
+    }
     let is_newer = matches!(
         error.downcast_ref::<Error>(),
         Some(Error::NewerFormat { .. })

@@ -18,7 +18,7 @@ use crate::mvcc::check::quoted;
 use crate::output::objects::ObjectArgs;
 use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
-use crate::source::{HashCheck, Query, Records, Source, SourceArgs, Values};
+use crate::source::{HashCheck, Location, Query, Records, Source, SourceArgs, Values};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use clap::Args;
@@ -39,11 +39,12 @@ Examples:
   kvtool diff backup.db --prefix /registry/deployments/
   kvtool diff shop.json --namespace shop
   kvtool diff @4711 @4800 --data-dir /var/lib/etcd
+  kvtool diff @14:00 @14:05 --backup s3://backups/prod
   kvtool diff 10.0.0.5:2379 fdb:prod --keys-only -o json
 
 A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot, a dump, - for either of them
-on standard input, a data directory, the endpoints of a server, or fdb:INSTANCE. Without SOURCE, the
-source flags apply.
+on standard input, a data directory, a backup archive, the endpoints of a server, or fdb:INSTANCE.
+Without SOURCE, the source flags apply. An archive also takes @TIME.
 
 The exit code is 0 if there is no difference, 1 if there is one, and higher after an error.
 
@@ -102,23 +103,26 @@ pub(crate) async fn run(args: DiffArgs) -> Result<()> {
     Ok(())
 }
 
-/// Splits an operand into its source and its revision.
-fn split(operand: &str) -> Result<(&str, Option<i64>), UsageError> {
-    match operand.rsplit_once('@') {
-        Some((source, revision)) if !Path::new(operand).exists() => match revision.parse() {
-            Ok(revision) if revision > 0 => Ok((source, Some(revision))),
-            _ => Err(UsageError::new(format!(
-                "{operand} is not a file, and what follows its @ is not a revision"
-            ))),
-        },
-        _ => Ok((operand, None)),
+impl DiffArgs {
+    /// Returns the name of an operand's source, that source, and the revision to read in it.
+    fn side<'a>(&self, operand: &'a str) -> Result<(&'a str, Location, Option<i64>), UsageError> {
+        let parts = operand
+            .rsplit_once('@')
+            .filter(|_| !Path::new(operand).exists());
+        let name = parts.map_or(operand, |(name, _)| name);
+        let location = self.source.named(name)?;
+        let revision = match parts.map(|(_, point)| (point, point.parse())) {
+            Some((_, Ok(revision @ 1..))) => Some(revision),
+            Some((time, _)) => return Ok((name, location.at_time(time)?, None)),
+            None => self.rev,
+        };
+        Ok((name, location.at_revision(revision), revision))
     }
 }
 
 async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
-    let (name_a, revision_a) = split(&args.a)?;
-    let (name_b, revision_b) = split(args.b.as_deref().unwrap_or_default())?;
-    let (location_a, location_b) = (args.source.named(name_a)?, args.source.named(name_b)?);
+    let (name_a, location_a, revision_a) = args.side(&args.a)?;
+    let (name_b, location_b, revision_b) = args.side(args.b.as_deref().unwrap_or_default())?;
     if args.a == STDIN && args.b.as_deref() == Some(STDIN) {
         bail!(UsageError::new("only one side can be standard input"));
     }
@@ -126,7 +130,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
     let mut namespace = NamespaceFilter::new(&args.namespace);
     let hash = HashCheck::unless(args.skip_hash_check);
     let source_a = Source::open(&location_a, hash).await?;
-    let source_b = match name_a == name_b {
+    let source_b = match name_a == name_b && !location_a.is_archive() {
         true => None,
         false => Some(Source::open(&location_b, hash).await?),
     };
@@ -136,7 +140,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         let range = KeyRange::prefix(args.prefix.as_bytes());
         Query {
             wants_count: !bar.is_hidden(),
-            ..Query::new(range, revision.or(args.rev), Values::Whole)
+            ..Query::new(range, revision, Values::Whole)
         }
     };
     let (a, b) = tokio::try_join!(

@@ -192,7 +192,11 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     if args.raw.raw {
         return raw::run(&args.raw, &args.source, &args.output).await;
     }
-    let source = Source::open(&args.source.location()?, HashCheck::Skip).await?;
+    let source = Source::open(
+        &args.source.location()?.at_revision(args.rev),
+        HashCheck::Skip,
+    )
+    .await?;
     if args.kubernetes {
         return kubernetes::run(&args, &source).await;
     }

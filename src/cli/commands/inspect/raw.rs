@@ -28,6 +28,7 @@ pub struct RawArgs {
     ///
     /// The default is the data directory ./kvtool.data, with all of its instances.
     #[arg(long, conflicts_with_all = ["prefix", "versions", "growth", "kubernetes", "rev", "snapshot"])]
+    #[cfg_attr(feature = "backup", arg(conflicts_with_all = ["backup", "at"]))]
     pub raw: bool,
     /// Show all instances (the default)
     #[arg(long, requires = "raw", conflicts_with = "instance")]

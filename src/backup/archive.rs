@@ -1,0 +1,250 @@
+//! Names, lists, reads and creates the objects of an archive.
+
+use super::ArchiveError;
+use super::location::{self, CredentialArgs};
+use super::segment::{HEADER_BYTES_MAX, Header, sha256};
+use crate::error::UsageError;
+use anyhow::bail;
+use bytes::Bytes;
+use futures_util::future::ready;
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use object_store::path::Path;
+use object_store::{GetResult, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload};
+use std::fs::DirBuilder;
+use std::ops::RangeInclusive;
+use std::os::unix::fs::DirBuilderExt;
+use std::sync::Arc;
+
+/// The folders of an archive. The name of each object in them begins with a segment's number.
+pub(super) const LOG: &str = "log";
+pub(super) const BASES: &str = "bases";
+/// Holds an empty object for each segment that may announce a base, and is written before it.
+pub(super) const INDEX: &str = "index";
+const NUMBER_DIGITS: usize = 12;
+pub(super) const REQUESTS_AT_ONCE: usize = 16;
+
+type Result<T> = std::result::Result<T, ArchiveError>;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Archive {
+    pub(crate) url: String,
+    pub(super) store: Arc<dyn ObjectStore>,
+}
+
+pub(super) fn path(folder: &str, number: u64) -> Path {
+    format!("{folder}/{number:0NUMBER_DIGITS$}").into()
+}
+
+/// Returns the number of an object in `folder`, or `None` if a backup would not name one like that.
+pub(super) fn number_of(folder: &str, object: &str) -> Option<u64> {
+    let name = object.strip_prefix(folder)?.strip_prefix('/')?;
+    let (number, rest) = name.split_at_checked(NUMBER_DIGITS)?;
+    let is_ours = match folder {
+        BASES => rest.trim_end_matches(".age").ends_with(".db.zst") && !rest.contains('/'),
+        _ => rest.is_empty(),
+    };
+    number.parse().ok().filter(|_| is_ours)
+}
+
+/// Creates the folders of an archive in a directory, so that only their owner can read them.
+fn create_folders(url: &str) -> std::io::Result<()> {
+    let Some(directory) = location::directory(url) else {
+        return Ok(());
+    };
+    let create = |folder| {
+        DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(directory.join(folder))
+    };
+    [LOG, BASES, INDEX].into_iter().try_for_each(create)
+}
+
+impl Archive {
+    /// Opens an archive without sending a request.
+    pub(crate) fn open(url: &str, credentials: CredentialArgs) -> anyhow::Result<Self> {
+        Ok(Self {
+            url: url.to_owned(),
+            store: credentials.open(url)?,
+        })
+    }
+
+    /// Like [`open`](Self::open), but creates a missing directory.
+    pub(crate) fn create(url: &str, credentials: CredentialArgs) -> anyhow::Result<Self> {
+        let failed = |error| UsageError::new(format!("cannot create the archive {url}: {error}"));
+        create_folders(url).map_err(failed)?;
+        Self::open(url, credentials)
+    }
+
+    /// Returns whether an operand names an archive rather than another source.
+    pub(crate) fn is_named_by(operand: &str) -> bool {
+        let has_bases = |directory: &std::path::Path| directory.join(BASES).is_dir();
+        location::SCHEMES
+            .iter()
+            .any(|scheme| operand.starts_with(scheme))
+            || location::directory(operand).is_some_and(has_bases)
+    }
+
+    /// Fails unless the store refuses to create an object twice, on which the log depends.
+    pub(super) async fn check_writable(&self) -> anyhow::Result<()> {
+        create_folders(&self.url)?;
+        let probe = Path::from("kvtool-probe");
+        let create = || self.put_if_absent(&probe, "probe\n".into());
+        if create().await? && create().await? {
+            bail!(UsageError::new(format!(
+                "the store of {} ignores conditional writes (If-None-Match), so backups could \
+                 overwrite each other: upgrade it, or use another store",
+                self.url
+            )));
+        }
+        Ok(())
+    }
+
+    async fn put_if_absent(&self, path: &Path, payload: PutPayload) -> Result<bool> {
+        match self
+            .store
+            .put_opts(path, payload, PutMode::Create.into())
+            .await
+        {
+            Ok(_) => Ok(true),
+            Err(object_store::Error::AlreadyExists { .. }) => Ok(false),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Stores a segment. Returns `false` if another one has its number. It is safe to repeat.
+    pub(super) async fn append(&self, header: &Header, segment: PutPayload) -> Result<bool> {
+        if header.base.is_some() {
+            self.put_if_absent(&path(INDEX, header.number), PutPayload::new())
+                .await?;
+        }
+        Ok(self
+            .put_if_absent(&path(LOG, header.number), segment)
+            .await?
+            || self.header(header.number).await?.hash == header.hash)
+    }
+
+    /// Lists the objects in `folder` with the number `first` or a higher one, in any order.
+    pub(super) fn list(
+        &self,
+        folder: &'static str,
+        first: u64,
+    ) -> impl Stream<Item = Result<(u64, ObjectMeta)>> + Unpin + use<> {
+        let prefix = Path::from(folder);
+        let objects = match first.checked_sub(1) {
+            Some(before) => self
+                .store
+                .list_with_offset(Some(&prefix), &path(folder, before)),
+            None => self.store.list(Some(&prefix)),
+        };
+        objects.err_into().try_filter_map(move |object| {
+            let number = number_of(folder, object.location.as_ref());
+            ready(Ok(number.map(|number| (number, object))))
+        })
+    }
+
+    /// Returns the numbers of the objects that [`list`](Self::list) finds, in order.
+    pub(super) async fn numbers(&self, folder: &'static str, first: u64) -> Result<Vec<u64>> {
+        let numbers = self.list(folder, first).map_ok(|(number, _)| number);
+        let mut numbers: Vec<_> = numbers.try_collect().await?;
+        numbers.sort_unstable();
+        Ok(numbers)
+    }
+
+    /// Fails if an object is missing.
+    pub(super) async fn check_exists(&self, path: &Path) -> Result<()> {
+        self.store
+            .head(path)
+            .await
+            .map(drop)
+            .map_err(|error| read_error(path, error))
+    }
+
+    pub(super) async fn get(&self, path: &Path) -> Result<GetResult> {
+        self.store
+            .get(path)
+            .await
+            .map_err(|error| read_error(path, error))
+    }
+
+    /// Reads only the header of a segment.
+    pub(super) async fn header(&self, number: u64) -> Result<Header> {
+        let mut chunks = self.get(&path(LOG, number)).await?.into_stream();
+        let (mut bytes, mut lines) = (Vec::new(), 0);
+        while lines < 2
+            && bytes.len() < HEADER_BYTES_MAX
+            && let Some(chunk) = chunks.try_next().await?
+        {
+            lines += chunk.iter().filter(|byte| **byte == b'\n').take(2).count();
+            bytes.extend_from_slice(&chunk);
+        }
+        Ok(parse(number, &bytes)?.0)
+    }
+
+    /// Reads the headers of segments in order.
+    pub(super) fn headers(
+        &self,
+        numbers: impl IntoIterator<Item = u64>,
+    ) -> impl Stream<Item = Result<Header>> {
+        stream::iter(numbers)
+            .map(|number| self.header(number))
+            .buffered(REQUESTS_AT_ONCE)
+    }
+
+    /// Reads segments in order, and returns each header with the encoded records. The requests
+    /// overlap, but only one body is in memory at a time.
+    pub(super) fn segments(
+        &self,
+        numbers: RangeInclusive<u64>,
+    ) -> impl Stream<Item = Result<(Header, Bytes)>> {
+        let request =
+            move |number| async move { Ok((number, self.get(&path(LOG, number)).await?)) };
+        let responses = stream::iter(numbers)
+            .map(request)
+            .buffered(REQUESTS_AT_ONCE);
+        responses.and_then(async |(number, response): (u64, GetResult)| {
+            let bytes = response.bytes().await?;
+            let (header, records) = parse(number, &bytes)?;
+            if sha256(records) != header.records_sha256 {
+                return Err(hash_mismatch(path(LOG, number)));
+            }
+            Ok((header, bytes.slice_ref(records)))
+        })
+    }
+}
+
+fn parse(number: u64, bytes: &[u8]) -> Result<(Header, &[u8])> {
+    let object = path(LOG, number);
+    match Header::parse(&object, bytes)? {
+        (header, records) if header.number == number => Ok((header, records)),
+        _ => Err(ArchiveError::corrupt(
+            object,
+            "it is a copy of another segment",
+        )),
+    }
+}
+
+fn read_error(path: &Path, error: object_store::Error) -> ArchiveError {
+    match error {
+        object_store::Error::NotFound { .. } => ArchiveError::Missing(path.to_string()),
+        error => error.into(),
+    }
+}
+
+pub(super) fn hash_mismatch(object: impl std::fmt::Display) -> ArchiveError {
+    ArchiveError::corrupt(
+        object,
+        "it does not match its hash, so it was cut off or altered",
+    )
+}
+
+/// Fails unless `header` follows the segment with the hash `previous`, which it then replaces.
+pub(super) fn follow_chain(previous: &mut String, header: &Header) -> Result<()> {
+    if std::mem::replace(previous, header.hash.clone()) == header.previous {
+        return Ok(());
+    }
+    Err(ArchiveError::corrupt(
+        path(LOG, header.number),
+        "it does not continue the segment before it, so one of them is from another archive",
+    ))
+}

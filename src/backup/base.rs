@@ -1,0 +1,169 @@
+//! Uploads and downloads bases.
+
+use super::archive::{BASES, hash_mismatch, path};
+use super::encryption::{Identities, Recipients};
+use super::segment::{Base, hex};
+use super::{Archive, ArchiveError};
+use crate::input::TemporaryFile;
+use crate::mvcc::snapshot::reader::SnapshotReader;
+use crate::output::progress;
+use crate::upstream::snapshot::{database, hash_of};
+use anyhow::{Context, Result};
+use aws_lc_rs::digest;
+use bytes::{Buf, Bytes};
+use futures_util::TryStreamExt;
+use futures_util::stream::BoxStream;
+use indicatif::ProgressBar;
+use object_store::{GetResultPayload, ObjectStoreExt};
+use std::fs::File;
+use std::io::{self, BufWriter, Read, Seek, Write};
+use std::path::Path;
+use std::sync::Arc;
+use tokio::io::AsyncReadExt;
+use tokio::runtime::Handle;
+use tokio::task::spawn_blocking;
+
+/// The size of one part of an upload, unless that would make more parts than S3 allows.
+const PART_BYTES: u64 = 8 << 20;
+const PARTS_MAX: u64 = 10_000;
+const BUFFER_BYTES: usize = 1 << 20;
+
+/// Encodes and uploads a snapshot. Returns the name and the hash of the object.
+pub(super) async fn upload(
+    archive: &Archive,
+    recipients: Arc<Recipients>,
+    mut snapshot: File,
+    first_segment: u64,
+) -> Result<(String, String)> {
+    let suffix = recipients.id.as_ref().map_or("", |_| ".age");
+    let unique: u64 = rand::random();
+    let object = format!(
+        "{}-{unique:016x}.db.zst{suffix}",
+        path(BASES, first_segment)
+    );
+    let encode = move || {
+        let mut encoded = TemporaryFile::new(Path::new(""))?;
+        snapshot.rewind()?;
+        recipients.encode(snapshot, &mut encoded)?;
+        encoded.file.rewind()?;
+        io::Result::Ok((hash_of(&encoded.file, encoded.bytes, &drop)?, encoded))
+    };
+    let (hash, encoded) = spawn_blocking(encode)
+        .await?
+        .context("cannot compress the base")?;
+    let upload = archive.store.put_multipart(&object.as_str().into()).await;
+    let mut upload = upload.map_err(ArchiveError::from)?;
+    let sent = async {
+        let (mut file, bytes) = (tokio::fs::File::from_std(encoded.file), encoded.bytes);
+        let part_bytes = PART_BYTES.max(bytes.div_ceil(PARTS_MAX));
+        let bar = progress::sized("uploading");
+        for done in (0..bytes).step_by(part_bytes as usize) {
+            progress::advance(&bar, done, bytes);
+            let mut part = vec![0; part_bytes.min(bytes - done) as usize];
+            file.read_exact(&mut part).await?;
+            upload
+                .put_part(part.into())
+                .await
+                .map_err(ArchiveError::from)?;
+        }
+        anyhow::Ok(upload.complete().await.map_err(ArchiveError::from)?)
+    };
+    if let Err(error) = sent.await {
+        // The store is probably unreachable, and the first error says more.
+        let _ = upload.abort().await;
+        return Err(error);
+    }
+    Ok((object, hex(hash)))
+}
+
+/// Downloads, verifies and decodes a base into an unnamed temporary file. This blocks.
+pub(super) fn open(
+    archive: &Archive,
+    identities: &Identities,
+    base: &Base,
+) -> Result<SnapshotReader> {
+    let mut download = Download::start(archive, base)?;
+    let mut copy = TemporaryFile::new(Path::new(""))?;
+    let decoder = identities.decode(&mut download, base.object.ends_with(".age"));
+    let decoded = decoder.and_then(|mut decoder| {
+        let mut output = BufWriter::with_capacity(BUFFER_BYTES, &mut copy);
+        let copied = io::copy(&mut decoder, &mut output).and_then(|_| output.flush());
+        copied.with_context(|| format!("cannot unpack {}", base.object))
+    });
+    // Corruption looks like a wrong key or a bad compression, so the hash is reported first.
+    download.finish(base)?;
+    decoded?;
+    Ok(SnapshotReader::new(database(&copy.file)?.0)?)
+}
+
+/// Compares a base with its hash, which needs no key. This blocks.
+pub(super) fn check(archive: &Archive, base: &Base) -> Result<(), ArchiveError> {
+    Download::start(archive, base)?.finish(base)
+}
+
+/// A blocking reader that hashes an object.
+struct Download {
+    body: Box<dyn Read>,
+    hash: digest::Context,
+    bar: ProgressBar,
+    /// The store's error, which must not be taken for the end of a truncated object.
+    failure: Option<ArchiveError>,
+}
+
+impl Download {
+    fn start(archive: &Archive, base: &Base) -> Result<Self, ArchiveError> {
+        let response = Handle::current().block_on(archive.get(&base.object.as_str().into()))?;
+        let bar = progress::sized("reading the base");
+        bar.set_length(response.meta.size);
+        Ok(Self {
+            body: match response.payload {
+                GetResultPayload::File(file, _) => Box::new(file),
+                GetResultPayload::Stream(chunks) => Box::new(Body(Bytes::new(), chunks)),
+            },
+            hash: digest::Context::new(&digest::SHA256),
+            bar,
+            failure: None,
+        })
+    }
+
+    fn finish(mut self, base: &Base) -> Result<(), ArchiveError> {
+        let mut rest = vec![0; BUFFER_BYTES];
+        while self.failure.is_none() && self.read(&mut rest).is_ok_and(|count| count > 0) {}
+        match self.failure {
+            Some(error) => Err(error),
+            None if hex(self.hash.finish()) == base.sha256 => Ok(()),
+            None => Err(hash_mismatch(&base.object)),
+        }
+    }
+}
+
+impl Read for Download {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.body.read(buffer).map_err(|error| {
+            let error = error
+                .downcast()
+                .unwrap_or_else(|it| ArchiveError::Store(it.to_string()));
+            io::Error::other(self.failure.insert(error).clone())
+        })?;
+        self.hash.update(&buffer[..count]);
+        self.bar.inc(count as u64);
+        Ok(count)
+    }
+}
+
+/// The rest of a response's current chunk, and its further chunks.
+struct Body(Bytes, BoxStream<'static, object_store::Result<Bytes>>);
+
+impl Read for Body {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let Self(chunk, chunks) = self;
+        while chunk.is_empty() {
+            match Handle::current().block_on(chunks.try_next()) {
+                Ok(Some(next)) => *chunk = next,
+                Ok(None) => break,
+                Err(error) => return Err(io::Error::other(ArchiveError::from(error))),
+            }
+        }
+        chunk.reader().read(buffer)
+    }
+}

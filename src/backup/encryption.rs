@@ -1,0 +1,161 @@
+//! Compresses data with zstd, and encrypts it in the age format.
+
+use super::segment::sha256;
+use crate::error::UsageError;
+use crate::input::Input;
+use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient};
+use anyhow::{Result, bail};
+use aws_lc_rs::hmac;
+use clap::{Args, ValueHint};
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+
+/// The fastest ordinary level, because a backup often shares its machine with the source.
+const COMPRESSION_LEVEL: i32 = 1;
+const KEY_FILE_BYTES_MAX: u64 = 1 << 20;
+
+// These flags have no environment variables, because an empty variable would turn encryption off.
+#[derive(Debug, Args)]
+pub(crate) struct RecipientArgs {
+    /// Encrypt to this age public key (repeatable)
+    #[arg(long, value_name = "age1...")]
+    recipient: Vec<String>,
+    /// Encrypt to the age public keys in this file, one per line
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    recipients_file: Option<PathBuf>,
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct IdentityArgs {
+    /// Decrypt the archive with the age secret keys in this file (repeatable)
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    identity: Vec<PathBuf>,
+}
+
+/// The public keys of a backup. There are none if it is not encrypted.
+pub(crate) struct Recipients {
+    keys: Vec<Box<dyn Recipient + Send + Sync>>,
+    /// Identifies the keys without revealing them.
+    pub(super) id: Option<String>,
+    /// The key for fingerprints of values. A reader of the archive who lacks the public keys cannot
+    /// test guesses of a value.
+    pub(super) fingerprint_key: hmac::Key,
+}
+
+/// The secret keys of a reader.
+pub(crate) struct Identities(Vec<Box<dyn Identity + Send + Sync>>);
+
+/// Returns the lines of a key file, without comments. Fails if there are none.
+fn key_lines(path: &Path) -> Result<Vec<String>, UsageError> {
+    let failed = |cause: String| UsageError::new(format!("cannot use {}: {cause}", path.display()));
+    let input = Input::open(path).and_then(Input::into_text);
+    let text = input.and_then(|input| io::read_to_string(input.take(KEY_FILE_BYTES_MAX + 1)));
+    let text = text.map_err(|error| failed(error.to_string()))?;
+    let lines = text.split(['\n', '\r']).map(str::trim);
+    let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+    match Vec::from_iter(lines.map(String::from)) {
+        _ if text.len() as u64 > KEY_FILE_BYTES_MAX => Err(failed("it exceeds 1 MiB".into())),
+        lines if lines.is_empty() => Err(failed("it holds no key".into())),
+        lines => Ok(lines),
+    }
+}
+
+/// Parses a public key. The errors omit the text, because it may be a secret.
+#[allow(deprecated, reason = "age-keygen makes X25519 keys by default")]
+fn recipient(text: &str) -> Result<Box<dyn Recipient + Send + Sync>, UsageError> {
+    if let Ok(key) = text.parse::<age::x25519::Recipient>() {
+        return Ok(Box::new(key));
+    }
+    match text.parse::<age::pq::Recipient>() {
+        Ok(key) => Ok(Box::new(key)),
+        Err(_) if text.contains("AGE-SECRET-KEY") => Err(UsageError::new(
+            "a recipient is a secret key: give the public key that `age-keygen -y FILE` prints",
+        )),
+        Err(_) => Err(UsageError::new(
+            "a recipient is not a valid public key of age-keygen, which begins with age1",
+        )),
+    }
+}
+
+impl RecipientArgs {
+    /// Fails unless every given key can be used.
+    pub(crate) fn load(&self) -> Result<Recipients, UsageError> {
+        let mut texts = Vec::from_iter(self.recipient.iter().map(|it| it.trim().to_owned()));
+        if let Some(path) = &self.recipients_file {
+            texts.extend(key_lines(path)?);
+        }
+        texts.sort();
+        texts.dedup();
+        let all = texts.join(" ");
+        let recipients = Recipients {
+            keys: texts
+                .iter()
+                .map(|it| recipient(it))
+                .collect::<Result<_, _>>()?,
+            id: (!texts.is_empty()).then(|| sha256(format!("recipients {all}").as_bytes())),
+            fingerprint_key: hmac::Key::new(hmac::HMAC_SHA256, all.as_bytes()),
+        };
+        match recipients.encode(io::empty(), io::sink()) {
+            Ok(()) => Ok(recipients),
+            Err(error) => Err(UsageError::new(format!(
+                "cannot use the recipients: {error}"
+            ))),
+        }
+    }
+}
+
+impl Recipients {
+    /// Compresses `input`, and encrypts it if there are keys.
+    pub(super) fn encode(&self, input: impl Read, output: impl Write) -> io::Result<()> {
+        if self.keys.is_empty() {
+            return zstd::stream::copy_encode(input, output, COMPRESSION_LEVEL);
+        }
+        let keys = self.keys.iter().map(|key| &**key as &dyn Recipient);
+        let encryptor = Encryptor::with_recipients(keys).map_err(io::Error::other)?;
+        let mut output = encryptor.wrap_output(output)?;
+        zstd::stream::copy_encode(input, &mut output, COMPRESSION_LEVEL)?;
+        output.finish().map(drop)
+    }
+}
+
+impl IdentityArgs {
+    pub(crate) fn load(&self) -> Result<Identities, UsageError> {
+        let mut keys = Vec::new();
+        for path in &self.identity {
+            let file = IdentityFile::from_buffer(key_lines(path)?.join("\n").as_bytes());
+            let Ok(Ok(found)) = file.map(IdentityFile::into_identities) else {
+                return Err(UsageError::new(format!(
+                    "{} is not a key file of age-keygen, whose keys begin with AGE-SECRET-KEY-",
+                    path.display()
+                )));
+            };
+            keys.extend(found);
+        }
+        Ok(Identities(keys))
+    }
+}
+
+impl Identities {
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Reverses [`Recipients::encode`].
+    pub(super) fn decode<'a>(
+        &self,
+        input: impl Read + 'a,
+        is_encrypted: bool,
+    ) -> Result<Box<dyn Read + 'a>> {
+        if !is_encrypted {
+            return Ok(Box::new(zstd::Decoder::new(input)?));
+        }
+        let keys = self.0.iter().map(|key| &**key as &dyn Identity);
+        match Decryptor::new(input)?.decrypt(keys) {
+            Err(DecryptError::NoMatchingKeys) => bail!(UsageError::new(match self.is_empty() {
+                true => "the archive is encrypted: give the secret key with --identity FILE",
+                false => "no key of --identity can decrypt this part of the archive",
+            })),
+            decrypted => Ok(Box::new(zstd::Decoder::new(decrypted?)?)),
+        }
+    }
+}

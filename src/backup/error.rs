@@ -1,0 +1,71 @@
+//! The errors of an archive.
+
+use crate::error::{EXIT_DATA, EXIT_REFUSED, EXIT_UNAVAILABLE};
+use crate::output::encoding::printable;
+use std::error::Error;
+use std::fmt::Display;
+
+/// How much of a store's error is shown. It can contain a whole response.
+const CAUSE_CHARS_MAX: usize = 700;
+
+#[derive(Debug, Clone, thiserror::Error)]
+pub(crate) enum ArchiveError {
+    #[error("{0} is missing from the archive")]
+    Missing(String),
+    #[error("{object} is corrupt: {reason}")]
+    Corrupt { object: String, reason: String },
+    #[error("the archive has format {0}, which this kvtool cannot read: upgrade kvtool")]
+    NewerFormat(u32),
+    #[error("{0}; `kvtool backup list` shows what can be restored")]
+    NotCovered(String),
+    #[error("the store denied access: check the credentials and their permissions ({0})")]
+    Denied(String),
+    #[error("a request to the store failed: {0}")]
+    Store(String),
+}
+
+impl ArchiveError {
+    pub(super) fn corrupt(object: impl Display, reason: impl Display) -> Self {
+        Self::Corrupt {
+            object: object.to_string(),
+            reason: reason.to_string(),
+        }
+    }
+
+    /// Returns whether an object is missing or corrupt, so that a retry cannot help.
+    pub(super) fn is_data_loss(&self) -> bool {
+        matches!(self, Self::Missing(_) | Self::Corrupt { .. })
+    }
+
+    pub(crate) fn exit_code(&self) -> u8 {
+        match self {
+            Self::Missing(_) | Self::Corrupt { .. } | Self::NewerFormat(_) => EXIT_DATA,
+            Self::NotCovered(_) | Self::Denied(_) => EXIT_REFUSED,
+            Self::Store(_) => EXIT_UNAVAILABLE,
+        }
+    }
+}
+
+impl From<object_store::Error> for ArchiveError {
+    /// Keeps only the text, because a broken pipe among an error's causes counts as success.
+    fn from(error: object_store::Error) -> Self {
+        use object_store::Error::{PermissionDenied, Unauthenticated};
+        let mut text = error.to_string();
+        let root = std::iter::successors(error.source(), |&cause| cause.source()).last();
+        if let Some(root) = root
+            .map(ToString::to_string)
+            .filter(|it| !text.contains(it))
+        {
+            text = format!("{root}: {text}");
+        }
+        // The signature in an Azure URL is a credential.
+        let mut parts = text.split("sig=");
+        let mut shown = parts.next().unwrap_or_default().to_owned();
+        shown.extend(parts.map(|it| it.trim_start_matches(|c| c != '&' && c != ' ')));
+        let shown = printable(shown.as_bytes(), CAUSE_CHARS_MAX);
+        match error {
+            PermissionDenied { .. } | Unauthenticated { .. } => Self::Denied(shown),
+            _ => Self::Store(shown),
+        }
+    }
+}

@@ -1,0 +1,237 @@
+//! Opens the object store that a URL names.
+//!
+//! Without credentials, `object_store` asks the cloud's metadata address for some. This module
+//! allows that only with `--instance-credentials`.
+
+use crate::error::UsageError;
+use clap::Args;
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as S3};
+use object_store::azure::{AzureConfigKey as Azure, MicrosoftAzureBuilder};
+use object_store::gcp::{GoogleCloudStorageBuilder, GoogleConfigKey as Google};
+use object_store::local::LocalFileSystem;
+use object_store::prefix::PrefixStore;
+use object_store::{ClientOptions, ObjectStore, RetryConfig};
+use std::ffi::OsString;
+use std::path::Path;
+use std::str::FromStr;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(super) const SCHEMES: [&str; 4] = ["file://", "s3://", "gs://", "az://"];
+/// How long a request may go without receiving anything. An upload of one segment or of one part
+/// of a base must fit in it.
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
+
+type Variables = [(OsString, OsString)];
+type Store = Arc<dyn ObjectStore>;
+type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+
+#[derive(Debug, Clone, Copy, Args)]
+pub(crate) struct CredentialArgs {
+    /// Allow asking the cloud's metadata service for credentials
+    ///
+    /// Without this flag, the credentials for an archive come only from AWS_*, GOOGLE_* or AZURE_*
+    /// variables.
+    #[arg(long)]
+    instance_credentials: bool,
+}
+
+/// Returns the directory that `url` names, if it names one.
+pub(super) fn directory(url: &str) -> Option<&Path> {
+    let path = url.strip_prefix("file://").unwrap_or(url);
+    // `s3:bucket` is a mistyped URL, and must not become a local directory.
+    let first = path.split('/').next().unwrap_or_default();
+    (!path.is_empty() && !first.contains(':')).then(|| Path::new(path))
+}
+
+/// Returns the settings in the variables that begin with `prefix`. Empty ones count as unset.
+fn settings<'a, K: FromStr>(variables: &'a Variables, prefix: &str) -> Vec<(K, &'a str)> {
+    let settings = variables.iter().filter_map(|(name, value)| {
+        let (name, value) = (name.to_str()?, value.to_str()?.trim());
+        let key = name.to_ascii_lowercase().parse().ok()?;
+        (name.starts_with(prefix) && !value.is_empty()).then_some((key, value))
+    });
+    settings.collect()
+}
+
+fn client_options() -> ClientOptions {
+    // Only an endpoint that the user has set can begin with `http://`.
+    let options = ClientOptions::new().with_allow_http(true);
+    options
+        .with_timeout_disabled()
+        .with_read_timeout(READ_TIMEOUT)
+}
+
+/// Few retries keep errors quick. `backup run` has its own endless ones.
+fn retries() -> RetryConfig {
+    RetryConfig {
+        max_retries: 4,
+        retry_timeout: Duration::from_secs(15),
+        ..RetryConfig::default()
+    }
+}
+
+/// Rejects an endpoint that the client could not make a request from.
+fn check_endpoint(endpoint: Option<String>) -> Result<()> {
+    let is_url = |it: &String| {
+        (it.parse::<hyper::Uri>())
+            .is_ok_and(|url| matches!(url.scheme_str(), Some("http" | "https")))
+    };
+    match endpoint.filter(|it| !is_url(it)) {
+        Some(text) => {
+            Err(format!("the endpoint {text:?} is not an http:// or https:// URL").into())
+        }
+        None => Ok(()),
+    }
+}
+
+impl CredentialArgs {
+    /// Opens the store without sending a request.
+    pub(super) fn open(self, url: &str) -> std::result::Result<Store, UsageError> {
+        let store = match directory(url) {
+            Some(path) => local(path),
+            None if url.contains(['@', '?']) => {
+                return Err(UsageError::new(
+                    "the URL of an archive cannot hold credentials or options: use variables",
+                ));
+            }
+            None => self.remote(url, &Vec::from_iter(std::env::vars_os())),
+        };
+        store.map_err(|error| UsageError::new(format!("cannot open the archive {url}: {error}")))
+    }
+
+    fn remote(self, url: &str, variables: &Variables) -> Result<Store> {
+        let (scheme, rest) = url.split_once("://").unwrap_or_default();
+        let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+        let store = match (scheme, !bucket.is_empty() && bucket.chars().all(is_allowed)) {
+            ("s3", true) => self.s3(bucket, variables)?,
+            ("gs", true) => self.google(bucket, variables)?,
+            ("az", true) => self.azure(bucket, variables)?,
+            _ => Err(
+                "expected a directory, s3://BUCKET/PATH, gs://BUCKET/PATH or \
+                      az://CONTAINER/PATH; AWS_ENDPOINT_URL selects an S3 server",
+            )?,
+        };
+        let prefix = object_store::path::Path::parse(prefix)?;
+        Ok(Arc::new(PrefixStore::new(store, prefix)))
+    }
+
+    fn require(self, has_credentials: bool, variables: &str) -> Result<()> {
+        if has_credentials || self.instance_credentials {
+            return Ok(());
+        }
+        Err(format!(
+            "no credentials were found: set {variables}, or add --instance-credentials to use \
+             those of this cloud instance"
+        )
+        .into())
+    }
+
+    fn s3(self, bucket: &str, variables: &Variables) -> Result<Store> {
+        let mut builder = AmazonS3Builder::new().with_client_options(client_options());
+        for (key, value) in settings(variables, "AWS_") {
+            builder = builder.with_config(key, value);
+        }
+        let has = |key| builder.get_config_value(&key).is_some();
+        let has_key = has(S3::AccessKeyId) && has(S3::SecretAccessKey);
+        let has_token = has(S3::WebIdentityTokenFile) && has(S3::RoleArn);
+        self.require(
+            has_key || has_token,
+            "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        )?;
+        check_endpoint(builder.get_config_value(&S3::Endpoint))?;
+        check_endpoint(builder.get_config_value(&S3::S3Endpoint))?;
+        let builder = builder.with_bucket_name(bucket).with_retry(retries());
+        Ok(Arc::new(builder.build()?))
+    }
+
+    fn google(self, bucket: &str, variables: &Variables) -> Result<Store> {
+        let mut builder = GoogleCloudStorageBuilder::new().with_client_options(client_options());
+        for (key, value) in settings(variables, "GOOGLE_") {
+            builder = builder.with_config(key, value);
+        }
+        let has = |key| builder.get_config_value(&key).is_some();
+        let has_account = has(Google::ServiceAccount) || has(Google::ServiceAccountKey);
+        let has_credentials = has_account || has(Google::ApplicationCredentials);
+        self.require(has_credentials, "GOOGLE_APPLICATION_CREDENTIALS")?;
+        let builder = builder.with_bucket_name(bucket).with_retry(retries());
+        Ok(Arc::new(builder.build()?))
+    }
+
+    fn azure(self, container: &str, variables: &Variables) -> Result<Store> {
+        let mut builder = MicrosoftAzureBuilder::new().with_client_options(client_options());
+        for (key, value) in settings(variables, "AZURE_") {
+            builder = builder.with_config(key, value);
+        }
+        let has = |key| builder.get_config_value(&key).is_some();
+        let has_key = has(Azure::AccessKey) || has(Azure::SasKey) || has(Azure::Token);
+        let has_secret = has(Azure::ClientSecret) || has(Azure::FederatedTokenFile);
+        let has_client = has(Azure::ClientId) && has(Azure::AuthorityId) && has_secret;
+        let kind = builder.get_config_value(&Azure::CredentialType);
+        self.require(
+            (has_key || has_client) && kind.as_deref() != Some("managed_identity"),
+            "AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY",
+        )?;
+        check_endpoint(builder.get_config_value(&Azure::Endpoint))?;
+        let builder = builder.with_container_name(container).with_retry(retries());
+        Ok(Arc::new(builder.build()?))
+    }
+}
+
+fn local(path: &Path) -> Result<Store> {
+    path.read_dir()?;
+    Ok(Arc::new(
+        LocalFileSystem::new_with_prefix(path)?.with_fsync(true),
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The stores are only built, which sends no request.
+    #[test]
+    fn store_needs_complete_credentials() {
+        let azure = "AZURE_STORAGE_ACCOUNT_NAME=a AZURE_STORAGE_ACCOUNT_KEY=YQ==";
+        for (url, variables, is_complete) in [
+            ("s3://b/p", "", false),
+            (
+                "s3://b/p",
+                "AWS_ACCESS_KEY_ID= AWS_SECRET_ACCESS_KEY=",
+                false,
+            ),
+            (
+                "s3://b/p",
+                "AWS_ROLE_ARN=a AWS_CONTAINER_CREDENTIALS_RELATIVE_URI=/a",
+                false,
+            ),
+            (
+                "s3://b/p",
+                "AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b",
+                true,
+            ),
+            ("gs://b/p", "GOOGLE_APPLICATION_CREDENTIALS=", false),
+            (
+                "az://b/p",
+                "AZURE_STORAGE_ACCOUNT_NAME=a AZURE_CLIENT_ID=b",
+                false,
+            ),
+            (
+                "az://b/p",
+                &format!("{azure} AZURE_CREDENTIAL_TYPE=managed_identity"),
+                false,
+            ),
+            ("az://b/p", azure, true),
+        ] {
+            let pairs = variables.split(' ').filter_map(|it| it.split_once('='));
+            let pairs = Vec::from_iter(pairs.map(|(name, value)| (name.into(), value.into())));
+            let opened = CredentialArgs {
+                instance_credentials: false,
+            }
+            .remote(url, &pairs);
+            let is_refused = opened.is_err_and(|it| it.to_string().contains("no credentials"));
+            assert_eq!(is_refused, !is_complete, "{variables}");
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! Continuous backup to an archive, and restores from it (ADR 61).
+//!
+//! An archive is one numbered log of segments, each of which has the hash of the one before it.
+//! Some segments announce a base, which is a snapshot. A timeline is a part of the log without a
+//! break in the source's history. `docs/LAYOUT.md` has the format.
+//!
+//! - `run`, `restore`, `verify`, `prune`: the operations.
+//! - `point`: finds the base and the segments for a time or a revision.
+//! - `catalog`: finds the bases and the restorable periods.
+//! - `base`, `archive`: read and write the objects.
+//! - `segment`, `encryption`: the formats.
+//! - `location`, `time`, `error`: URLs with their credentials, times, and errors.
+
+mod archive;
+mod base;
+pub(crate) mod catalog;
+mod encryption;
+mod error;
+mod location;
+mod point;
+pub(crate) mod prune;
+pub(crate) mod restore;
+pub(crate) mod run;
+mod segment;
+mod time;
+pub(crate) mod verify;
+
+pub(crate) use archive::Archive;
+pub(crate) use encryption::{IdentityArgs, RecipientArgs};
+pub(crate) use error::ArchiveError;
+pub(crate) use location::CredentialArgs;
+pub(crate) use point::Target;
+pub(crate) use time::Time;

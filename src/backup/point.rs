@@ -1,0 +1,192 @@
+//! Finds the revision, the bases and the segments for a time or a revision.
+
+use super::archive::follow_chain;
+use super::catalog::{Catalog, Period};
+use super::segment::{Base, Mark, Timeline};
+use super::{Archive, ArchiveError, Time};
+use crate::error::UsageError;
+use crate::output::progress;
+use anyhow::{Result, bail};
+use futures_util::StreamExt;
+use std::str::FromStr;
+use std::time::Duration;
+
+/// A restore warns if the source was last seen this long before the requested time.
+const UNOBSERVED_MAX: Duration = Duration::from_secs(2);
+
+/// The state that a user asks for.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) enum Target {
+    #[default]
+    Latest,
+    Time(Time),
+    Revision(i64),
+}
+
+impl FromStr for Target {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text.trim().parse() {
+            Ok(revision @ 1..) => Ok(Self::Revision(revision)),
+            _ if text == "latest" => Ok(Self::Latest),
+            _ => text.parse().map(Self::Time),
+        }
+    }
+}
+
+impl Target {
+    /// Returns whether something that was seen at a revision and a time is part of the state.
+    pub(super) fn includes(self, revision: i64, time: Time) -> bool {
+        match self {
+            Self::Latest => true,
+            Self::Time(wanted) => time <= wanted,
+            Self::Revision(wanted) => revision <= wanted,
+        }
+    }
+
+    fn is_reached_by(self, revision: i64, time: Time) -> bool {
+        match self {
+            Self::Latest => true,
+            Self::Time(wanted) => time >= wanted,
+            Self::Revision(wanted) => revision >= wanted,
+        }
+    }
+}
+
+/// A state that the archive holds.
+#[derive(Debug, Clone)]
+pub(super) struct Point {
+    pub(super) target: Target,
+    pub(super) timeline: Timeline,
+    pub(super) revision: i64,
+    /// The state has all changes up to this time.
+    pub(super) time: Time,
+    /// The bases that are not newer, from the oldest on.
+    pub(super) bases: Vec<Base>,
+    pub(super) last_segment: u64,
+}
+
+impl Point {
+    /// Returns the last state of a period.
+    pub(super) fn end_of(period: &Period) -> Self {
+        Self {
+            target: Target::Latest,
+            timeline: period.end.timeline.clone(),
+            revision: period.end.revision,
+            time: period.end.time,
+            bases: period.bases.clone(),
+            last_segment: period.end.number,
+        }
+    }
+
+    /// Finds `target` in a period that covers it.
+    pub(super) async fn find(archive: &Archive, period: &Period, target: Target) -> Result<Self> {
+        let mut point = Self {
+            target,
+            ..Self::end_of(period)
+        };
+        if let Target::Latest = target {
+            return match &period.lost_end {
+                Some(problem) => Err(intact_until(problem.clone(), point.revision)),
+                None => Ok(point),
+            };
+        }
+        point
+            .bases
+            .retain(|base| target.includes(base.revision, base.time));
+        let base = point.bases.last().unwrap_or(period.start());
+        let mut seen = Mark {
+            revision: base.revision,
+            from: base.time,
+            to: base.time,
+        };
+        let (mut previous, mut reached) = (base.previous.clone(), (base.revision, base.time));
+        point.last_segment = base.first_segment.saturating_sub(1);
+        let mut headers = archive.headers(base.first_segment..=period.end.number);
+        while !target.is_reached_by(reached.0, reached.1)
+            && let Some(header) = headers.next().await
+        {
+            let header = header.and_then(|it| follow_chain(&mut previous, &it).map(|()| it));
+            let header = header.map_err(|error| intact_until(error, reached.0))?;
+            let marks = header
+                .marks
+                .iter()
+                .filter(|mark| mark.revision >= base.revision);
+            seen = *marks
+                .rev()
+                .find(|it| target.includes(it.revision, it.from))
+                .unwrap_or(&seen);
+            reached = (header.revision.max(base.revision), header.time);
+            point.last_segment = header.number;
+        }
+        (point.revision, point.time) = match target {
+            Target::Revision(revision) => (revision, seen.to),
+            Target::Time(time) => (seen.revision, seen.to.min(time)),
+            Target::Latest => reached,
+        };
+        if matches!(target, Target::Time(time) if time.since(seen.to) > UNOBSERVED_MAX)
+            && reached.0 > seen.revision
+        {
+            progress::warn(format_args!(
+                "the backup did not see the source at that time, so this is the state of {}; the \
+                 revisions after {} can be selected by their numbers",
+                seen.to, seen.revision
+            ));
+        }
+        Ok(point)
+    }
+}
+
+/// Adds to the error for a lost segment which revision does not need it.
+pub(super) fn intact_until(error: ArchiveError, revision: i64) -> anyhow::Error {
+    match error.is_data_loss() {
+        true => {
+            anyhow::Error::new(error).context(format!("the log breaks after revision {revision}"))
+        }
+        false => error.into(),
+    }
+}
+
+/// Returns the period that covers `target`, among all or only in one timeline.
+pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -> Result<&Period> {
+    let is_wanted = |it: &&Period| timeline.is_none_or(|number| number == it.end.timeline.number);
+    let periods = Vec::from_iter(catalog.periods.iter().filter(is_wanted));
+    let has_begun = |it: &&Period| target.includes(it.start().revision, it.start().time);
+    let lasts = |it: &&Period| target.is_reached_by(it.end.revision, it.end.time);
+    let covering = Vec::from_iter(periods.iter().copied().filter(has_begun).filter(lasts));
+    match (&covering[..], target) {
+        ([period], _) | ([.., period], Target::Latest) => return Ok(period),
+        ([], _) => {}
+        _ => {
+            let numbers = covering.iter().map(|it| it.end.timeline.number.to_string());
+            bail!(UsageError::new(format!(
+                "the timelines {} each have that point: choose one with --timeline",
+                Vec::from_iter(numbers).join(" and ")
+            )));
+        }
+    }
+    let before = periods.iter().copied().rfind(has_begun);
+    if let Some(Period {
+        lost_end: Some(problem),
+        end,
+        ..
+    }) = before
+    {
+        return Err(intact_until(problem.clone(), end.revision));
+    }
+    let after = periods.iter().copied().find(lasts).map(Period::start);
+    let end = before.map(|it| format!("revision {} at {}", it.end.revision, it.end.time));
+    let start = after.map(|it| format!("revision {} at {}", it.revision, it.time));
+    let wanted = match target {
+        Target::Latest => String::new(),
+        Target::Time(time) => time.to_string(),
+        Target::Revision(revision) => format!("revision {revision}"),
+    };
+    bail!(ArchiveError::NotCovered(match (end, start) {
+        (Some(end), Some(start)) => format!("{wanted} is in the gap between {end} and {start}"),
+        (Some(end), None) => format!("{wanted} is after the latest state, which is {end}"),
+        (None, Some(start)) => format!("{wanted} is before the earliest state, which is {start}"),
+        (None, None) => "the archive has no such timeline".to_owned(),
+    }))
+}

@@ -1,0 +1,192 @@
+//! Builds the snapshot of a point from a base and the segments after it.
+
+use super::archive::{LOG, follow_chain, path};
+use super::catalog::Catalog;
+use super::encryption::Identities;
+use super::point::{Point, intact_until, select};
+use super::segment::{Base, Record};
+use super::{Archive, ArchiveError, Target, Time, base};
+use crate::mvcc::snapshot::UNKNOWN_LEASE_SECONDS;
+use crate::mvcc::snapshot::extension::Extension;
+use crate::mvcc::snapshot::reader::SnapshotReader;
+use crate::output::progress;
+use crate::upstream::snapshot::hash_of;
+use anyhow::{Context, Result};
+use futures_util::StreamExt;
+use serde::Serialize;
+use std::fmt;
+use std::fs::File;
+use std::io::BufReader;
+use std::os::unix::fs::FileExt;
+use std::pin::pin;
+use tokio::runtime::Handle;
+
+/// Covers the revisions that clients have seen but the archive has not. It is the example in etcd's
+/// manual, and lasts for a week at 1,500 writes per second.
+const BUMP_MARGIN: i64 = 1_000_000_000;
+
+/// The state that was restored.
+#[derive(Debug, Serialize)]
+pub(crate) struct Restored {
+    timeline: u64,
+    revision: i64,
+    time: Time,
+    /// What to add to the revision, so that it exceeds every one that a client can have seen.
+    pub(crate) bump_revision: i64,
+}
+
+impl fmt::Display for Restored {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self {
+            timeline,
+            revision,
+            time,
+            ..
+        } = self;
+        write!(
+            f,
+            "revision {revision} of timeline {timeline}, as of {time}"
+        )
+    }
+}
+
+/// Writes the state at `target` to the empty `file`, as an etcd snapshot.
+pub(crate) async fn restore(
+    archive: Archive,
+    identities: Identities,
+    timeline: Option<u64>,
+    target: Target,
+    file: File,
+) -> Result<Restored> {
+    let catalog = Catalog::read_existing(&archive).await?;
+    let period = select(&catalog, timeline, target)?;
+    let point = Point::find(&archive, period, target).await?;
+    if matches!((target, timeline), (Target::Latest, None)) && catalog.periods.len() > 1 {
+        progress::note(format_args!(
+            "the newest timeline began at {} because {}; --timeline selects an older one",
+            period.start().time,
+            point.timeline.cause
+        ));
+    }
+    let highest = catalog.periods.iter().map(|it| it.end.revision).max();
+    let restored = Restored {
+        timeline: point.timeline.number,
+        revision: point.revision,
+        time: point.time,
+        bump_revision: highest.unwrap_or_default() - point.revision + BUMP_MARGIN,
+    };
+    let write = move || {
+        let (base, snapshot) = newest_intact(&archive, &identities, &point.bases)?;
+        let unknown = rebuild(
+            &archive,
+            &identities,
+            (base, &snapshot),
+            &point,
+            file.try_clone()?,
+        )?;
+        if unknown > 0 {
+            progress::warn(format_args!(
+                "{unknown} leases had ended before the backup could read their TTLs, and get \
+                 {UNKNOWN_LEASE_SECONDS} seconds"
+            ));
+        }
+        drop(snapshot);
+        append_hash(&file).context("cannot write the snapshot")
+    };
+    tokio::task::spawn_blocking(write).await??;
+    Ok(restored)
+}
+
+fn append_hash(file: &File) -> std::io::Result<()> {
+    let (bar, bytes) = (progress::sized("hashing"), file.metadata()?.len());
+    bar.set_length(bytes);
+    file.write_all_at(
+        hash_of(file, bytes, &|count| bar.inc(count))?.as_ref(),
+        bytes,
+    )
+}
+
+fn newest_intact<'a>(
+    archive: &Archive,
+    identities: &Identities,
+    mut bases: &'a [Base],
+) -> Result<(&'a Base, SnapshotReader)> {
+    loop {
+        let base = bases.split_off_last().context("the timeline has no base")?;
+        match base::open(archive, identities, base) {
+            Err(error)
+                if !bases.is_empty()
+                    && error.downcast_ref().is_some_and(ArchiveError::is_data_loss) =>
+            {
+                progress::warn(format_args!("{error}; the base before it is used instead"));
+            }
+            opened => return Ok((base, opened?)),
+        }
+    }
+}
+
+/// Writes `point` to `file` without a hash, and returns the number of leases with an unknown TTL.
+/// This blocks.
+pub(super) fn rebuild(
+    archive: &Archive,
+    identities: &Identities,
+    (base, snapshot): (&Base, &SnapshotReader),
+    point: &Point,
+    file: File,
+) -> Result<usize> {
+    let bar = progress::sized("copying the base");
+    bar.set_length(base.bytes);
+    let is_kine = point.timeline.cluster == 0;
+    let mut output = Extension::new(snapshot, file, is_kine, move |bytes| bar.inc(bytes))?;
+    let bar = progress::counted("applying", "segments");
+    bar.set_length((point.last_segment + 1).saturating_sub(base.first_segment));
+    let (mut previous, mut reached) = (base.previous.clone(), base.revision);
+    let mut segments = pin!(archive.segments(base.first_segment..=point.last_segment));
+    while let Some(segment) = Handle::current().block_on(segments.next()) {
+        let segment = segment.and_then(|it| follow_chain(&mut previous, &it.0).map(|()| it));
+        let (header, records) = segment.map_err(|error| intact_until(error, reached))?;
+        let records = identities.decode(&records[..], point.timeline.recipients.is_some())?;
+        let mut records = BufReader::new(records);
+        let corrupt = |error| ArchiveError::corrupt(path(LOG, header.number), error);
+        while let Some(record) = Record::read(&mut records).map_err(corrupt)? {
+            apply(&mut output, record, base, point)?;
+        }
+        reached = reached.max(header.revision);
+        bar.inc(1);
+    }
+    Ok(output.finish(point.revision)?)
+}
+
+/// Applies the part of a record that is between `base` and `point`.
+fn apply(output: &mut Extension<'_>, record: Record, base: &Base, point: &Point) -> Result<()> {
+    let is_included = match record.changes.first() {
+        Some(first) => first.mod_revision <= point.revision,
+        None => point
+            .target
+            .includes(record.revision, Time::from_millis(record.millis)),
+    };
+    if !is_included {
+        // Changes that were stored later than this record may still need its TTLs.
+        for (id, ttl) in record.ttls {
+            output.ttls.entry(id).or_insert(ttl);
+        }
+        return Ok(());
+    }
+    output.ttls.extend(record.ttls);
+    if record.has_all_leases {
+        output.leases.clear();
+    }
+    output.leases.extend(record.granted);
+    for id in record.ended {
+        output.leases.remove(&id);
+    }
+    if let Some(auth) = record.auth.filter(|it| it.revision >= output.auth.revision) {
+        output.auth = auth;
+    }
+    for change in record.changes {
+        if (base.revision + 1..=point.revision).contains(&change.mod_revision) {
+            output.change(change)?;
+        }
+    }
+    Ok(())
+}

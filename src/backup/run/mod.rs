@@ -1,0 +1,249 @@
+//! Keeps an archive up to date with its source.
+//!
+//! - `recorder`: continues a timeline over one connection, and writes its segments.
+//! - `changes`, `unversioned`: read the revisions, and the leases, users and roles.
+//! - `snapshots`: stores bases.
+//! - `other`: waits for another backup of the same archive.
+//! - `pending`: what waits for the next segment.
+//! - `status`: the metrics and the reports of errors.
+
+mod changes;
+mod other;
+mod pending;
+mod recorder;
+mod snapshots;
+mod status;
+mod unversioned;
+
+pub(crate) use status::Status;
+
+use super::archive::{BASES, LOG};
+use super::catalog::Catalog;
+use super::encryption::Recipients;
+use super::segment::{Base, Cause, Header, Timeline};
+use super::{Archive, ArchiveError};
+use crate::client::Dialer;
+use crate::client::kine::ONLY_SLASH_KEYS;
+use crate::client::scan::KeyRange;
+use crate::error::{Interrupted, UsageError};
+use crate::output::progress;
+use crate::retry::{Backoff, needs_reauthentication};
+use crate::upstream::Upstream;
+use anyhow::{Result, bail};
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use object_store::PutPayload;
+use other::Overtaken;
+use recorder::Recorder;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::SetOnce;
+
+/// An idle backup writes a segment this often, to record that the source has not changed.
+const IDLE_INTERVAL: Duration = Duration::from_secs(60);
+
+pub(crate) struct Backup {
+    pub(crate) archive: Archive,
+    pub(crate) dialer: Dialer,
+    pub(crate) recipients: Arc<Recipients>,
+    /// The times between segments and between bases.
+    pub(crate) interval: Duration,
+    pub(crate) base_interval: Duration,
+    /// How far back restores must reach, if the archive is pruned after each base.
+    pub(crate) keep: Option<Duration>,
+    pub(crate) status: Arc<Status>,
+    /// Asks the backup to store the source's current revision and to return.
+    pub(crate) stop: SetOnce<()>,
+}
+
+impl Backup {
+    /// Runs until it is stopped. Once it has reached both the source and the store, it retries
+    /// after every error except wrong usage.
+    pub(crate) async fn run(&self) -> Result<()> {
+        if self.recipients.id.is_none() {
+            progress::warn("the backup is not encrypted: --recipient turns encryption on");
+        }
+        let mut backoff = Backoff::endless();
+        let mut is_overtaken = false;
+        loop {
+            let Err(error) = self.attempt(is_overtaken).await else {
+                return Ok(());
+            };
+            is_overtaken = error.is::<Overtaken>();
+            self.status.set_active(false);
+            if is_overtaken {
+                progress::note(format_args!(
+                    "{error}, so this one waits until that one stops"
+                ));
+            } else if error.is::<UsageError>()
+                || !self.status.has_started()
+                || self.stop.initialized()
+            {
+                return Err(error);
+            } else {
+                self.status.report(&error);
+                backoff.pause().await;
+            }
+        }
+    }
+
+    /// Connects to the source and records it, until the backup is stopped or something fails.
+    async fn attempt(&self, is_overtaken: bool) -> Result<()> {
+        self.archive.check_writable().await?;
+        let mut source = Upstream::connect(&self.dialer).await?;
+        if !self.status.has_started() && source.range == KeyRange::prefix(b"/") {
+            progress::warn(ONLY_SLASH_KEYS);
+        }
+        if is_overtaken {
+            tokio::select! {
+                waited = self.wait_for_other(&mut source) => waited?,
+                _ = self.stop.wait() => return Ok(()),
+            }
+        }
+        let catalog = Catalog::read(&self.archive).await?;
+        self.refuse_clear_text().await?;
+        let period = catalog.periods.last();
+        let mut last = period.map(|it| it.end.clone()).unwrap_or_default();
+        last.number = catalog.last_segment;
+        let mut resumed = self.base_to_resume(&catalog, &source).await;
+        loop {
+            let base = match resumed.map_err(anyhow::Error::downcast::<Cause>) {
+                Ok(base) => base,
+                Err(Err(error)) => return Err(error),
+                Err(Ok(cause)) => tokio::select! {
+                    base = self.start_timeline(&mut source, &mut last, cause) => base?,
+                    _ = self.stop.wait() => bail!(Interrupted),
+                },
+            };
+            let recorder = Recorder::new(self, source.clone(), last, base);
+            resumed = match recorder.run().await {
+                Ok(()) => return Ok(()),
+                Err(error) => Err(error),
+            };
+            last = recorder.stored.into_inner();
+        }
+    }
+
+    /// Fails if this backup has no keys, but the archive has encrypted data.
+    async fn refuse_clear_text(&self) -> Result<()> {
+        let bases = self.archive.list(BASES, 0);
+        let is_encrypted =
+            bases.try_any(async |(_, base)| base.location.extension() == Some("age"));
+        if self.recipients.id.is_none() && is_encrypted.await? {
+            bail!(UsageError::new(
+                "the archive is encrypted: give its public key with --recipient, or use another URL"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns the newest base, or fails with the [`Cause`] for a new timeline.
+    async fn base_to_resume(&self, catalog: &Catalog, source: &Upstream<'_>) -> Result<Base> {
+        let period = match catalog.periods.last() {
+            Some(period) if period.lost_end.is_none() => period,
+            None if catalog.last_segment == 0 => bail!(Cause::First),
+            _ => bail!(Cause::DataLoss),
+        };
+        let (timeline, base) = (&period.end.timeline, period.newest_base());
+        if timeline.cluster != source.cluster {
+            bail!(Cause::OtherCluster);
+        }
+        if timeline.recipients != self.recipients.id {
+            bail!(Cause::OtherKeys);
+        }
+        let mut segments = self.archive.numbers(LOG, base.first_segment).await?;
+        segments.retain(|number| *number <= period.end.number);
+        let has_segments = segments
+            .into_iter()
+            .eq(base.first_segment..=period.end.number);
+        match self
+            .archive
+            .check_exists(&base.object.as_str().into())
+            .await
+        {
+            Ok(()) if has_segments => Ok(base.clone()),
+            Ok(()) | Err(ArchiveError::Missing(_)) => bail!(Cause::DataLoss),
+            Err(error) => bail!(error),
+        }
+    }
+
+    /// Stores a base and the first segment of a timeline, which then replaces `last`.
+    async fn start_timeline<'a>(
+        &'a self,
+        source: &mut Upstream<'a>,
+        last: &mut Header,
+        cause: Cause,
+    ) -> Result<Base> {
+        let is_other = matches!(
+            cause,
+            Cause::OtherCluster | Cause::OtherHistory | Cause::OtherKeys
+        );
+        if is_other && !last.is_final && !self.status.has_started() {
+            self.check_abandoned(last).await?;
+        }
+        let number = last.timeline.number + 1;
+        if cause != Cause::First {
+            progress::warn(format_args!(
+                "starting timeline {number}, because {cause}; the one before it ends at revision {}",
+                last.revision
+            ));
+        }
+        // The server behind the endpoint may have been replaced since the connection was made.
+        *source = Upstream::connect(&self.dialer).await?;
+        let revision = source.revision().await?;
+        let (base, contents) = snapshots::store(self, source, revision, last).await?;
+        let mut header = Header {
+            number: base.first_segment,
+            previous: base.previous.clone(),
+            timeline: Timeline {
+                number,
+                first_segment: base.first_segment,
+                cause,
+                cluster: source.cluster,
+                recipients: self.recipients.id.clone(),
+            },
+            revision: base.revision,
+            time: base.time,
+            fingerprint: contents.fingerprint,
+            auth: contents.auth,
+            logged_bytes: base.logged_bytes,
+            base: Some(base.clone()),
+            ..Header::default()
+        };
+        let segment = self.encode(&mut header, Vec::new()).await?;
+        if !self.archive.append(&header, segment).await? {
+            bail!(Overtaken);
+        }
+        self.status.record(&header, Some(&base));
+        *last = header;
+        source.reconnect().await?;
+        Ok(base)
+    }
+
+    /// Completes `header` and returns its segment.
+    async fn encode(&self, header: &mut Header, records: Vec<u8>) -> Result<PutPayload> {
+        let (recipients, mut encoded) = (self.recipients.clone(), Vec::new());
+        let encode = move || {
+            recipients
+                .encode(&records[..], &mut encoded)
+                .map(|()| encoded)
+        };
+        let encoded = tokio::task::spawn_blocking(encode).await??;
+        let lines = Bytes::from(header.seal(&encoded)?);
+        Ok(PutPayload::from_iter([lines, encoded.into()]))
+    }
+}
+
+/// Makes a request, and repeats it after a new login if the token is no longer valid.
+async fn logged_in<'a, T>(
+    source: &mut Upstream<'a>,
+    request: impl AsyncFn(&mut Upstream<'a>) -> Result<T>,
+) -> Result<T> {
+    match request(source).await {
+        Err(error) if error.downcast_ref().is_some_and(needs_reauthentication) => {
+            source.reconnect().await?;
+            request(source).await
+        }
+        result => result,
+    }
+}

@@ -1,0 +1,91 @@
+//! Takes a snapshot of the source and stores it as a base.
+
+use super::Backup;
+use super::changes::fingerprint;
+use crate::backup::encryption::Recipients;
+use crate::backup::segment::{Base, Header};
+use crate::backup::{Time, base};
+use crate::error::Error;
+use crate::mvcc::snapshot::extension::Auth;
+use crate::mvcc::snapshot::reader::SnapshotReader;
+use crate::pb::mvccpb::KeyValue;
+use crate::upstream::Upstream;
+use crate::upstream::snapshot::database;
+use anyhow::{Result, ensure};
+use std::fs::File;
+
+/// What the first header of a timeline says about its base.
+pub(super) struct Contents {
+    revision: i64,
+    pub(super) fingerprint: Option<String>,
+    pub(super) auth: (bool, u64),
+}
+
+/// Uploads a base of `revision` or a later one, for the segments after `last`.
+pub(super) async fn store(
+    backup: &Backup,
+    source: &Upstream<'_>,
+    revision: i64,
+    last: &Header,
+) -> Result<(Base, Contents)> {
+    let directory = std::env::temp_dir();
+    let (database, bytes) = match source.download(&directory).await? {
+        Some(snapshot) => snapshot,
+        None => source.list(&directory, revision).await?,
+    };
+    let time = Time::now();
+    let (file, recipients) = (database.file.try_clone()?, backup.recipients.clone());
+    let read = move || read_contents(&database.file, &recipients);
+    let contents = tokio::task::spawn_blocking(read).await??;
+    ensure!(
+        contents.revision >= revision,
+        "the snapshot came from a member that lags behind"
+    );
+    let first_segment = last.number + 1;
+    let upload = base::upload(
+        &backup.archive,
+        backup.recipients.clone(),
+        file,
+        first_segment,
+    );
+    let (object, sha256) = upload.await?;
+    let base = Base {
+        object,
+        sha256,
+        bytes,
+        revision: contents.revision,
+        time,
+        first_segment,
+        previous: last.hash.clone(),
+        logged_bytes: last.logged_bytes,
+    };
+    Ok((base, contents))
+}
+
+/// The revision comes from the file, because the source may have moved on since any request.
+fn read_contents(file: &File, recipients: &Recipients) -> Result<Contents> {
+    let reader = SnapshotReader::new(database(file)?.0)?;
+    let (mut revision, mut last) = (reader.compacted.max(1), Vec::new());
+    reader.changes::<Error>(|change| {
+        let change = change?;
+        let mod_revision = change.at.main;
+        if mod_revision > revision {
+            revision = mod_revision;
+            last.clear();
+        }
+        if mod_revision == revision {
+            last.push(KeyValue {
+                mod_revision,
+                ..change.kv
+            });
+        }
+        Ok(())
+    })?;
+    let auth = Auth::read(&reader.database)?;
+    Ok(Contents {
+        revision,
+        // A file that is compacted at its last revision may lack some of its changes.
+        fingerprint: fingerprint(recipients, &last).filter(|_| revision > reader.compacted),
+        auth: (auth.enabled, auth.revision),
+    })
+}

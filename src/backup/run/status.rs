@@ -1,0 +1,118 @@
+//! What a running backup tells its operator.
+
+use crate::api::metrics::text::Page;
+use crate::backup::Time;
+use crate::backup::segment::{Base, Header};
+use crate::client::errors::error_message;
+use crate::output::progress;
+use parking_lot::Mutex;
+use serde::Serialize;
+use std::time::{Duration, Instant};
+
+/// The shortest time between two warnings.
+const WARNING_INTERVAL: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Default)]
+pub(crate) struct Status(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    newest: Newest,
+    base_time: Time,
+    is_active: bool,
+    errors: u64,
+    warned_at: Option<Instant>,
+}
+
+/// The newest restorable point.
+#[derive(Debug, Clone, Copy, Default, Serialize)]
+pub(crate) struct Newest {
+    pub(crate) timeline: u64,
+    pub(crate) revision: i64,
+    time: Time,
+}
+
+impl Status {
+    pub(crate) fn newest(&self) -> Newest {
+        self.0.lock().newest
+    }
+
+    pub(super) fn has_started(&self) -> bool {
+        self.newest().timeline > 0
+    }
+
+    pub(super) fn set_active(&self, is_active: bool) {
+        self.0.lock().is_active = is_active;
+    }
+
+    /// Notes the archive's last segment, and its newest base if that has changed.
+    pub(super) fn record(&self, last: &Header, base: Option<&Base>) {
+        let mut state = self.0.lock();
+        state.newest = Newest {
+            timeline: last.timeline.number,
+            revision: last.revision,
+            time: last.time,
+        };
+        state.base_time = base.map_or(state.base_time, |base| base.time);
+    }
+
+    /// Notes that the source still had the archive's revision at `time`.
+    pub(super) fn confirm(&self, time: Time) {
+        self.0.lock().newest.time = time;
+    }
+
+    /// Counts and logs an error after which the backup tries again.
+    pub(super) fn report(&self, error: &anyhow::Error) {
+        let mut state = self.0.lock();
+        state.errors += 1;
+        if state
+            .warned_at
+            .is_none_or(|at| at.elapsed() >= WARNING_INTERVAL)
+        {
+            state.warned_at = Some(Instant::now());
+            drop(state);
+            progress::warn(format_args!("{}; trying again", error_message(error)));
+        }
+    }
+
+    /// Returns the metrics in Prometheus' text format.
+    pub(crate) fn page(&self) -> String {
+        let (mut page, state) = (Page::default(), self.0.lock());
+        let Newest {
+            timeline,
+            revision,
+            time,
+        } = state.newest;
+        let mut gauge =
+            |name, help, value: f64| page.gauge(&format!("kvtool_backup_{name}"), help, value);
+        gauge(
+            "age_seconds",
+            "Age of the newest restorable point.",
+            time.age().as_secs_f64(),
+        );
+        gauge(
+            "base_age_seconds",
+            "Age of the newest base.",
+            state.base_time.age().as_secs_f64(),
+        );
+        gauge(
+            "active",
+            "Whether this process records the source.",
+            state.is_active.into(),
+        );
+        if timeline > 0 {
+            gauge("revision", "Newest restorable revision.", revision as f64);
+            gauge(
+                "timeline",
+                "Number of the newest timeline.",
+                timeline as f64,
+            );
+        }
+        page.counter(
+            "kvtool_backup_errors_total",
+            "Failed attempts.",
+            state.errors,
+        );
+        page.into_text()
+    }
+}

@@ -1,0 +1,191 @@
+//! The format of a segment: a line with the format and the hash of the header, a line with the
+//! header in JSON, and the encoded records. The header is never encrypted, because a backup must
+//! resume without the secret key.
+
+use super::{ArchiveError, Time};
+use crate::mvcc::snapshot::extension::Auth;
+use crate::pb::mvccpb::KeyValue;
+use aws_lc_rs::digest::{SHA256, digest};
+use prost::Message;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::io::{self, BufRead, Read};
+
+const MAGIC: &str = "kvtool-backup";
+const FORMAT: u32 = 1;
+/// The limit on the first two lines. A header with the most marks has a tenth of this size.
+pub(super) const HEADER_BYTES_MAX: usize = 4 << 20;
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Header {
+    /// The SHA-256 of this header's line.
+    #[serde(skip)]
+    pub(super) hash: String,
+    pub(super) number: u64,
+    /// The hash of the preceding segment's header.
+    pub(super) previous: String,
+    pub(super) records_sha256: String,
+    pub(crate) timeline: Timeline,
+    /// The last revision in the log so far.
+    pub(crate) revision: i64,
+    /// The last time up to which the log has all of the source's revisions.
+    pub(crate) time: Time,
+    /// A hash of the changes of `revision`, by which a backup recognizes the source's history.
+    pub(super) fingerprint: Option<String>,
+    /// Whether auth is enabled and its revision, as last stored.
+    pub(super) auth: (bool, u64),
+    /// The size of the log's records so far, before compression.
+    pub(super) logged_bytes: u64,
+    /// Whether the backup had stopped or had lost its source.
+    pub(super) is_final: bool,
+    pub(super) marks: Vec<Mark>,
+    pub(super) base: Option<Base>,
+}
+
+/// What all segments of a timeline have in common.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Timeline {
+    pub(crate) number: u64,
+    pub(super) first_segment: u64,
+    pub(crate) cause: Cause,
+    /// The source's cluster ID, which is 0 for kine.
+    pub(crate) cluster: u64,
+    /// Identifies the public keys, if the timeline is encrypted.
+    pub(crate) recipients: Option<String>,
+}
+
+/// Why a timeline was started.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Cause {
+    #[default]
+    #[error("the archive was empty")]
+    First,
+    #[error("the source compacted revisions before the backup had read them")]
+    Compacted,
+    #[error("the source has another cluster ID, so it was restored or replaced")]
+    OtherCluster,
+    #[error("the source has another history, so it was restored or replaced")]
+    OtherHistory,
+    #[error("the encryption keys changed")]
+    OtherKeys,
+    #[error("objects of the archive were missing or corrupt")]
+    DataLoss,
+}
+
+/// Says that the source was seen at `revision` from one time to another.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(super) struct Mark {
+    pub(super) revision: i64,
+    pub(super) from: Time,
+    pub(super) to: Time,
+}
+
+/// A snapshot in the archive.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Base {
+    pub(super) object: String,
+    pub(super) sha256: String,
+    /// The size before compression.
+    pub(super) bytes: u64,
+    pub(crate) revision: i64,
+    /// When the snapshot had been received.
+    pub(crate) time: Time,
+    /// The first segment that may hold later changes, and its field `previous`.
+    pub(super) first_segment: u64,
+    pub(super) previous: String,
+    /// The field `logged_bytes` of the segment before that one.
+    pub(super) logged_bytes: u64,
+}
+
+/// Whole revisions, or an observation of what has no revisions.
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Record {
+    /// A deletion has the version 0.
+    #[prost(message, repeated, tag = "1")]
+    pub(super) changes: Vec<KeyValue>,
+    /// The granted TTLs of leases, by ID.
+    #[prost(btree_map = "int64, int64", tag = "2")]
+    pub(super) ttls: BTreeMap<i64, i64>,
+    /// The source's revision and the time in Unix milliseconds just after an observation.
+    #[prost(int64, tag = "3")]
+    pub(super) revision: i64,
+    #[prost(int64, tag = "4")]
+    pub(super) millis: i64,
+    /// Whether `granted` lists all leases instead of only the new ones.
+    #[prost(bool, tag = "5")]
+    pub(super) has_all_leases: bool,
+    #[prost(int64, repeated, tag = "6")]
+    pub(super) granted: Vec<i64>,
+    #[prost(int64, repeated, tag = "7")]
+    pub(super) ended: Vec<i64>,
+    #[prost(message, optional, tag = "8")]
+    pub(super) auth: Option<Auth>,
+}
+
+impl Record {
+    /// Appends the record to `records`, after its length.
+    pub(super) fn write(&self, records: &mut Vec<u8>) {
+        records.extend((self.encoded_len() as u64).to_be_bytes());
+        // A vector always has space.
+        let _ = self.encode(records);
+    }
+
+    /// Reads the next record, if there is one.
+    pub(super) fn read(records: &mut impl BufRead) -> io::Result<Option<Self>> {
+        if records.fill_buf()?.is_empty() {
+            return Ok(None);
+        }
+        let (mut length, mut record) = ([0; 8], Vec::new());
+        records.read_exact(&mut length)?;
+        let length = u64::from_be_bytes(length);
+        if records.take(length).read_to_end(&mut record)? as u64 != length {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        Ok(Some(Self::decode(bytes::Bytes::from(record))?))
+    }
+}
+
+impl Header {
+    /// Sets both hashes, and returns the two lines that precede the encoded `records`.
+    pub(super) fn seal(&mut self, records: &[u8]) -> serde_json::Result<String> {
+        self.records_sha256 = sha256(records);
+        let line = serde_json::to_string(self)?;
+        self.hash = sha256(line.as_bytes());
+        Ok(format!("{MAGIC} {FORMAT} {}\n{line}\n", self.hash))
+    }
+
+    /// Verifies the header at the start of `object`, and returns it with the bytes after it.
+    pub(super) fn parse(object: impl Display, bytes: &[u8]) -> Result<(Self, &[u8]), ArchiveError> {
+        let corrupt = |reason| ArchiveError::corrupt(&object, reason);
+        let [first, line, rest] = Vec::from_iter(bytes.splitn(3, |byte| *byte == b'\n'))[..] else {
+            return Err(corrupt("its header is incomplete"));
+        };
+        let first = String::from_utf8_lossy(first);
+        let [MAGIC, format, hash] = Vec::from_iter(first.split(' '))[..] else {
+            return Err(corrupt("it is not a segment"));
+        };
+        match format.parse() {
+            Ok(FORMAT) if hash == sha256(line) => {}
+            Ok(format) if format > FORMAT => return Err(ArchiveError::NewerFormat(format)),
+            _ => return Err(corrupt("its header does not match its hash")),
+        }
+        let header =
+            serde_json::from_slice(line).map_err(|_| corrupt("its header is malformed"))?;
+        let hash = hash.to_owned();
+        Ok((Self { hash, ..header }, rest))
+    }
+}
+
+pub(super) fn hex(bytes: impl AsRef<[u8]>) -> String {
+    bytes
+        .as_ref()
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
+}
+
+pub(super) fn sha256(bytes: &[u8]) -> String {
+    hex(digest(&SHA256, bytes))
+}

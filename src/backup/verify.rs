@@ -1,0 +1,194 @@
+//! Verifies an archive without its source.
+
+use super::archive::follow_chain;
+use super::catalog::{Catalog, Period};
+use super::encryption::Identities;
+use super::point::Point;
+use super::restore::rebuild;
+use super::segment::{Base, Cause};
+use super::{Archive, ArchiveError, Target, base};
+use crate::input::TemporaryFile;
+use crate::mvcc::check::quoted;
+use crate::mvcc::keyspace::KeyRange;
+use crate::mvcc::snapshot::reader::SnapshotReader;
+use crate::output::progress;
+use crate::upstream::snapshot::database;
+use anyhow::{Result, bail};
+use futures_util::StreamExt;
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::pin::pin;
+use tokio::runtime::Handle;
+
+const PROBLEMS_MAX: usize = 1000;
+
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct Verified {
+    /// The numbers of objects that match their hashes.
+    pub(crate) segments: u64,
+    pub(crate) bases: u64,
+    /// The number of bases whose keys equal those that the base before them and the log give.
+    pub(crate) rebuilt_bases: u64,
+    pub(crate) problems: BTreeSet<String>,
+    pub(crate) not_verified: Vec<String>,
+}
+
+pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<Verified> {
+    let catalog = Catalog::read_existing(&archive).await?;
+    let mut verified = Verified::default();
+    verified
+        .problems
+        .extend(catalog.problems.iter().map(ToString::to_string));
+    verified.check_log(&archive, &catalog).await?;
+    let check_bases = move || {
+        for period in &catalog.periods {
+            match period.end.timeline.recipients.is_some() && identities.is_empty() {
+                true => verified.check_hashes(&archive, period)?,
+                false => verified.check_contents(&archive, &identities, period)?,
+            }
+        }
+        Ok(verified)
+    };
+    tokio::task::spawn_blocking(check_bases).await?
+}
+
+impl Verified {
+    /// Records a loss of data as a problem, and passes other errors on.
+    fn record<T>(&mut self, result: Result<T, impl Into<anyhow::Error>>) -> Result<Option<T>> {
+        let error = match result {
+            Ok(value) => return Ok(Some(value)),
+            Err(error) => error.into(),
+        };
+        let Some(problem) = error
+            .downcast_ref::<ArchiveError>()
+            .filter(|it| it.is_data_loss())
+        else {
+            return Err(error);
+        };
+        if self.problems.len() < PROBLEMS_MAX {
+            self.problems.insert(problem.to_string());
+        }
+        Ok(None)
+    }
+
+    async fn check_log(&mut self, archive: &Archive, catalog: &Catalog) -> Result<()> {
+        let numbers = catalog.first_segment()..=catalog.last_segment;
+        let bar = progress::counted("verifying", "segments");
+        bar.set_length(numbers.clone().count() as u64);
+        let mut previous = catalog
+            .periods
+            .first()
+            .map(|it| it.start().previous.clone());
+        let mut segments = pin!(archive.segments(numbers));
+        while let Some(segment) = segments.next().await {
+            bar.inc(1);
+            let Some((header, _)) = self.record(segment)? else {
+                previous = None;
+                continue;
+            };
+            let follows_loss = header.timeline.cause == Cause::DataLoss
+                && header.timeline.first_segment == header.number;
+            if let Some(previous) = previous.as_mut().filter(|_| !follows_loss) {
+                self.record(follow_chain(previous, &header))?;
+            }
+            previous = Some(header.hash);
+            self.segments += 1;
+        }
+        Ok(())
+    }
+
+    fn check_hashes(&mut self, archive: &Archive, period: &Period) -> Result<()> {
+        for base in &period.bases {
+            self.bases += u64::from(self.record(base::check(archive, base))?.is_some());
+        }
+        self.not_verified.push(format!(
+            "the contents of timeline {}, which is encrypted: add --identity",
+            period.end.timeline.number
+        ));
+        Ok(())
+    }
+
+    /// Rebuilds each base from the one before it, and the latest state from the last one.
+    fn check_contents(
+        &mut self,
+        archive: &Archive,
+        identities: &Identities,
+        period: &Period,
+    ) -> Result<()> {
+        let build = |(base, snapshot): (&Base, SnapshotReader), point: &Point| {
+            let file = TemporaryFile::new(Path::new(""))?.file;
+            rebuild(
+                archive,
+                identities,
+                (base, &snapshot),
+                point,
+                file.try_clone()?,
+            )?;
+            anyhow::Ok(SnapshotReader::new(database(&file)?.0)?)
+        };
+        let mut before: Option<(&Base, SnapshotReader)> = None;
+        for base in &period.bases {
+            let Some(snapshot) = self.record(base::open(archive, identities, base))? else {
+                continue;
+            };
+            self.bases += 1;
+            if let Some(before) = before {
+                let period = Period {
+                    bases: vec![before.0.clone()],
+                    ..period.clone()
+                };
+                let point = Point::find(archive, &period, Target::Revision(base.revision));
+                let rebuilt = Handle::current()
+                    .block_on(point)
+                    .and_then(|it| build(before, &it));
+                let is_kine = period.end.timeline.cluster == 0;
+                let compared = rebuilt.and_then(|it| compare(base, &snapshot, &it, is_kine));
+                self.rebuilt_bases += u64::from(self.record(compared)?.is_some());
+            }
+            before = Some((base, snapshot));
+        }
+        if let Some(last) = before {
+            self.record(build(last, &Point::end_of(period)))?;
+        }
+        Ok(())
+    }
+}
+
+/// Fails unless a stored base and its rebuilt copy have the same live keys.
+fn compare(
+    base: &Base,
+    stored: &SnapshotReader,
+    rebuilt: &SnapshotReader,
+    is_kine: bool,
+) -> Result<()> {
+    let all = KeyRange::Span("\0".into(), None);
+    let sides = [
+        (stored, stored.index(&all, 0)?),
+        (rebuilt, rebuilt.index(&all, 0)?),
+    ];
+    for position in 0.. {
+        let [a, b] = sides.each_ref().map(|(reader, index)| {
+            let entry = index.entries.get(position);
+            entry.map(|entry| reader.read(index, entry)).transpose()
+        });
+        let mut pair = [a?, b?];
+        // A listing of kine has no versions.
+        for kv in pair.iter_mut().flatten().filter(|_| is_kine) {
+            kv.version = 0;
+        }
+        let Some(key) = pair.iter().flatten().map(|kv| &kv.key).min() else {
+            break;
+        };
+        if pair[0] != pair[1] {
+            let log = format!("the log before revision {}", base.revision);
+            let reason = format!(
+                "it disagrees with {} about the key {}",
+                base.object,
+                quoted(key)
+            );
+            bail!(ArchiveError::corrupt(log, reason));
+        }
+    }
+    Ok(())
+}

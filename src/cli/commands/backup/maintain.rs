@@ -1,0 +1,217 @@
+//! `kvtool backup list`, `verify` and `prune`.
+
+use super::ArchiveArgs;
+use crate::backup::catalog::{Catalog, Period};
+use crate::backup::{self, IdentityArgs, Time};
+use crate::output::{OutputArgs, bytes, progress, table};
+use crate::units::duration;
+use crate::upstream::snapshot::corrupt;
+use anyhow::{Result, ensure};
+use clap::Args;
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Show the restorable periods of an archive, and the gaps between them
+///
+/// The command needs no key. It finds missing objects, but only `verify` reads their contents.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool backup list /mnt/backup
+  kvtool backup list s3://backups/prod -o json | jq '.periods[-1].to'
+
+The exit code is 5 if an object is missing or corrupt.
+
+JSON and YAML fields:
+  periods (timeline, from, to, first_revision, last_revision, bases, encrypted, cluster_id),
+  gaps (from, to, reason), bytes, problems")]
+pub(super) struct ListArgs {
+    #[command(flatten)]
+    archive: ArchiveArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// Read a whole archive and verify it
+///
+/// Follows the chain of hashes, and rebuilds each base from the one before it. Without --identity,
+/// only the hashes of an encrypted archive are verified.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool backup verify /mnt/backup
+  kvtool backup verify s3://backups/prod --identity backup.key -o json
+
+The exit code is 5 if an object is missing or corrupt.
+
+JSON and YAML fields:
+  segments, bases, rebuilt_bases, problems (up to 1000), not_verified")]
+pub(super) struct VerifyArgs {
+    #[command(flatten)]
+    archive: ArchiveArgs,
+    #[command(flatten)]
+    identities: IdentityArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// Delete what no restore of a recent time needs
+///
+/// The last base before the kept time stays, with everything after it, so the latest state is never
+/// deleted. The command needs no key, and is safe while a backup runs.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool backup prune /mnt/backup --keep 7d --dry-run
+  kvtool backup prune s3://backups/prod --keep 36h
+
+JSON and YAML fields:
+  objects, bytes (both deleted), first_revision, first_time (the earliest remaining state)")]
+pub(super) struct PruneArgs {
+    #[command(flatten)]
+    archive: ArchiveArgs,
+    /// How far back restores must still reach
+    #[arg(long, value_name = "DURATION", value_parser = positive_duration)]
+    keep: Duration,
+    /// Show what would be deleted
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// Rejects zero, which some users would take to mean "never" or "all".
+pub(super) fn positive_duration(text: &str) -> Result<Duration, String> {
+    match duration::parse(text)? {
+        Duration::ZERO => Err("the duration must be longer than zero".to_owned()),
+        duration => Ok(duration),
+    }
+}
+
+#[derive(Serialize)]
+struct Listing {
+    periods: Vec<Row>,
+    gaps: Vec<Gap>,
+    bytes: u64,
+    problems: BTreeSet<String>,
+}
+
+#[derive(Serialize)]
+struct Row {
+    timeline: u64,
+    from: Time,
+    to: Time,
+    first_revision: i64,
+    last_revision: i64,
+    bases: usize,
+    encrypted: bool,
+    cluster_id: String,
+}
+
+#[derive(Serialize)]
+struct Gap {
+    from: Time,
+    to: Time,
+    reason: String,
+}
+
+pub(super) async fn list(args: ListArgs) -> Result<()> {
+    let archive = args.archive.open()?;
+    let spinner = progress::status().with_message("listing");
+    let mut catalog = Catalog::read_existing(&archive).await?;
+    let row = |period: &Period| Row {
+        timeline: period.end.timeline.number,
+        from: period.start().time,
+        to: period.end.time,
+        first_revision: period.start().revision,
+        last_revision: period.end.revision,
+        bases: period.bases.len(),
+        encrypted: period.end.timeline.recipients.is_some(),
+        cluster_id: format!("{:x}", period.end.timeline.cluster),
+    };
+    let gap = |pair: &[Period]| Gap {
+        from: pair[0].end.time,
+        to: pair[1].start().time,
+        reason: pair[1].end.timeline.cause.to_string(),
+    };
+    let listing = Listing {
+        bytes: catalog.find_missing(&archive).await?,
+        periods: catalog.periods.iter().map(row).collect(),
+        gaps: catalog.periods.windows(2).map(gap).collect(),
+        problems: catalog.problems.iter().map(ToString::to_string).collect(),
+    };
+    drop(spinner);
+    fail_on(&listing.problems, args.output.print(&listing, draw))
+}
+
+fn draw(listing: &Listing) -> String {
+    let columns = ["TIMELINE", "FROM", "TO", "REVISIONS", "BASES", "ENCRYPTED"];
+    let mut periods = table(&columns, &["TIMELINE", "BASES"]);
+    for row in &listing.periods {
+        periods.add_row([
+            row.timeline.to_string(),
+            row.from.to_string(),
+            row.to.to_string(),
+            format!("{} to {}", row.first_revision, row.last_revision),
+            row.bases.to_string(),
+            if row.encrypted { "yes" } else { "no" }.to_owned(),
+        ]);
+    }
+    let mut text = format!("{}\n\nsize: {}\n", periods.draw(), bytes(listing.bytes));
+    for Gap { from, to, reason } in &listing.gaps {
+        text += &format!("gap from {from} to {to}: {reason}\n");
+    }
+    text + &labelled("problem", &listing.problems)
+}
+
+fn labelled<'a>(label: &str, lines: impl IntoIterator<Item = &'a String>) -> String {
+    lines
+        .into_iter()
+        .map(|line| format!("{label}: {line}\n"))
+        .collect()
+}
+
+/// Problems decide the exit code even if the report could not be printed.
+fn fail_on(problems: &BTreeSet<String>, printed: Result<()>) -> Result<()> {
+    ensure!(
+        problems.is_empty(),
+        corrupt("parts of the archive are missing or corrupt")
+    );
+    printed
+}
+
+pub(super) async fn verify(args: VerifyArgs) -> Result<()> {
+    let verified = backup::verify::verify(args.archive.open()?, args.identities.load()?).await?;
+    let printed = args.output.print(&verified, |verified| {
+        let columns = ["INTACT SEGMENTS", "INTACT BASES", "REBUILT BASES"];
+        let counts = [verified.segments, verified.bases, verified.rebuilt_bases];
+        format!(
+            "{}\n{}{}",
+            table(&columns, &columns)
+                .add_row(counts.map(|it| it.to_string()))
+                .draw(),
+            labelled("problem", &verified.problems),
+            labelled("not verified", &verified.not_verified),
+        )
+    });
+    fail_on(&verified.problems, printed)
+}
+
+pub(super) async fn prune(args: PruneArgs) -> Result<()> {
+    let pruned = backup::prune::prune(&args.archive.open()?, args.keep, args.dry_run).await?;
+    args.output.print(&pruned, |pruned| {
+        format!(
+            "{} {} objects ({}), leaving everything from revision {} at {}",
+            if args.dry_run {
+                "would delete"
+            } else {
+                "deleted"
+            },
+            pruned.objects,
+            bytes(pruned.bytes),
+            pruned.first_revision,
+            pruned.first_time
+        )
+    })
+}

@@ -1,0 +1,64 @@
+//! `kvtool backup`: continuous backup, with a restore to any moment.
+
+mod maintain;
+mod restore;
+mod run;
+
+use crate::backup::{Archive, CredentialArgs};
+use crate::cli::interruptible;
+use anyhow::Result;
+use clap::{Args, Subcommand, ValueHint};
+
+/// Back up continuously, and restore any time or revision
+///
+/// The source can be etcd, kine or kvtool. The commands dump, diff, inspect-keyspace and check read
+/// an archive with --backup.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool backup run s3://backups/prod --recipients-file backup.pub --keep 7d
+  kvtool backup list s3://backups/prod
+  kvtool backup restore s3://backups/prod restored.db --to-time 14:03 --identity backup.key
+  kvtool dump --backup /mnt/backup --at '10m ago' --namespace shop | kvtool load")]
+pub struct BackupArgs {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    Run(Box<run::RunArgs>),
+    Restore(restore::RestoreArgs),
+    List(maintain::ListArgs),
+    Verify(maintain::VerifyArgs),
+    Prune(maintain::PruneArgs),
+}
+
+#[derive(Debug, Args)]
+struct ArchiveArgs {
+    /// The archive: a directory, or an s3://, gs:// or az:// URL
+    ///
+    /// A URL names a bucket and a path in it. S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
+    /// and AWS_REGION or AWS_ENDPOINT_URL. GCS needs GOOGLE_APPLICATION_CREDENTIALS. Azure needs
+    /// AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY.
+    #[arg(value_hint = ValueHint::DirPath)]
+    url: String,
+    #[command(flatten)]
+    credentials: CredentialArgs,
+}
+
+impl ArchiveArgs {
+    fn open(&self) -> Result<Archive> {
+        Archive::open(&self.url, self.credentials)
+    }
+}
+
+pub(crate) async fn run(args: BackupArgs) -> Result<()> {
+    match args.action {
+        Action::Run(args) => run::run(*args).await,
+        Action::Restore(args) => interruptible(restore::run(args)).await,
+        Action::List(args) => interruptible(maintain::list(args)).await,
+        Action::Verify(args) => interruptible(maintain::verify(args)).await,
+        Action::Prune(args) => interruptible(maintain::prune(args)).await,
+    }
+}

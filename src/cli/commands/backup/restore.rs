@@ -1,0 +1,99 @@
+//! `kvtool backup restore`.
+
+use super::ArchiveArgs;
+use crate::backup::restore::{Restored, restore};
+use crate::backup::{IdentityArgs, Target, Time};
+use crate::cli::commands::snapshot::create_output;
+use crate::error::UsageError;
+use crate::output::OutputArgs;
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+
+/// Write the state at a time or revision as a snapshot file
+///
+/// No server is needed. The file is an ordinary etcd snapshot with the original revisions, for
+/// `etcdutl snapshot restore` or `kvtool snapshot restore`. The default is the latest state.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool backup restore /mnt/backup latest.db
+  kvtool backup restore /mnt/backup before.db --to-time '2026-12-26 14:03'
+  kvtool backup restore s3://backups/prod before.db --to-revision 4711 --identity backup.key
+
+JSON and YAML fields:
+  file, total_size (bytes), timeline, revision, time (up to which the file has all changes),
+  bump_revision (what Kubernetes needs for --bump-revision)")]
+pub(super) struct RestoreArgs {
+    #[command(flatten)]
+    archive: ArchiveArgs,
+    /// New output file, created only when the snapshot is complete
+    file: PathBuf,
+    /// Restore the state at this time
+    ///
+    /// The forms are '2026-12-26 14:03', RFC 3339, 14:03, 'yesterday 14:03' and '10m ago'. A time
+    /// without an offset is in the local zone.
+    #[arg(long, value_name = "TIME", conflicts_with = "to_revision")]
+    to_time: Option<Time>,
+    /// Restore the state at this revision
+    #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
+    to_revision: Option<i64>,
+    /// Use only this timeline of the archive
+    #[arg(long, value_name = "NUMBER")]
+    timeline: Option<u64>,
+    #[command(flatten)]
+    identities: IdentityArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+#[derive(Serialize)]
+struct Report {
+    file: String,
+    total_size: u64,
+    #[serde(flatten)]
+    restored: Restored,
+}
+
+pub(super) async fn run(args: RestoreArgs) -> Result<()> {
+    let shown = args.file.display();
+    // The file could be the database of a running etcd, or the secret key.
+    if args.file.exists() || args.file == Path::new("-") {
+        bail!(UsageError::new(format!(
+            "{shown} is not a new file: choose another name"
+        )));
+    }
+    let (archive, identities) = (args.archive.open()?, args.identities.load()?);
+    let target = args
+        .to_time
+        .map(Target::Time)
+        .or(args.to_revision.map(Target::Revision));
+    let (file, path) = create_output(&args.file)?;
+    let restoring = restore(
+        archive,
+        identities,
+        args.timeline,
+        target.unwrap_or_default(),
+        file.reopen()?,
+    );
+    let restored = restoring.await.context("nothing was restored")?;
+    let failed = || format!("cannot write {shown}");
+    tokio::fs::File::from_std(file.reopen()?)
+        .sync_all()
+        .await
+        .with_context(failed)?;
+    let file = file.persist(path).with_context(failed)?;
+    let report = Report {
+        file: shown.to_string(),
+        total_size: file.metadata()?.len(),
+        restored,
+    };
+    args.output.print(&report, |Report { restored, .. }| {
+        format!(
+            "wrote {shown} with {restored}\nfor Kubernetes, restore it with --bump-revision {} \
+             --mark-compacted",
+            restored.bump_revision
+        )
+    })
+}

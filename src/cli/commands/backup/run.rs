@@ -1,0 +1,104 @@
+//! `kvtool backup run`.
+
+use super::ArchiveArgs;
+use super::maintain::positive_duration;
+use crate::api::metrics::CONTENT_TYPE;
+use crate::backup::run::{Backup, Status};
+use crate::backup::{Archive, RecipientArgs};
+use crate::client::endpoint::ClientArgs;
+use crate::client::{ConnectError, Dialer};
+use crate::error::Interrupted;
+use crate::output::OutputArgs;
+use crate::server::signals::Signals;
+use anyhow::{Context, Result, bail};
+use axum::Router;
+use axum::routing::get;
+use clap::Args;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::TcpListener;
+
+/// How long a stopped backup may take to store the last changes. Kubernetes waits for 30 seconds.
+const STOP_TIMEOUT: Duration = Duration::from_secs(25);
+
+/// Keep an archive up to date with a running server
+///
+/// Stores a snapshot as a base from time to time, and all changes in between. With authentication,
+/// the user needs the root role. Once it runs, the command outlasts outages of the server and the
+/// store. On SIGINT or SIGTERM, it stores the server's current revision and exits.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool backup run /mnt/backup --endpoints 10.0.0.5:2379,10.0.0.6:2379
+  kvtool backup run s3://backups/prod --recipients-file backup.pub --keep 7d \\
+      --listen-metrics 127.0.0.1:2382
+
+JSON and YAML fields, printed at the end:
+  timeline, revision, time")]
+pub(super) struct RunArgs {
+    #[command(flatten)]
+    archive: ArchiveArgs,
+    #[command(flatten)]
+    recipients: RecipientArgs,
+    /// Time between two segments of changes
+    #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = positive_duration)]
+    interval: Duration,
+    /// Longest time between two bases
+    #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = positive_duration)]
+    base_interval: Duration,
+    /// Prune after each base, and keep this much time [default: keep all]
+    #[arg(long, value_name = "DURATION", value_parser = positive_duration)]
+    keep: Option<Duration>,
+    /// Serve /metrics over HTTP at this address
+    #[arg(long, value_name = "IP:PORT")]
+    listen_metrics: Option<SocketAddr>,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+pub(super) async fn run(args: RunArgs) -> Result<()> {
+    let backup = Backup {
+        recipients: Arc::new(args.recipients.load()?),
+        dialer: Dialer::new(&args.client)?,
+        archive: Archive::create(&args.archive.url, args.archive.credentials)?,
+        interval: args.interval,
+        base_interval: args.base_interval,
+        keep: args.keep,
+        status: Arc::default(),
+        stop: Default::default(),
+    };
+    let mut signals = Signals::listen()?;
+    if let Some(address) = args.listen_metrics {
+        serve_metrics(address, backup.status.clone()).await?;
+    }
+    let stop = async {
+        signals.next().await;
+        let _ = backup.stop.set(());
+        tokio::time::timeout(STOP_TIMEOUT, signals.next()).await
+    };
+    tokio::select! {
+        result = Box::pin(backup.run()) => result?,
+        second_signal = stop => match second_signal {
+            Ok(()) => bail!(Interrupted),
+            Err(_) => bail!(ConnectError::new("the last changes could not be stored in time")),
+        },
+    }
+    args.output.print(&backup.status.newest(), |newest| {
+        format!(
+            "the archive ends at revision {} of timeline {}",
+            newest.revision, newest.timeline
+        )
+    })
+}
+
+async fn serve_metrics(address: SocketAddr, status: Arc<Status>) -> Result<()> {
+    let listener = TcpListener::bind(address).await;
+    let listener = listener.with_context(|| format!("cannot listen on {address}"))?;
+    let page = move || std::future::ready(([("content-type", CONTENT_TYPE)], status.page()));
+    let routes = Router::new().route("/metrics", get(page));
+    tokio::spawn(axum::serve(listener, routes).into_future());
+    Ok(())
+}

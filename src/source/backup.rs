@@ -1,0 +1,71 @@
+//! Reads a backup archive, by restoring one of its states to a temporary snapshot.
+
+use super::snapshot::Snapshot;
+use crate::backup::restore::restore;
+use crate::backup::{Archive, CredentialArgs, IdentityArgs, Target};
+use crate::input::TemporaryFile;
+use crate::mvcc::snapshot::reader::SnapshotReader;
+use crate::output::progress;
+use crate::upstream::snapshot::database;
+use anyhow::Result;
+use clap::{Args, ValueHint};
+use std::path::Path;
+
+#[derive(Debug, Clone, Args)]
+pub(super) struct BackupArgs {
+    /// Read an archive of `kvtool backup`
+    ///
+    /// The selected state is restored to an unnamed file in TMPDIR.
+    #[arg(long, value_name = "URL", value_hint = ValueHint::DirPath, conflicts_with_all = ["snapshot", "data_dir", "store"])]
+    pub(super) backup: Option<String>,
+    /// Time or revision to read in the archive [default: latest]
+    ///
+    /// Times have the forms '2026-12-26 14:03', RFC 3339, 14:03, 'yesterday 14:03' and '10m ago'.
+    /// A time without an offset is in the local zone.
+    #[arg(long, value_name = "TIME", requires = "backup", conflicts_with_all = ["rev", "snapshot", "data_dir", "store"])]
+    at: Option<Target>,
+    /// Use only this timeline of the archive
+    #[arg(long, value_name = "NUMBER")]
+    timeline: Option<u64>,
+    #[command(flatten)]
+    identities: IdentityArgs,
+    #[command(flatten)]
+    credentials: CredentialArgs,
+}
+
+/// One state in an archive.
+pub(crate) struct Archived {
+    pub(super) url: String,
+    pub(super) target: Target,
+    args: BackupArgs,
+}
+
+impl Archived {
+    pub(super) fn new(url: &str, args: &BackupArgs) -> Box<Self> {
+        Box::new(Self {
+            url: url.to_owned(),
+            target: args.at.unwrap_or_default(),
+            args: args.clone(),
+        })
+    }
+
+    pub(super) async fn open(&self) -> Result<Snapshot> {
+        let Self { url, target, args } = self;
+        let (archive, identities) = (
+            Archive::open(url, args.credentials)?,
+            args.identities.load()?,
+        );
+        let file = TemporaryFile::new(Path::new(""))?.file;
+        let restored = restore(
+            archive,
+            identities,
+            args.timeline,
+            *target,
+            file.try_clone()?,
+        )
+        .await?;
+        progress::note(format_args!("reading {restored}"));
+        let reader = SnapshotReader::new(database(&file)?.0)?;
+        Ok(Snapshot::new(Path::new(url), reader, file))
+    }
+}
