@@ -5,6 +5,8 @@
 mod api;
 mod audit;
 mod auth;
+#[cfg(feature = "backup")]
+mod backup;
 mod bench;
 mod certificates;
 mod chains;

@@ -3,7 +3,7 @@
 
 mod follow;
 mod front;
-mod listing;
+pub mod listing;
 
 use crate::snapshots::{WRITES, assert_same, describe_keyspace, fill, run, text, write};
 use crate::support::client::Client;

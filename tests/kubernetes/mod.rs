@@ -10,6 +10,8 @@
 #![allow(clippy::unwrap_used)]
 
 mod apiserver;
+#[cfg(feature = "backup")]
+mod backup;
 mod kubeadm;
 mod node;
 mod shapes;

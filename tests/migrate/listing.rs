@@ -19,13 +19,26 @@ use std::path::Path;
 const LEASE: i64 = 1000;
 
 /// Writes with the transactions of kube-apiserver, which are the only ones that kine supports.
-struct ApiServer {
+pub struct ApiServer {
     client: Client,
     revisions: HashMap<String, i64>,
     compactions: i64,
 }
 
 impl ApiServer {
+    pub async fn new(mut client: Client) -> Self {
+        let lease = LeaseGrantRequest {
+            id: LEASE,
+            ttl: LEASE,
+        };
+        client.lease.lease_grant(lease).await.expect("a lease");
+        Self {
+            client,
+            revisions: HashMap::new(),
+            compactions: 0,
+        }
+    }
+
     async fn txn(&mut self, compare: Compare, success: Request, reads: bool) -> i64 {
         let op = |request| RequestOp {
             request: Some(request),
@@ -51,7 +64,7 @@ impl ApiServer {
     }
 
     /// Creates, updates or deletes one of a few objects.
-    async fn write(&mut self, number: usize) {
+    pub async fn write(&mut self, number: usize) {
         let key = format!("/registry/pods/{}", number * number % 23);
         let known = self.revisions.remove(&key);
         let compare = Compare {
@@ -82,7 +95,7 @@ impl ApiServer {
     }
 
     /// Updates the compaction record, which uses up a revision.
-    async fn record_compaction(&mut self) -> i64 {
+    pub async fn record_compaction(&mut self) -> i64 {
         let compare = Compare {
             key: "compact_rev_key".into(),
             target: CompareTarget::Version.into(),
@@ -100,7 +113,7 @@ impl ApiServer {
 }
 
 /// Returns the objects without their versions, which kine does not keep.
-async fn objects(client: &Client) -> Vec<KeyValue> {
+pub async fn objects(client: &Client) -> Vec<KeyValue> {
     let request = RangeRequest {
         key: "/".into(),
         range_end: "0".into(),
@@ -112,17 +125,8 @@ async fn objects(client: &Client) -> Vec<KeyValue> {
 }
 
 /// Migrates from the kine at `endpoint` in three runs, while `client` writes to it.
-async fn migrate_kine(endpoint: &str, mut client: Client, copy: &Path) {
-    let lease = LeaseGrantRequest {
-        id: LEASE,
-        ttl: LEASE,
-    };
-    client.lease.lease_grant(lease).await.expect("a lease");
-    let mut api = ApiServer {
-        client,
-        revisions: HashMap::new(),
-        compactions: 0,
-    };
+async fn migrate_kine(endpoint: &str, client: Client, copy: &Path) {
+    let mut api = ApiServer::new(client).await;
     for number in 0..40 {
         api.write(number).await;
     }

@@ -1,0 +1,21 @@
+# Prometheus alerts for `kvtool backup run --listen-metrics`. Give each archive a job of its own.
+groups:
+  - name: kvtool-backup
+    rules:
+      - alert: KvtoolBackupStale
+        # Kubernetes compacts after five minutes, and the archive then gets a gap.
+        expr: min by (job) (kvtool_backup_age_seconds) > 60 or absent(kvtool_backup_age_seconds)
+        for: 1m
+        annotations:
+          summary: "The backup is over a minute behind, or none is running."
+      - alert: KvtoolBackupErrors
+        expr: increase(kvtool_backup_errors_total[5m]) > 0
+        for: 15m
+        annotations:
+          summary: "The backup on {{ $labels.instance }} keeps failing. Read its log."
+      - alert: KvtoolBackupGap
+        expr: >-
+          max by (job) (kvtool_backup_timeline)
+          > min by (job) (min_over_time(kvtool_backup_timeline[6h]))
+        annotations:
+          summary: "The backup has started a new timeline. `kvtool backup list` shows why."

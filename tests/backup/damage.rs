@@ -1,0 +1,97 @@
+//! Missing, truncated, altered and foreign objects.
+
+use super::archive::catch_up;
+use super::*;
+
+/// Returns an archive with the revisions 2 to 4, each in a segment of its own.
+async fn filled(flags: &[&str]) -> (Source, Archive, Server) {
+    let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
+    let backup = archive.run(&source.server, flags);
+    for key in ["a", "b", "c"] {
+        source.put(key, "value").await;
+        catch_up(&backup, &source).await;
+    }
+    (source, archive, backup)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn damaged_object_fails_the_restore_and_the_verification() {
+    let ((source, archive, mut backup), (_other_source, other, _other_backup)) =
+        (filled(&[]).await, filled(&[]).await);
+    assert!(backup.terminate().success());
+    for (folder, index) in [("bases", 0), ("log", 0), ("log", 2)] {
+        let file = &archive.files(folder)[index];
+        let intact = fs::read(file).unwrap();
+        let altered = |at: usize| {
+            let mut bytes = intact.clone();
+            bytes[at] ^= 1;
+            Some(bytes)
+        };
+        let cut = |length| Some(intact[..length].to_vec());
+        let (last, foreign) = (intact.len() - 1, fs::read(&other.files("log")[index]).ok());
+        for damaged in [
+            None,
+            cut(0),
+            cut(last),
+            altered(100),
+            altered(last),
+            foreign,
+        ] {
+            match damaged {
+                Some(bytes) => fs::write(file, bytes).unwrap(),
+                None => fs::remove_file(file).unwrap(),
+            }
+            archive.refuses(&[], 5, "/00000000000");
+            assert_eq!(archive.kvtool(&["backup", "verify", &archive.url]).0, 5);
+        }
+        fs::write(file, intact).unwrap();
+    }
+    archive.json("verify", &[]);
+
+    // The states before a loss remain, and a backup does not build on the broken log.
+    let log = archive.files("log");
+    fs::remove_file(&log[log.len() - 2]).unwrap();
+    assert_eq!(archive.kvtool(&["backup", "list", &archive.url]).0, 5);
+    archive.restore(&["--to-revision=3"]);
+    assert_eq!(
+        archive
+            .run(&source.server, &[])
+            .logged("missing or corrupt"),
+        1
+    );
+    assert_eq!(archive.restore(&[]).1["timeline"], 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn older_base_replaces_a_corrupt_one_and_is_not_pruned() {
+    let (_source, archive, mut backup) = filled(&["--base-interval=300ms"]).await;
+    assert!(backup.wait_for_log("stored a base") && backup.terminate().success());
+    for base in &archive.files("bases")[1..] {
+        fs::write(base, "corrupt").unwrap();
+    }
+    assert_eq!(
+        archive
+            .kvtool(&["backup", "prune", &archive.url, "--keep=1ms"])
+            .0,
+        5
+    );
+    assert_eq!(archive.restore(&[]).1["revision"], 4);
+}
+
+/// A backup compares only the last revision when it resumes.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn verification_finds_a_base_that_disagrees_with_the_log() {
+    let (_source, archive, mut backup) = filled(&[]).await;
+    assert!(backup.terminate().success());
+    let mut similar = Source::start(&Program::Kvtool).await;
+    for (key, value) in [("a", "value"), ("b", "other"), ("c", "value")] {
+        similar.put(key, value).await;
+    }
+    let mut backup = archive.run(&similar.server, &["--base-interval=300ms"]);
+    assert!(backup.wait_for_log("stored a base") && backup.terminate().success());
+    let (code, output, _) = archive.kvtool(&["backup", "verify", &archive.url]);
+    assert!(
+        code == 5 && output.contains("about the key \"b\""),
+        "{output}"
+    );
+}

@@ -1,0 +1,124 @@
+//! Breaks in the source's history, and two backups that share an archive.
+
+use super::archive::{catch_up, metric};
+use super::*;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn compaction_starts_a_timeline_only_if_it_overtakes_the_backup() {
+    for program in programs("backup across etcd's compaction") {
+        let (mut source, archive) = (Source::start(&program).await, Archive::new());
+        let mut backup = archive.run(&source.server, &[]);
+        source.put("a", "1").await;
+        let delete = DeleteRangeRequest {
+            key: "a".into(),
+            ..Default::default()
+        };
+        source.client.kv.delete_range(delete).await.unwrap();
+        assert!(backup.terminate().success());
+        source.compact().await;
+        source.put("a", "2").await;
+        assert!(archive.run(&source.server, &[]).terminate().success());
+
+        source.put("a", "3").await;
+        let in_gap = now();
+        source.put("a", "4").await;
+        source.compact().await;
+        let backup = archive.run(&source.server, &[]);
+        assert_eq!(
+            backup.logged("starting timeline 2, because the source compacted"),
+            1
+        );
+        let listing = archive.json("list", &[]);
+        assert_eq!(listing["periods"][0]["last_revision"], 4);
+        assert_eq!(listing["periods"][1]["first_revision"], 6);
+        assert!(
+            listing["gaps"][0]["reason"]
+                .to_string()
+                .contains("compacted")
+        );
+        archive.refuses(&["--to-revision=5"], 4, "in the gap");
+        archive.refuses(&["--to-time", &in_gap], 4, "in the gap");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn replaced_source_starts_a_timeline() {
+    let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
+    let backup = archive.run(&source.server, &[]);
+    source.put("a", "old").await;
+    // The source is at the same revision, then at a lower one, and then has another ID.
+    for (timeline, puts, flags, cause) in [
+        (2, 1, &[][..], "another history"),
+        (3, 0, &[], "another history"),
+        (
+            4,
+            0,
+            &["--initial-cluster-token=other"],
+            "another cluster ID",
+        ),
+    ] {
+        catch_up(&backup, &source).await;
+        backup.signal("STOP");
+        source.server.kill();
+        source.data = tempfile::tempdir().unwrap();
+        source.restart(&Program::Kvtool, flags).await;
+        for _ in 0..puts {
+            source.put("a", "new").await;
+        }
+        backup.signal("CONT");
+        assert!(backup.wait_for_log(&format!("of timeline {timeline}")));
+        assert_eq!(
+            backup.logged(&format!("{timeline}, because the source has {cause}")),
+            1
+        );
+    }
+    archive.refuses(&["--to-revision=2"], 2, "timelines 1 and 2");
+    for (timeline, value) in [("--timeline=1", "old"), ("--timeline=2", "new")] {
+        assert!(
+            archive
+                .kvtool(&["dump", "--backup", &archive.url, timeline])
+                .1
+                .contains(value)
+        );
+    }
+    archive.json("verify", &[]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn second_backup_waits_and_takes_over() {
+    let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
+    let mut backups = [(); 2].map(|()| archive.run(&source.server, &[]));
+    source.put("a", "1").await;
+    eventually("one waits", || {
+        backups.iter().any(|it| it.logged("this one waits") > 0)
+    });
+    backups.sort_by_key(|backup| metric(backup, "active") == 0.0);
+    let [active, waiting] = &backups;
+    active.signal("STOP");
+    source.put("a", "2").await;
+    catch_up(waiting, &source).await;
+    active.signal("CONT");
+    source.put("a", "3").await;
+    catch_up(active, &source).await;
+    archive.json("verify", &[]);
+    let (_, history, _) = archive.kvtool(&["dump", "--history", "--backup", &archive.url]);
+    assert_eq!(history.lines().count(), 3);
+    assert_eq!(metric(active, "timeline"), 1.0);
+
+    source.server.kill();
+    eventually("the age grows", || metric(active, "age_seconds") > 2.0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backup_of_another_server_cannot_take_an_archive_in_use() {
+    let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
+    source.put("a", "1").await;
+    let backup = archive.run(&source.server, &[]);
+    let wrong = Source::start(&Program::Kvtool).await;
+    let mut intruder = archive.spawn(&wrong.server, &[]);
+    assert!(intruder.wait_for_log("still runs"));
+    source.put("a", "2").await;
+    assert_eq!(intruder.wait_exit().code(), Some(2));
+    catch_up(&backup, &source).await;
+    assert_eq!(archive.restore(&[]).1["timeline"], 1);
+}
