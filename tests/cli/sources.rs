@@ -100,7 +100,10 @@ async fn offline_sources_equal_the_server() {
         match program {
             // The newest writes are then only in the log.
             Program::Kvtool => keyspace.server.kill(),
-            Program::Etcd(Etcd { version, .. }) if version < (3, 5) => continue,
+            Program::Etcd(Etcd { version, .. }) if version < (3, 5) => {
+                crate::support::skip("etcd's data directory", "this etcd is older than 3.5");
+                continue;
+            }
             Program::Etcd(_) => _ = keyspace.server.terminate(),
         }
         let before = listing(keyspace.data.path());

@@ -41,7 +41,9 @@ async fn top_reports_requests_and_prefixes_but_not_its_own_polling() {
         assert_eq!(puts["method"], "Put");
         assert!(puts["per_second"].as_f64() > Some(0.0), "{sample}");
         assert_eq!(puts["errors_per_second"], 0.0);
-        if !matches!(&program, Program::Etcd(etcd) if etcd.version < (3, 7)) {
+        if matches!(&program, Program::Etcd(etcd) if etcd.version < (3, 7)) {
+            crate::support::skip("etcd's latencies in top", "this etcd is older than 3.7");
+        } else {
             assert!(puts["p50_ms"].as_f64() > Some(0.0), "{sample}");
         }
         assert_eq!(sample["prefixes"][0]["prefix"], "/a/\x1b[2J/");

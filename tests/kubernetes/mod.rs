@@ -142,6 +142,7 @@ async fn a_real_apiserver_lives_on_kvtool() {
         .collect();
     let mut expected = BTreeSet::from(METHODS);
     if version_of(&program, "--version") < Some((1, 37)) {
+        skip("the API server's RangeStream", "it is older than 1.37");
         expected.remove("KV/RangeStream");
     }
     assert_eq!(methods, expected);
