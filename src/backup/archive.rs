@@ -2,7 +2,7 @@
 
 use super::ArchiveError;
 use super::location::{self, CredentialArgs};
-use super::segment::{HEADER_BYTES_MAX, Header, sha256};
+use super::segment::{Base, HEADER_BYTES_MAX, Header, sha256};
 use crate::error::UsageError;
 use anyhow::bail;
 use bytes::Bytes;
@@ -139,6 +139,8 @@ impl Archive {
         };
         objects.err_into().try_filter_map(move |object| {
             let number = number_of(folder, object.location.as_ref());
+            // Some stores ignore the offset.
+            let number = number.filter(|number| *number >= first);
             ready(Ok(number.map(|number| (number, object))))
         })
     }
@@ -149,6 +151,18 @@ impl Archive {
         let mut numbers: Vec<_> = numbers.try_collect().await?;
         numbers.sort_unstable();
         Ok(numbers)
+    }
+
+    /// Returns whether `base` and its segments up to the number `last` exist.
+    pub(super) async fn has_all_from(&self, base: &Base, last: u64) -> Result<bool> {
+        match self.check_exists(&base.object.as_str().into()).await {
+            Err(ArchiveError::Missing(_)) => return Ok(false),
+            checked => checked?,
+        }
+        let segments = self.numbers(LOG, base.first_segment).await?.into_iter();
+        Ok(segments
+            .filter(|number| *number <= last)
+            .eq(base.first_segment..=last))
     }
 
     /// Fails if an object is missing.

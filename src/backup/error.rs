@@ -65,6 +65,8 @@ impl From<object_store::Error> for ArchiveError {
         let shown = printable(shown.as_bytes(), CAUSE_CHARS_MAX);
         match error {
             PermissionDenied { .. } | Unauthenticated { .. } => Self::Denied(shown),
+            // The error of a listing has the status only in its text.
+            _ if shown.contains("403 Forbidden") => Self::Denied(shown),
             _ => Self::Store(shown),
         }
     }

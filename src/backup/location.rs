@@ -39,9 +39,12 @@ pub(crate) struct CredentialArgs {
 /// Returns the directory that `url` names, if it names one.
 pub(super) fn directory(url: &str) -> Option<&Path> {
     let path = url.strip_prefix("file://").unwrap_or(url);
-    // `s3:bucket` is a mistyped URL, and must not become a local directory.
+    // `s3:bucket` and `s3//bucket` are mistyped URLs, and must not become a local directory.
     let first = path.split('/').next().unwrap_or_default();
-    (!path.is_empty() && !first.contains(':')).then(|| Path::new(path))
+    let lacks_colon = SCHEMES
+        .iter()
+        .any(|it| path.starts_with(&it.replace(':', "")));
+    (!path.is_empty() && !first.contains(':') && !lacks_colon).then(|| Path::new(path))
 }
 
 /// Returns the settings in the variables that begin with `prefix`. Empty ones count as unset.

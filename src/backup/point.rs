@@ -12,7 +12,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 /// A restore warns if the source was last seen this long before the requested time.
-const UNOBSERVED_MAX: Duration = Duration::from_secs(2);
+const UNOBSERVED_MAX: Duration = Duration::from_millis(500);
 
 /// The state that a user asks for.
 #[derive(Debug, Clone, Copy, Default)]
@@ -185,7 +185,8 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
     };
     bail!(ArchiveError::NotCovered(match (end, start) {
         (Some(end), Some(start)) => format!("{wanted} is in the gap between {end} and {start}"),
-        (Some(end), None) => format!("{wanted} is after the latest state, which is {end}"),
+        (Some(end), None) =>
+            format!("{wanted} is after the latest state ({end}), which is the default"),
         (None, Some(start)) => format!("{wanted} is before the earliest state, which is {start}"),
         (None, None) => "the archive has no such timeline".to_owned(),
     }))

@@ -62,7 +62,7 @@ pub(crate) enum Cause {
     #[default]
     #[error("the archive was empty")]
     First,
-    #[error("the source compacted revisions before the backup had read them")]
+    #[error("the source compacted revisions that the backup lacks, or was restored with a bump")]
     Compacted,
     #[error("the source has another cluster ID, so it was restored or replaced")]
     OtherCluster,

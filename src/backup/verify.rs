@@ -13,7 +13,7 @@ use crate::mvcc::keyspace::KeyRange;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
 use crate::upstream::snapshot::database;
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use futures_util::StreamExt;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -45,7 +45,11 @@ pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<V
         for period in &catalog.periods {
             match period.end.timeline.recipients.is_some() && identities.is_empty() {
                 true => verified.check_hashes(&archive, period)?,
-                false => verified.check_contents(&archive, &identities, period)?,
+                false => verified
+                    .check_contents(&archive, &identities, period)
+                    .with_context(|| {
+                        format!("cannot verify timeline {}", period.end.timeline.number)
+                    })?,
             }
         }
         Ok(verified)

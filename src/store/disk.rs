@@ -49,7 +49,7 @@ pub fn check_room(disk: &StatVfs, bytes: u64) -> io::Result<()> {
     let free = free_bytes(disk);
     let needed = bytes.saturating_add(nearly_full_bytes(disk) / 2 * 3);
     if free < needed {
-        let [needed, free] = [needed, free].map(|bytes| bytes >> 20);
+        let (needed, free) = (needed.div_ceil(1 << 20), free >> 20);
         let message = format!(
             "not enough disk space: {needed} MiB must be free, but only {free} MiB are \
              available"

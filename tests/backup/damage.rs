@@ -95,3 +95,14 @@ async fn verification_finds_a_base_that_disagrees_with_the_log() {
         "{output}"
     );
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn running_backup_notices_deleted_objects() {
+    let (_source, archive, backup) = filled(&[]).await;
+    fs::remove_file(&archive.files("bases")[0]).unwrap();
+    assert!(backup.wait_for_log("of timeline 2"));
+    assert_eq!(archive.restore(&[]).1["revision"], 4);
+    fs::rename(&archive.url, format!("{}.moved", archive.url)).unwrap();
+    assert!(backup.wait_for_log("of timeline 3"));
+    assert_eq!(archive.restore(&[]).1["revision"], 4);
+}

@@ -17,19 +17,20 @@ mod unversioned;
 
 pub(crate) use status::Status;
 
-use super::archive::{BASES, LOG};
+use super::Archive;
+use super::archive::BASES;
 use super::catalog::Catalog;
 use super::encryption::Recipients;
 use super::segment::{Base, Cause, Header, Timeline};
-use super::{Archive, ArchiveError};
 use crate::client::Dialer;
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
 use crate::error::{Interrupted, UsageError};
 use crate::output::progress;
+use crate::pb::etcdserverpb::AuthUserListRequest;
 use crate::retry::{Backoff, needs_reauthentication};
 use crate::upstream::Upstream;
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use object_store::PutPayload;
@@ -38,6 +39,7 @@ use recorder::Recorder;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::SetOnce;
+use tonic::Code;
 
 /// An idle backup writes a segment this often, to record that the source has not changed.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
@@ -91,6 +93,7 @@ impl Backup {
     async fn attempt(&self, is_overtaken: bool) -> Result<()> {
         self.archive.check_writable().await?;
         let mut source = Upstream::connect(&self.dialer).await?;
+        check_root_role(&mut source).await?;
         if !self.status.has_started() && source.range == KeyRange::prefix(b"/") {
             progress::warn(ONLY_SLASH_KEYS);
         }
@@ -141,7 +144,7 @@ impl Backup {
     async fn base_to_resume(&self, catalog: &Catalog, source: &Upstream<'_>) -> Result<Base> {
         let period = match catalog.periods.last() {
             Some(period) if period.lost_end.is_none() => period,
-            None if catalog.last_segment == 0 => bail!(Cause::First),
+            None if catalog.last_segment == 0 && !self.status.has_started() => bail!(Cause::First),
             _ => bail!(Cause::DataLoss),
         };
         let (timeline, base) = (&period.end.timeline, period.newest_base());
@@ -151,19 +154,9 @@ impl Backup {
         if timeline.recipients != self.recipients.id {
             bail!(Cause::OtherKeys);
         }
-        let mut segments = self.archive.numbers(LOG, base.first_segment).await?;
-        segments.retain(|number| *number <= period.end.number);
-        let has_segments = segments
-            .into_iter()
-            .eq(base.first_segment..=period.end.number);
-        match self
-            .archive
-            .check_exists(&base.object.as_str().into())
-            .await
-        {
-            Ok(()) if has_segments => Ok(base.clone()),
-            Ok(()) | Err(ArchiveError::Missing(_)) => bail!(Cause::DataLoss),
-            Err(error) => bail!(error),
+        match self.archive.has_all_from(base, period.end.number).await? {
+            true => Ok(base.clone()),
+            false => bail!(Cause::DataLoss),
         }
     }
 
@@ -181,12 +174,9 @@ impl Backup {
         if is_other && !last.is_final && !self.status.has_started() {
             self.check_abandoned(last).await?;
         }
-        let number = last.timeline.number + 1;
+        let number = last.timeline.number.max(self.status.newest().timeline) + 1;
         if cause != Cause::First {
-            progress::warn(format_args!(
-                "starting timeline {number}, because {cause}; the one before it ends at revision {}",
-                last.revision
-            ));
+            progress::warn(format_args!("starting timeline {number}, because {cause}"));
         }
         // The server behind the endpoint may have been replaced since the connection was made.
         *source = Upstream::connect(&self.dialer).await?;
@@ -231,6 +221,17 @@ impl Backup {
         let encoded = tokio::task::spawn_blocking(encode).await??;
         let lines = Bytes::from(header.seal(&encoded)?);
         Ok(PutPayload::from_iter([lines, encoded.into()]))
+    }
+}
+
+/// Fails now if the user could watch the keys, but not download the next base.
+async fn check_root_role(source: &mut Upstream<'_>) -> Result<()> {
+    let request = source.client.request(AuthUserListRequest {});
+    match source.client.auth.user_list(request).await {
+        Err(status) if status.code() == Code::PermissionDenied => {
+            Err(status).context("the user of a backup needs the root role")
+        }
+        _ => Ok(()),
     }
 }
 

@@ -28,6 +28,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(60);
 const KINE_SILENCE: Duration = Duration::from_secs(3);
 /// The pause after a snapshot has failed. The source pays for each attempt.
 const SNAPSHOT_PAUSE: Duration = Duration::from_secs(10);
+/// The archive is searched for missing objects once in this many intervals.
+const INTERVALS_PER_CHECK: u32 = 60;
 /// A base is taken early once the log since the last one exceeds both that base and this size. A
 /// restored snapshot holds all of that log, and must fit in etcd's quota.
 const LOG_BYTES_PER_BASE: u64 = 256 << 20;
@@ -82,6 +84,7 @@ impl<'a> Recorder<'a> {
             let result = tokio::select! {
                 result = self.read_changes(changes) => result,
                 result = polls => result.map(drop),
+                result = self.check_archive() => result,
                 never = self.store_bases() => never,
             };
             self.has_ended.set(true);
@@ -211,6 +214,18 @@ impl<'a> Recorder<'a> {
             let _ = tokio::time::timeout(pause, self.backup.stop.wait()).await;
         }
         Ok(())
+    }
+
+    /// Fails once the latest state can no longer be restored, because objects were deleted.
+    async fn check_archive(&self) -> Result<()> {
+        loop {
+            sleep(self.backup.interval.saturating_mul(INTERVALS_PER_CHECK)).await;
+            let (base, last) = (self.base.borrow().clone(), self.stored.borrow().number);
+            match self.backup.archive.has_all_from(&base, last).await {
+                Ok(has_all) => ensure!(has_all, "objects have disappeared from the archive"),
+                Err(error) => self.backup.status.report(&error.into()),
+            }
+        }
     }
 
     async fn store_bases(&self) -> ! {

@@ -3,9 +3,10 @@
 use super::listing::{buffered, put_leases, unbuffered};
 use super::reader::SnapshotReader;
 use super::restore::revision;
-use super::save::{SpaceCheckedFile, revision_key, write_error};
+use super::save::{SpaceCheckedFile, revision_key};
 use super::{
     AUTH_ENABLED, AUTH_REVISION, SCHEDULED_COMPACTION, UNKNOWN_LEASE_SECONDS, bucket, corrupt_file,
+    failed,
 };
 use crate::bolt::{Database, Writer};
 use crate::error::{Error, Result};
@@ -116,9 +117,8 @@ impl<'a> Extension<'a> {
         is_kine: bool,
         progress: impl Fn(u64),
     ) -> Result<Self> {
-        let mut out = Writer::new(buffered(file)).map_err(|error| write_error(&error))?;
-        out.bucket(bucket::KEY)
-            .map_err(|error| write_error(&error))?;
+        let mut out = Writer::new(buffered(file)).map_err(|error| failed(&error))?;
+        out.bucket(bucket::KEY).map_err(|error| failed(&error))?;
         let ttls = base.leases()?;
         let mut this = Self {
             base: &base.database,
@@ -189,9 +189,7 @@ impl<'a> Extension<'a> {
     fn write(&mut self, at: Revision, is_deletion: bool, record: Vec<u8>) -> Result<()> {
         self.last = at;
         let key = revision_key(at.main, at.sub, is_deletion);
-        self.out
-            .put(key, record)
-            .map_err(|error| write_error(&error))
+        self.out.put(key, record).map_err(|error| failed(&error))
     }
 
     /// Completes the snapshot at `revision`, without a hash at its end. Returns the number of
@@ -239,7 +237,7 @@ impl<'a> Extension<'a> {
             }
             unbuffered(out.finish()?)
         };
-        write().map_err(|error| write_error(&error))?;
+        write().map_err(|error| failed(&error))?;
         Ok(unknown)
     }
 }

@@ -278,7 +278,7 @@ fn finish(mut changes: Changes, others: OtherBuckets) -> Result<File> {
 }
 
 /// Wraps a file error. It is not a store failure, because the store may be on another disk.
-pub(super) fn write_error(error: &io::Error) -> Error {
+fn write_error(error: &io::Error) -> Error {
     Error::SnapshotUnwritten(error.to_string().into())
 }
 

@@ -82,11 +82,9 @@ pub(super) struct PruneArgs {
 }
 
 /// Rejects zero, which some users would take to mean "never" or "all".
-pub(super) fn positive_duration(text: &str) -> Result<Duration, String> {
-    match duration::parse(text)? {
-        Duration::ZERO => Err("the duration must be longer than zero".to_owned()),
-        duration => Ok(duration),
-    }
+pub(super) fn positive_duration(text: &str) -> Result<Duration, &'static str> {
+    let duration = duration::parse(text).ok().filter(|it| !it.is_zero());
+    duration.ok_or("expected a duration above zero, such as 5s, 36h or 7d")
 }
 
 #[derive(Serialize)]
