@@ -9,8 +9,11 @@ use bytes::Bytes;
 use futures_util::future::ready;
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
-use object_store::{GetResult, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload};
+use object_store::{
+    GetResult, GetResultPayload, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload,
+};
 use std::fs::DirBuilder;
+use std::io::Read;
 use std::ops::RangeInclusive;
 use std::os::unix::fs::DirBuilderExt;
 use std::sync::Arc;
@@ -217,13 +220,25 @@ impl Archive {
             .map(request)
             .buffered(REQUESTS_AT_ONCE);
         responses.and_then(async |(number, response): (u64, GetResult)| {
-            let bytes = response.bytes().await?;
+            let bytes = read_body(response).await?;
             let (header, records) = parse(number, &bytes)?;
             if sha256(records) != header.records_sha256 {
                 return Err(hash_mismatch(path(LOG, number)));
             }
             Ok((header, bytes.slice_ref(records)))
         })
+    }
+}
+
+/// Reads a response into a buffer that this thread allocates. This blocks for a file.
+async fn read_body(response: GetResult) -> Result<Bytes> {
+    let GetResultPayload::File(mut file, path) = response.payload else {
+        return Ok(response.bytes().await?);
+    };
+    let mut bytes = Vec::new();
+    match file.read_to_end(&mut bytes) {
+        Ok(_) => Ok(bytes.into()),
+        Err(error) => Err(ArchiveError::Store(format!("{}: {error}", path.display()))),
     }
 }
 

@@ -61,8 +61,10 @@ pub(super) async fn upload(
             progress::advance(&bar, done, bytes);
             let mut part = vec![0; part_bytes.min(bytes - done) as usize];
             file.read_exact(&mut part).await?;
+            // This thread keeps the last reference.
+            let part = Bytes::from(part);
             upload
-                .put_part(part.into())
+                .put_part(part.clone().into())
                 .await
                 .map_err(ArchiveError::from)?;
         }

@@ -4,6 +4,9 @@
 //! Some segments announce a base, which is a snapshot. A timeline is a part of the log without a
 //! break in the source's history. `docs/LAYOUT.md` has the format.
 //!
+//! Each large buffer is freed by the thread that has allocated it. Otherwise mimalloc reuses it so
+//! late that a backup or a restore grows by hundreds of megabytes.
+//!
 //! - `run`, `restore`, `verify`, `prune`: the operations.
 //! - `point`: finds the base and the segments for a time or a revision.
 //! - `catalog`: finds the bases and the restorable periods.

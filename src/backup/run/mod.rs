@@ -212,13 +212,18 @@ impl Backup {
 
     /// Completes `header` and returns its segment.
     async fn encode(&self, header: &mut Header, records: Vec<u8>) -> Result<PutPayload> {
-        let (recipients, mut encoded) = (self.recipients.clone(), Vec::new());
+        let recipients = self.recipients.clone();
+        // Encryption makes incompressible records a little longer.
+        let mut encoded = Vec::with_capacity(records.len() + records.len() / 16);
         let encode = move || {
-            recipients
-                .encode(&records[..], &mut encoded)
-                .map(|()| encoded)
+            (
+                recipients.encode(&records[..], &mut encoded),
+                encoded,
+                records,
+            )
         };
-        let encoded = tokio::task::spawn_blocking(encode).await??;
+        let (result, encoded, _records) = tokio::task::spawn_blocking(encode).await?;
+        result?;
         let lines = Bytes::from(header.seal(&encoded)?);
         Ok(PutPayload::from_iter([lines, encoded.into()]))
     }
