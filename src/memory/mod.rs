@@ -87,8 +87,8 @@ impl Memory {
         ]
     }
 
-    /// Returns whether half of the share for queues is in use. Each stream then queues as little as
-    /// it can.
+    /// Returns whether half of the share for queues is in use. Only fast readers then keep their
+    /// full queues.
     pub(crate) fn is_tight(&self) -> bool {
         self.queues.0.load(Relaxed) >= self.share_bytes / 2
     }
@@ -96,6 +96,12 @@ impl Memory {
     /// Returns whether another large event or response may be queued.
     pub(crate) fn can_queue(&self) -> bool {
         self.queues.0.load(Relaxed) < self.share_bytes
+    }
+
+    /// Returns whether events may be queued for a client that reads them quickly. Such clients can
+    /// exceed the share by a quarter, so that slow ones cannot hold them up.
+    pub(crate) fn has_reserve(&self) -> bool {
+        self.queues.0.load(Relaxed) < self.share_bytes + self.share_bytes / 4
     }
 
     /// Returns whether other clients would gain from the memory that a stalled response holds.

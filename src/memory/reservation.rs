@@ -11,13 +11,13 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 /// A read of up to this size reserves nothing, and so never waits for other reads.
 const SMALL_BYTES: usize = 128 << 10;
 /// The number of bytes that one permit stands for.
 const UNIT_BYTES: usize = 16 << 10;
-/// How long a read waits for memory. Responses that their clients do not read are aborted sooner.
+/// How long a read waits for memory in all. Responses that nobody reads are aborted sooner.
 const WAIT_MAX: Duration = Duration::from_secs(20);
 /// The number of large reads of one connection that may hold memory or wait for it.
 const SLOTS: usize = 8;
@@ -57,8 +57,8 @@ impl Reads {
         bytes.div_ceil(UNIT_BYTES).min(self.units_max)
     }
 
-    /// Waits for `units` in order of arrival, but no longer than [`WAIT_MAX`].
-    async fn acquire(&self, units: usize) -> Option<OwnedSemaphorePermit> {
+    /// Waits for `units` in order of arrival, but no longer than `limit`.
+    async fn acquire(&self, units: usize, limit: Duration) -> Option<OwnedSemaphorePermit> {
         struct Waiter<'a>(&'a AtomicUsize);
         impl Drop for Waiter<'_> {
             fn drop(&mut self) {
@@ -68,7 +68,7 @@ impl Reads {
         self.waiters.fetch_add(1, Relaxed);
         let _waiter = Waiter(&self.waiters);
         let acquiring = self.units.clone().acquire_many_owned(units as u32);
-        timeout(WAIT_MAX, acquiring).await.ok()?.ok()
+        timeout(limit, acquiring).await.ok()?.ok()
     }
 }
 
@@ -95,6 +95,8 @@ pub(crate) struct Reservation {
     own_bytes_max: usize,
     /// The bytes that the read shares with the cache.
     cached_bytes: usize,
+    /// How long the read has waited for memory.
+    waited: Duration,
 }
 
 impl Reservation {
@@ -117,6 +119,7 @@ impl Reservation {
             own_bytes: 0,
             own_bytes_max,
             cached_bytes: 0,
+            waited: Duration::ZERO,
         }
     }
 
@@ -198,7 +201,12 @@ impl Reservation {
         if let (Some(slots), None) = (&self.slots, &self.slot) {
             self.slot = slots.0.clone().acquire_owned().await.ok();
         }
-        let units = memory.reads.acquire(memory.reads.units_of(bytes)).await;
+        let (started, limit) = (Instant::now(), WAIT_MAX.saturating_sub(self.waited));
+        let units = memory
+            .reads
+            .acquire(memory.reads.units_of(bytes), limit)
+            .await;
+        self.waited += started.elapsed();
         self.units = Some(units.ok_or_else(|| memory.reject("reads"))?);
         Ok(())
     }

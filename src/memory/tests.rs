@@ -75,3 +75,19 @@ fn one_connection_leaves_memory_for_the_reads_of_others() {
     drop(reads);
     assert!(is_unused(&memory));
 }
+
+#[tokio::test(start_paused = true)]
+async fn all_waits_of_a_read_share_one_time_limit() {
+    let memory = Memory::new(3 << 20);
+    let mut read = Reservation::new(&memory, None);
+    for expected in [Ok(()), Err(Error::MemoryLimit)] {
+        read.trim();
+        let mut other = Reservation::new(&memory, None);
+        other.add(1 << 20).unwrap();
+        let release = async move {
+            tokio::time::sleep(Duration::from_secs(15)).await;
+            drop(other);
+        };
+        assert_eq!(tokio::join!(read.wait_for(1 << 20), release).0, expected);
+    }
+}

@@ -7,11 +7,12 @@ use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
+use crate::pb::mvccpb::Event;
 use crate::store::Store;
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Faulty, Rates};
 use bytes::{Bytes, BytesMut};
-use futures_util::{StreamExt, poll, stream};
+use futures_util::{Stream, StreamExt, poll, stream};
 use prost::Message;
 use std::future::poll_fn;
 use std::pin::pin;
@@ -66,6 +67,19 @@ fn page(limit: i64) -> RangeRequest {
         limit,
         ..RangeRequest::default()
     }
+}
+
+/// Returns all past and future events of one key.
+fn events(instance: &Instance, number: usize) -> impl Stream<Item = Event> + Unpin {
+    let create = WatchCreateRequest {
+        key: key(number),
+        start_revision: 1,
+        ..WatchCreateRequest::default()
+    };
+    let request_union = Some(RequestUnion::CreateRequest(create));
+    let responses = instance.watch(None, stream::iter([WatchRequest { request_union }]));
+    let events = responses.map(|it| stream::iter(WatchResponse::from(it.unwrap()).events));
+    Box::pin(events.flatten())
 }
 
 fn txn(requests: impl IntoIterator<Item = Request>) -> TxnRequest {
@@ -189,17 +203,7 @@ async fn watcher_of_small_events_catches_up_while_a_large_event_waits_for_memory
         let request = txn([put(key(number), value_bytes)]);
         instance.txn(request).await.unwrap();
     }
-    let watch = |number| {
-        let create = WatchCreateRequest {
-            key: key(number),
-            start_revision: 1,
-            ..WatchCreateRequest::default()
-        };
-        let request_union = Some(RequestUnion::CreateRequest(create));
-        let responses = instance.watch(None, stream::iter([WatchRequest { request_union }]));
-        let events = responses.map(|it| stream::iter(WatchResponse::from(it.unwrap()).events));
-        Box::pin(events.flatten())
-    };
+    let watch = |number| events(&instance, number);
     let full = instance.resources().memory.queue(SHARE_BYTES);
     let (mut large, patience) = (watch(0), Duration::from_secs(5));
     assert!(tokio::time::timeout(patience, large.next()).await.is_err());
@@ -207,5 +211,32 @@ async fn watcher_of_small_events_catches_up_while_a_large_event_waits_for_memory
     assert_eq!(small.await.unwrap(), 3);
     drop(full);
     assert_eq!(large.next().await.unwrap().kv.unwrap().value.len(), 100_000);
+    instance.close().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn tight_memory_goes_to_the_watcher_that_keeps_up() {
+    let (instance, _) = open(0, 0).await;
+    let (mut fast, mut slow) = (events(&instance, 0), events(&instance, 0));
+    let write = async || instance.txn(txn([put(key(0), 100_000)])).await.unwrap();
+    let pause = Duration::from_secs(5);
+    for _ in 0..12 {
+        write().await;
+        assert!(fast.next().await.is_some() && slow.next().await.is_some());
+    }
+    // Only one of the two asks for more during this time.
+    assert!(tokio::time::timeout(pause, fast.next()).await.is_err());
+    let mut used = instance.resources().memory.queue(SHARE_BYTES);
+    for _ in 0..20 {
+        write().await;
+    }
+    assert_eq!(
+        tokio::time::timeout(pause, fast.take(20).count()).await,
+        Ok(20)
+    );
+    used.resize(SHARE_BYTES / 2);
+    assert!(tokio::time::timeout(pause, slow.next()).await.is_err());
+    drop(used);
+    assert_eq!(slow.take(20).count().await, 20);
     instance.close().await;
 }

@@ -43,6 +43,8 @@ pub(super) struct Dispatcher {
     future: BTreeMap<i64, BTreeSet<(StreamId, i64)>>,
     /// Unsynced watchers whose outboxes have space.
     behind: CatchUpQueue,
+    /// Those of them that get whole pages, and go first, although memory is tight.
+    preferred: CatchUpQueue,
     catch_ups: usize,
 }
 
@@ -92,6 +94,7 @@ impl Dispatcher {
             streams: HashMap::new(),
             future: BTreeMap::new(),
             behind: CatchUpQueue::default(),
+            preferred: CatchUpQueue::default(),
             catch_ups: 0,
         }
     }
@@ -130,8 +133,9 @@ impl Dispatcher {
                         watchers,
                         compacted,
                         is_sweep,
+                        is_preferred,
                     } => {
-                        self.behind.is_sweeping &= !is_sweep;
+                        self.queue(is_preferred).is_sweeping &= !is_sweep;
                         self.stepped(watchers, compacted);
                     }
                     Message::StreamClosed(stream) => self.close_stream(stream),
@@ -530,8 +534,9 @@ impl Dispatcher {
         if unsynced.cursor < self.state.compacted && !unsynced.was_synced {
             return self.cancel_as_compacted(&unsynced, self.state.compacted, "");
         }
-        let Some(events) = self.inline_catch_up(&unsynced) else {
-            return self.behind.push(unsynced);
+        let is_preferred = unsynced.outbox.is_preferred();
+        let Some(events) = self.inline_catch_up(&unsynced, self.page_bytes(is_preferred)) else {
+            return self.queue(is_preferred).push(unsynced);
         };
         if !events.is_empty() {
             let watch_ids = Arc::new(vec![unsynced.watch_id]);
@@ -539,7 +544,7 @@ impl Dispatcher {
             if !unsynced.outbox.push_events(watch_ids, delivery) {
                 // An empty outbox refuses events if the server has no memory for them.
                 return match unsynced.outbox.has_drained() {
-                    true => self.behind.push(unsynced),
+                    true => self.queue(is_preferred).push(unsynced),
                     false => self.park_until_drained(unsynced),
                 };
             }
@@ -549,7 +554,7 @@ impl Dispatcher {
 
     /// Returns the events that an unsynced watcher missed, or `None` if there are too many commits,
     /// they are not in memory, or they do not fit one response.
-    fn inline_catch_up(&self, unsynced: &UnsyncedWatcher) -> Option<Vec<Event>> {
+    fn inline_catch_up(&self, unsynced: &UnsyncedWatcher, page_bytes: usize) -> Option<Vec<Event>> {
         let missed = self.recent_since(unsynced.cursor)?;
         let events = missed.clone().map(|commit| commit.events.len());
         if missed.len() > self.limits.attach_commits
@@ -561,14 +566,21 @@ impl Dispatcher {
             .flat_map(|commit| unsynced.selector.pick(&commit.events))
             .collect();
         let bytes: usize = events.iter().map(event_bytes).sum();
-        (bytes <= self.page_bytes()).then_some(events)
+        (bytes <= page_bytes).then_some(events)
     }
 
     /// Returns the size of the events that an unsynced watcher receives at a time.
-    fn page_bytes(&self) -> usize {
-        match self.resources.memory.is_tight() {
+    fn page_bytes(&self, is_preferred: bool) -> usize {
+        match self.resources.memory.is_tight() && !is_preferred {
             true => TIGHT_PAGE_BYTES.min(self.limits.page_bytes),
             false => self.limits.page_bytes,
+        }
+    }
+
+    fn queue(&mut self, is_preferred: bool) -> &mut CatchUpQueue {
+        match is_preferred {
+            true => &mut self.preferred,
+            false => &mut self.behind,
         }
     }
 
@@ -597,8 +609,16 @@ impl Dispatcher {
     fn catch_up(&mut self) {
         while self.catch_ups < CATCH_UPS_AT_ONCE {
             let (newest, page_revisions) = (self.state.revision, self.limits.page_revisions);
-            let page_bytes = self.page_bytes();
-            let Some(cohort) = self.behind.take_cohort(newest, page_revisions, page_bytes) else {
+            // The other watchers keep their sweep, so that they do not starve.
+            let order = [self.behind.is_sweeping, !self.behind.is_sweeping];
+            let next = order.into_iter().find_map(|is_preferred| {
+                let page_bytes = self.page_bytes(is_preferred);
+                let cohort =
+                    self.queue(is_preferred)
+                        .take_cohort(newest, page_revisions, page_bytes)?;
+                Some((cohort, page_bytes, is_preferred))
+            });
+            let Some((cohort, page_bytes, is_preferred)) = next else {
                 return;
             };
             let source = match self.recent_since(cohort.span.from) {
@@ -617,6 +637,7 @@ impl Dispatcher {
             self.catch_ups += 1;
             let threads = match source {
                 Source::Memory(_) => Threads::default(),
+                Source::Store if is_preferred => self.resources.disk.clone(),
                 Source::Store => self.resources.long.clone(),
             };
             let memory = self.resources.memory.clone();
@@ -628,7 +649,8 @@ impl Dispatcher {
                 // and would hold back the watchers that share that read.
                 let starved = watchers.extract_if(.., |(watcher, outcome)| {
                     *outcome == Outcome::OutboxFull
-                        && !memory.can_queue()
+                        && memory.is_tight()
+                        && !watcher.outbox.is_preferred()
                         && watcher.outbox.events() == 0
                 });
                 let starved: Vec<_> = starved.map(|(watcher, _)| watcher).collect();
@@ -636,6 +658,7 @@ impl Dispatcher {
                     watchers,
                     compacted,
                     is_sweep,
+                    is_preferred,
                 });
                 if !starved.is_empty() {
                     tokio::time::sleep(MEMORY_PAUSE).await;

@@ -353,6 +353,7 @@ pub(super) enum Message {
         compacted: Option<i64>,
         /// Whether this was the sweep's read, so that the next one may start.
         is_sweep: bool,
+        is_preferred: bool,
     },
     StreamClosed(StreamId),
     Count(oneshot::Sender<WatcherCounts>),

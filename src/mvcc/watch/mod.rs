@@ -4,7 +4,7 @@
 //! - `dispatch` drains that queue and tracks every watcher's position.
 //! - `previous` reads the previous values that a commit's events lack.
 //! - `selector` and `interval` find the watchers of a key.
-//! - `outbox` is a stream's bounded response queue.
+//! - `outbox` is a stream's bounded response queue, and `reader_speed` rates its client.
 //! - `catchup` and `history` serve unsynced watchers.
 //! - `stream` reads a client's requests and sends it the messages defined in `response`.
 //!
@@ -21,6 +21,7 @@ mod hub;
 mod interval;
 mod outbox;
 mod previous;
+mod reader_speed;
 mod response;
 mod selector;
 mod stream;

@@ -1,5 +1,6 @@
 //! The ordered queue of responses for one watch stream.
 
+use super::reader_speed::{ReaderSpeed, Speed};
 use crate::error::Error;
 use crate::memory::{Memory, Queued};
 use crate::pb::etcdserverpb::{ResponseHeader, WatchResponse};
@@ -94,6 +95,7 @@ struct Inner {
     items: VecDeque<Item>,
     bytes: usize,
     memory: Queued,
+    speed: ReaderSpeed,
     /// Number of queued events, counted once per watcher.
     events: usize,
     /// Whether a writer was refused and is waiting to be notified of free space.
@@ -110,8 +112,14 @@ impl Inner {
     /// Returns whether the server has memory for `bytes` more in this outbox.
     fn has_memory_for(&self, bytes: usize) -> bool {
         let memory = self.memory.memory();
-        let is_alone = self.bytes == 0 && memory.can_queue();
-        self.bytes + bytes <= TIGHT_BYTES || is_alone || !memory.is_tight()
+        if self.bytes + bytes <= TIGHT_BYTES || !memory.is_tight() {
+            return true;
+        }
+        match self.speed.get() {
+            Speed::Slow => false,
+            Speed::Unknown => self.bytes == 0 && memory.can_queue(),
+            Speed::Fast => memory.has_reserve(),
+        }
     }
 }
 
@@ -121,6 +129,7 @@ impl Outbox {
             items: VecDeque::new(),
             bytes: 0,
             memory: memory.queue(0),
+            speed: ReaderSpeed::default(),
             events: 0,
             refused: false,
             end: None,
@@ -217,6 +226,13 @@ impl Outbox {
         !inner.refused
     }
 
+    /// Returns whether memory is tight, but this stream may queue as usual.
+    pub fn is_preferred(&self) -> bool {
+        let inner = self.inner.lock();
+        let memory = inner.memory.memory();
+        memory.is_tight() && memory.has_reserve() && inner.speed.get() == Speed::Fast
+    }
+
     /// Returns the number of queued events, counted once per watcher.
     pub fn events(&self) -> usize {
         self.inner.lock().events
@@ -242,12 +258,14 @@ impl Outbox {
         if let Some(error) = &inner.end {
             return Some(Popped::End(error.clone()));
         }
+        inner.speed.returned();
         let item = inner.items.pop_front()?;
         if let Item::Events {
             watch_ids,
             delivery,
         } = &item
         {
+            inner.speed.took(delivery.bytes);
             let bytes = inner.bytes - delivery.bytes;
             let events = inner.events - watch_ids.len() * delivery.events.len();
             inner.set_sizes(bytes, events);

@@ -432,6 +432,7 @@ pub struct RawSettings {
     /// auto is the limit of the cgroup, or else the machine's memory, and 0 is unlimited. Near the
     /// limit, large reads wait and requests are rejected with RESOURCE_EXHAUSTED. The limit does not
     /// cover the data of --store memory, or the caches of further instances with --instance-from.
+    /// The minimum is 256MiB.
     #[arg(long, value_name = "BYTES", help_heading = "Limits")]
     max_memory: Option<String>,
     /// Read cache size, such as 64MiB [default: 268435456]
@@ -489,7 +490,7 @@ pub struct RawSettings {
     log_level: Option<String>,
     /// Log requests slower than this [default: 300ms]
     ///
-    /// At most a few such warnings are logged per second.
+    /// At most ten such warnings are logged per second.
     #[arg(long, value_name = "DURATION", help_heading = "Logging")]
     warning_unary_request_duration: Option<String>,
     /// Log format [default: console]

@@ -1,0 +1,61 @@
+//! Tells clients that keep up with their events from those that do not (ADR 59).
+
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A client has stalled if it takes this long for one response.
+const STALL: Duration = Duration::from_secs(1);
+/// How long a client counts as slow after a stall, unless it proves to be fast.
+const SLOW_FOR: Duration = Duration::from_secs(60);
+/// A client is fast after this much without a stall. Buffers can take less for a slow client.
+const FAST_RESPONSES: usize = 8;
+const FAST_BYTES: usize = 1 << 20;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Speed {
+    Slow,
+    Unknown,
+    Fast,
+}
+
+/// How promptly the reader of one stream has come back for more.
+#[derive(Debug, Default)]
+pub(super) struct ReaderSpeed {
+    /// When the reader took the response that it is still sending.
+    busy_since: Option<Instant>,
+    stalled_at: Option<Instant>,
+    /// What the reader has taken since its last stall.
+    responses: usize,
+    bytes: usize,
+}
+
+impl ReaderSpeed {
+    /// Notes that the reader has taken a response of `bytes`.
+    pub(super) fn took(&mut self, bytes: usize) {
+        self.busy_since = Some(Instant::now());
+        self.responses = self.responses.saturating_add(1);
+        self.bytes = self.bytes.saturating_add(bytes);
+    }
+
+    /// Notes that the reader asks for the next response.
+    pub(super) fn returned(&mut self) {
+        if self.is_stalled() {
+            (self.stalled_at, self.responses, self.bytes) = (Some(Instant::now()), 0, 0);
+        }
+        self.busy_since = None;
+    }
+
+    fn is_stalled(&self) -> bool {
+        self.busy_since
+            .is_some_and(|since| since.elapsed() >= STALL)
+    }
+
+    pub(super) fn get(&self) -> Speed {
+        match self.stalled_at {
+            _ if self.is_stalled() => Speed::Slow,
+            _ if self.responses >= FAST_RESPONSES && self.bytes >= FAST_BYTES => Speed::Fast,
+            Some(at) if at.elapsed() < SLOW_FOR => Speed::Slow,
+            _ => Speed::Unknown,
+        }
+    }
+}
