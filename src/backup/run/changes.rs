@@ -10,9 +10,12 @@ use crate::pb::mvccpb::{Event, KeyValue};
 use crate::upstream::Upstream;
 use anyhow::{Result, bail};
 use aws_lc_rs::hmac;
+use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::timeout;
 
+/// A batch takes no further revision at this size. One response of etcd can have 1,000 revisions.
+const BATCH_BYTES: usize = 1 << 20;
 /// How long the source may take to send the archive's last revision again.
 const FIRST_EVENT_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -22,8 +25,8 @@ pub(super) struct Changes {
     is_kine: bool,
     /// The last revision that was returned.
     revision: i64,
-    /// Changes that arrived together with the archive's last revision.
-    early: Vec<KeyValue>,
+    /// Changes that have not been returned yet.
+    received: VecDeque<KeyValue>,
 }
 
 impl Changes {
@@ -43,7 +46,7 @@ impl Changes {
             watch: watch.await?,
             is_kine: source.is_kine(),
             revision,
-            early: Vec::new(),
+            received: VecDeque::new(),
         };
         // kine's watches do not report a compaction.
         let read = source.client.request(RangeRequest {
@@ -58,14 +61,13 @@ impl Changes {
         if last.fingerprint.is_some() {
             // An old etcd drops the deletions of the revision at which it compacts.
             let first = timeout(FIRST_EVENT_TIMEOUT, changes.receive()).await;
-            changes.early = first.map_err(|_| Cause::Compacted)??;
-            let known = changes
-                .early
-                .partition_point(|kv| kv.mod_revision <= revision);
+            first.map_err(|_| Cause::Compacted)??;
+            let received = changes.received.make_contiguous();
+            let known = received.partition_point(|kv| kv.mod_revision <= revision);
             if known == 0 {
                 bail!(Cause::Compacted);
             }
-            if fingerprint(recipients, &changes.early[..known]) != last.fingerprint {
+            if fingerprint(recipients, &received[..known]) != last.fingerprint {
                 bail!(Cause::OtherHistory);
             }
         }
@@ -74,37 +76,55 @@ impl Changes {
 
     /// Returns the changes of one or more whole revisions.
     pub(super) async fn next(&mut self) -> Result<Vec<KeyValue>> {
-        let mut changes = std::mem::take(&mut self.early);
-        loop {
-            changes.retain(|kv| kv.mod_revision > self.revision);
-            if !changes.is_empty() {
-                break;
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        while batch.is_empty() {
+            self.receive().await?;
+            while bytes < BATCH_BYTES
+                && let Some(revision) = self.whole_revision()
+            {
+                // An old etcd can skip changes during a compaction.
+                if revision > self.revision + 1 && !self.is_kine {
+                    bail!(Cause::Compacted);
+                }
+                let count = self
+                    .received
+                    .iter()
+                    .take_while(|kv| kv.mod_revision == revision)
+                    .count();
+                let is_new = revision > self.revision;
+                for kv in self.received.drain(..count).filter(|_| is_new) {
+                    bytes += kv.key.len() + kv.value.len();
+                    batch.push(kv);
+                }
+                self.revision = self.revision.max(revision);
             }
-            changes = self.receive().await?;
         }
-        for kv in &changes {
-            // An old etcd can skip changes during a compaction.
-            if kv.mod_revision > self.revision + 1 && !self.is_kine {
-                bail!(Cause::Compacted);
-            }
-            self.revision = kv.mod_revision;
-        }
-        Ok(changes)
+        Ok(batch)
     }
 
-    /// Returns the next response that has changes, with all of its fragments.
-    async fn receive(&mut self) -> Result<Vec<KeyValue>> {
-        let mut changes = Vec::new();
-        while changes.is_empty() || self.watch.is_fragment {
+    /// Returns the first received revision, unless more of its changes may follow.
+    fn whole_revision(&self) -> Option<i64> {
+        let (first, last) = (
+            self.received.front()?.mod_revision,
+            self.received.back()?.mod_revision,
+        );
+        (first != last || !self.watch.is_fragment).then_some(first)
+    }
+
+    /// Waits until a whole revision has been received.
+    async fn receive(&mut self) -> Result<()> {
+        while self.whole_revision().is_none() {
             match self.watch.next().await? {
                 Step::Events(events) => {
-                    changes.extend(events.into_iter().filter_map(|it| self.change(it)))
+                    let changes =
+                        Vec::from_iter(events.into_iter().filter_map(|it| self.change(it)));
+                    self.received.extend(changes);
                 }
                 Step::Reached(_) => {}
                 Step::StartsAt(_) => bail!(Cause::Compacted),
             }
         }
-        Ok(changes)
+        Ok(())
     }
 
     fn change(&self, event: Event) -> Option<KeyValue> {
