@@ -41,6 +41,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save, inspect and restore snapshots')
             [CompletionResult]::new('backup', 'backup', [CompletionResultType]::ParameterValue, 'Back up continuously, and restore any time or revision')
             [CompletionResult]::new('migrate', 'migrate', [CompletionResultType]::ParameterValue, 'Copy a running etcd, kine or kvtool to another backend')
+            [CompletionResult]::new('promote', 'promote', [CompletionResultType]::ParameterValue, 'Make a standby writable, and fence its source')
             [CompletionResult]::new('shard', 'shard', [CompletionResultType]::ParameterValue, 'Shard keys across several kvtool or etcd clusters')
             [CompletionResult]::new('bench', 'bench', [CompletionResultType]::ParameterValue, 'Benchmark a server, alone or against others')
             [CompletionResult]::new('completions', 'completions', [CompletionResultType]::ParameterValue, 'Print a shell completion script')
@@ -98,6 +99,13 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--compact-hash-check-time', '--compact-hash-check-time', [CompletionResultType]::ParameterName, 'How often to look for a compaction to check [default: 1m]')
             [CompletionResult]::new('--initial-corrupt-check', '--initial-corrupt-check', [CompletionResultType]::ParameterName, 'Check for corruption before serving clients [default: false]')
             [CompletionResult]::new('--auto-repair', '--auto-repair', [CompletionResultType]::ParameterName, 'Replace corrupt data with the leader''s [default: true]')
+            [CompletionResult]::new('--follow', '--follow', [CompletionResultType]::ParameterName, 'Be a standby of the etcd, kine or kvtool at these client URLs')
+            [CompletionResult]::new('--follow-proxy', '--follow-proxy', [CompletionResultType]::ParameterName, 'Send writes to the source instead of refusing them [default: false]')
+            [CompletionResult]::new('--follow-cacert', '--follow-cacert', [CompletionResultType]::ParameterName, 'CA bundle for verifying the source''s certificates')
+            [CompletionResult]::new('--follow-cert', '--follow-cert', [CompletionResultType]::ParameterName, 'Client certificate for the source')
+            [CompletionResult]::new('--follow-key', '--follow-key', [CompletionResultType]::ParameterName, 'Private key for --follow-cert')
+            [CompletionResult]::new('--follow-user', '--follow-user', [CompletionResultType]::ParameterName, 'User with the root role on the source')
+            [CompletionResult]::new('--follow-password-file', '--follow-password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --follow-user')
             [CompletionResult]::new('--peer-cert-file', '--peer-cert-file', [CompletionResultType]::ParameterName, 'Certificate for peer connections (PEM)')
             [CompletionResult]::new('--peer-key-file', '--peer-key-file', [CompletionResultType]::ParameterName, 'Private key for --peer-cert-file (PEM)')
             [CompletionResult]::new('--peer-client-cert-file', '--peer-client-cert-file', [CompletionResultType]::ParameterName, 'Certificate for outgoing peer connections (PEM)')
@@ -1028,6 +1036,36 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Check both sides and show what would be copied')
             [CompletionResult]::new('--skip-hash-check', '--skip-hash-check', [CompletionResultType]::ParameterName, 'Do not compare both sides after copying')
             [CompletionResult]::new('--anew', '--anew', [CompletionResultType]::ParameterName, 'Start over if the needed history was compacted')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
+            [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'kvtool;promote' {
+            [CompletionResult]::new('--bump-revision', '--bump-revision', [CompletionResultType]::ParameterName, 'With --force, increase the revision by this amount')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Server endpoints, tried in order')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA bundle for verifying the server certificate')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate file')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Private key file for --cert')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User to authenticate as')
+            [CompletionResult]::new('--password', '--password', [CompletionResultType]::ParameterName, 'Password for --user [default: KVTOOL_PASSWORD]')
+            [CompletionResult]::new('--dial-timeout', '--dial-timeout', [CompletionResultType]::ParameterName, 'Timeout for establishing a connection')
+            [CompletionResult]::new('--command-timeout', '--command-timeout', [CompletionResultType]::ParameterName, 'Timeout for short requests')
+            [CompletionResult]::new('--keepalive-time', '--keepalive-time', [CompletionResultType]::ParameterName, 'Interval between keepalive pings')
+            [CompletionResult]::new('--keepalive-timeout', '--keepalive-timeout', [CompletionResultType]::ParameterName, 'Timeout for the response to a keepalive ping')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Run the checks, but do not switch')
+            [CompletionResult]::new('--abort', '--abort', [CompletionResultType]::ParameterName, 'Undo an unfinished switch, and remove its fence')
+            [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Promote although the source is lost')
+            [CompletionResult]::new('--skip-hash-check', '--skip-hash-check', [CompletionResultType]::ParameterName, 'Do not compare both sides')
+            [CompletionResult]::new('--allow-unfenced', '--allow-unfenced', [CompletionResultType]::ParameterName, 'Switch from a source that cannot be fenced, such as kine')
+            [CompletionResult]::new('--allow-unhealthy', '--allow-unhealthy', [CompletionResultType]::ParameterName, 'Switch although a member of either side is unhealthy')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -2373,6 +2411,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save, inspect and restore snapshots')
             [CompletionResult]::new('backup', 'backup', [CompletionResultType]::ParameterValue, 'Back up continuously, and restore any time or revision')
             [CompletionResult]::new('migrate', 'migrate', [CompletionResultType]::ParameterValue, 'Copy a running etcd, kine or kvtool to another backend')
+            [CompletionResult]::new('promote', 'promote', [CompletionResultType]::ParameterValue, 'Make a standby writable, and fence its source')
             [CompletionResult]::new('shard', 'shard', [CompletionResultType]::ParameterValue, 'Shard keys across several kvtool or etcd clusters')
             [CompletionResult]::new('bench', 'bench', [CompletionResultType]::ParameterValue, 'Benchmark a server, alone or against others')
             [CompletionResult]::new('completions', 'completions', [CompletionResultType]::ParameterValue, 'Print a shell completion script')
@@ -2493,6 +2532,9 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;help;migrate' {
+            break
+        }
+        'kvtool;help;promote' {
             break
         }
         'kvtool;help;shard' {

@@ -53,33 +53,9 @@
 //! These pages show the API that is meant for users. Earlier releases also published kvtool's
 //! internals. Those paths still work, but new programs should not use them.
 
-// Each module imports only modules that are listed below it. Those that are hidden from the
-// documentation are public only because they were released. They are hidden with `cfg_attr`, which
-// keeps the lint `missing_docs` in effect for them.
-//
-// - `fuzz`: the harnesses that the fuzz targets and their quick tests share.
-// - `cli`: the command line: its subcommands and the program entry points.
-// - `bench`: the load generator behind `kvtool bench`.
-// - `source`: reads the keys of a server, snapshot, data directory or instance.
-// - `server`: server settings, startup and shutdown.
-// - `output`: command output as tables, JSON or YAML.
-// - `client`: a gRPC client for kvtool and etcd servers.
-// - `api`: the gRPC services and HTTP endpoints, which only translate requests.
-// - `shard`: one flat key space spread over many etcd keyspaces.
-// - `mvcc`: etcd's revisions, transactions, watches, leases and compaction, on any store.
-// - `memory`: limits the memory that a server spends on its clients.
-// - `audit_log`: appends lines to the audit log.
-// - `retry`: which errors clients retry, how long they pause and when they give up.
-// - `error`: domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
-// - `store`: an ordered byte map with snapshot reads and atomic, conditional writes.
-// - `bolt`: the bbolt file format of etcd's snapshots.
-// - `kubernetes`: decodes the keys and objects that Kubernetes stores.
-// - `input`: reads backups that are compressed, in another encoding or in a pipe.
-// - `pb`: messages, clients and servers generated from `proto/`.
-// - `pem`: reads certificate and key files.
-// - `stats`: counters and histograms.
-// - `units`: parsers for durations, sizes and limits.
-// - `yaml`: reads YAML files as people save them.
+// docs/ARCHITECTURE.md lists the layers. The modules that are hidden from the documentation are
+// public only because they were released. They are hidden with `cfg_attr`, which keeps the lint
+// `missing_docs` in effect for them.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod api;
@@ -108,6 +84,7 @@ mod retry;
 pub mod server;
 pub mod shard;
 mod source;
+mod standby;
 #[cfg_attr(doc, doc(hidden))]
 pub mod stats;
 #[cfg_attr(doc, doc(hidden))]

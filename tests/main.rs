@@ -52,6 +52,7 @@ mod shard;
 mod slow_link;
 mod snapshots;
 mod space;
+mod standby;
 mod support;
 mod tenancy;
 mod tenants;

@@ -160,6 +160,7 @@ pub(crate) async fn run_with(
         let keys = etcd::keys(instance, limits.max_request_bytes);
         let admin = etcd::admin::service(instance, shared_metrics.calls.clone());
         let grpc = grpc(instance, version, &limits, &stopped).add_service(admin);
+        let grpc = grpc.add_service(etcd::admin::standby(instance));
         let grpc = grpc.into_axum_router();
         let receiver = others.apart();
         receiver.begin(instance);

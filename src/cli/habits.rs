@@ -8,22 +8,19 @@
 
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
+use crate::input::password;
 use crate::output::OutputArgs;
 use crate::server::settings::spelling;
 use clap::builder::BoolishValueParser;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, ValueHint, value_parser};
 use std::env;
 use std::ffi::OsString;
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 const PASSWORD: &str = "password";
 const PASSWORD_FILE: &str = "password-file";
 const ETCDCTL_ENV: &str = "etcdctl-env";
 const ETCDCTL_ENV_VARIABLE: &str = "KVTOOL_ETCDCTL_ENV";
-/// The limit on the first line of a password file.
-const PASSWORD_BYTES_MAX: usize = 64 << 10;
 
 /// Adds the aliases and the extra connection flags to `command` and its subcommands.
 pub(super) fn extend(command: Command) -> Command {
@@ -181,7 +178,7 @@ pub(super) fn connection_hint(matches: &ArgMatches) -> Option<String> {
 /// Fails if the file is unreadable or its first line is empty or too long.
 pub(super) fn password(matches: &ArgMatches) -> Result<Option<String>, UsageError> {
     if let Some(path) = value::<PathBuf>(matches, PASSWORD_FILE) {
-        return first_line(path).map(Some).map_err(|error| {
+        return password::read(path).map(Some).map_err(|error| {
             UsageError::new(format!("--{PASSWORD_FILE} {}: {error}", path.display()))
         });
     }
@@ -199,20 +196,6 @@ pub(super) fn with_password(command: Command, password: String) -> Command {
         true => arg.default_value(password),
         false => arg,
     })
-}
-
-fn first_line(path: &Path) -> io::Result<String> {
-    let mut line = String::new();
-    BufReader::new(File::open(path)?.take(PASSWORD_BYTES_MAX as u64 + 1)).read_line(&mut line)?;
-    if line.len() > PASSWORD_BYTES_MAX {
-        let problem = format!("the first line is longer than {PASSWORD_BYTES_MAX} bytes");
-        return Err(io::Error::other(problem));
-    }
-    let line = line.trim_start_matches('\u{feff}');
-    match line.trim_end_matches(['\r', '\n']) {
-        "" => Err(io::Error::other("the first line is empty")),
-        password => Ok(password.to_owned()),
-    }
 }
 
 /// Returns the value of a flag of the innermost subcommand that has it.

@@ -20,7 +20,7 @@ use anyhow::{Context, Result};
 use clap::{Arg, Command, CommandFactory, FromArgMatches, Parser, Subcommand};
 use commands::{
     check, compact, completions, diff, dump, force_new_cluster, inspect, instance, load, member,
-    migrate, serve, shard, snapshot, status, top,
+    migrate, promote, serve, shard, snapshot, status, top,
 };
 use futures_util::future::OptionFuture;
 use std::ffi::{OsStr, OsString};
@@ -51,7 +51,7 @@ const INTERRUPTED_GRACE: Duration = Duration::from_secs(1);
 ///
 /// As in etcdctl, connection flags and -o (or -w) may come before the subcommand.
 #[derive(Debug, Parser)]
-#[command(name = "kvtool", version, propagate_version = true, after_help = exit::EXIT_CODES_HELP)]
+#[command(name = "kvtool", version, long_version = env!("KVTOOL_LONG_VERSION"), propagate_version = true, after_help = exit::EXIT_CODES_HELP)]
 #[cfg_attr(doc, doc(hidden))]
 pub struct Cli {
     #[command(subcommand)]
@@ -77,6 +77,7 @@ enum CliCommand {
     #[cfg(feature = "backup")]
     Backup(commands::backup::BackupArgs),
     Migrate(Box<migrate::MigrateArgs>),
+    Promote(Box<promote::PromoteArgs>),
     Shard(Box<shard::ShardArgs>),
     Bench(bench::BenchArgs),
     Completions(completions::CompletionsArgs),
@@ -150,6 +151,7 @@ pub fn main_for(program: &'static str) -> ExitCode {
         let (command, args) = prepare(command, std::iter::once(program.into()).chain(args()));
         command
             .version(env!("CARGO_PKG_VERSION"))
+            .long_version(env!("KVTOOL_LONG_VERSION"))
             .get_matches_from(args);
     }
     let prefix: [OsString; 2] = ["kvtool".into(), subcommand.into()];
@@ -186,6 +188,7 @@ fn run(Cli { subcommand }: Cli) -> Result<()> {
             #[cfg(feature = "backup")]
             CliCommand::Backup(args) => commands::backup::run(args).await,
             CliCommand::Migrate(args) => migrate::run(*args).await,
+            CliCommand::Promote(args) => promote::run(*args).await,
             CliCommand::Shard(args) => shard::run(*args).await,
             CliCommand::Bench(args) => bench::run(args).await,
             CliCommand::Completions(args) => completions::run(&args),

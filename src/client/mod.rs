@@ -37,6 +37,8 @@ use crate::pb::etcdserverpb::{
     ResponseHeader, StatusRequest,
 };
 use crate::pb::kvtool::admin::v1::clients_client::ClientsClient;
+use crate::pb::kvtool::admin::v1::standby_client::StandbyClient;
+use crate::pb::kvtool::admin::v1::{GetStandbyRequest, StandbyStatus};
 use crate::retry::is_transient;
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -105,6 +107,9 @@ pub struct Client {
     pub auth: AuthClient<Transport>,
     /// kvtool's table of clients.
     pub(crate) clients: ClientsClient<Transport>,
+    /// The status and promotion of a kvtool standby.
+    pub(crate) standby: StandbyClient<Transport>,
+    channel: Channel,
     endpoint: Endpoint,
     command_timeout: Duration,
 }
@@ -130,6 +135,19 @@ impl Client {
         let mut request = Request::new(message);
         request.set_timeout(self.command_timeout);
         request
+    }
+
+    /// Returns the lag and the errors of a standby, or `None` for any other server.
+    pub(crate) async fn standby_status(&self) -> Option<StandbyStatus> {
+        let request = self.request(GetStandbyRequest {});
+        let status = self
+            .standby
+            .clone()
+            .get_standby(request)
+            .await
+            .ok()?
+            .into_inner();
+        (!status.record?.is_promoted()).then_some(status)
     }
 
     /// Returns the TTLs of a lease, and its keys if `keys` is set. A lease that does not exist has
@@ -358,9 +376,18 @@ impl Dialer {
         Ok(Token(Some(token)))
     }
 
-    fn client(&self, channel: Channel, token: Token, endpoint: &Endpoint) -> Client {
-        let channel = InterceptedService::new(channel, token);
+    /// Returns a client on the same connection that has no rights while authentication is enabled.
+    /// It sends an invalid token, because without one the certificate would name a user.
+    pub(crate) fn anonymous(&self, client: &Client) -> Client {
+        let token = Token(Some(MetadataValue::from_static("anonymous")));
+        self.client(client.channel.clone(), token, &client.endpoint)
+    }
+
+    fn client(&self, plain: Channel, token: Token, endpoint: &Endpoint) -> Client {
+        let channel = InterceptedService::new(plain.clone(), token);
         Client {
+            channel: plain,
+            standby: StandbyClient::new(channel.clone()),
             kv: KvClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
             watch: WatchClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
             lease: LeaseClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),

@@ -47,7 +47,6 @@ pub struct RangeWatch {
     /// The first revision not yet received, while the watch does not ask for fragments.
     unfragmented_from: Option<i64>,
     /// Whether more events of the last revision may follow.
-    #[cfg_attr(not(feature = "backup"), allow(dead_code))]
     pub(crate) is_fragment: bool,
     requests: mpsc::Sender<WatchRequest>,
     responses: Streaming<WatchResponse>,

@@ -67,6 +67,27 @@ pub enum Error {
         /// The size limit in bytes.
         max: usize,
     },
+    /// A write was sent to a standby that is not a proxy.
+    #[error("this server is a read-only standby: write to its source, or run `kvtool promote`")]
+    Standby,
+    /// A standby cannot serve a linearizable read.
+    #[error(
+        "this standby cannot confirm that it has all writes of its source: use a serializable \
+         read, or see `kvtool status`"
+    )]
+    StandbyBehind,
+    /// A proxy did not send a request, because it has no connection to its source.
+    #[error("this standby cannot reach its source: see `kvtool status`")]
+    SourceUnreachable,
+    /// A request for a standby was sent to another keyspace.
+    #[error("this server is not a standby: start one with `kvtool serve --follow`")]
+    NotStandby,
+    /// The changes of the source do not continue its copy.
+    #[error(
+        "the copy's history differs from the source's, which may be another cluster or may have \
+         been restored"
+    )]
+    Diverged,
     /// The server has no memory for the request at present.
     #[error("the server is at its memory limit: retry later, or raise --max-memory")]
     MemoryLimit,
@@ -471,6 +492,10 @@ impl Error {
             | Self::InstanceInUse
             | Self::TooManyChanges
             | Self::OlderServer { .. }
+            | Self::Standby
+            | Self::StandbyBehind
+            | Self::NotStandby
+            | Self::Diverged
             | Self::LeaseExists
             | Self::MemberExists
             | Self::OutOfReach
@@ -527,6 +552,7 @@ impl Error {
             | Self::NotDeleted
             | Self::InstanceDeleted
             | Self::InstanceRestored
+            | Self::SourceUnreachable
             | Self::Stopped => Code::Unavailable,
             Self::Relayed { code, .. } => *code,
             Self::WatchCanceled => Code::Cancelled,

@@ -2,6 +2,7 @@
 //!
 //! - `compression`: decodes gzip and zstd.
 //! - `forms`: names the forms that kvtool cannot read.
+//! - `password`: reads a password file.
 //! - `temporary`: a temporary file that leaves free space on its disk.
 //! - `text`: converts the encodings of editors and shells to UTF-8.
 //!
@@ -11,6 +12,7 @@
 
 mod compression;
 pub(crate) mod forms;
+pub(crate) mod password;
 mod temporary;
 mod text;
 

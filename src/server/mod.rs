@@ -140,6 +140,7 @@ async fn serve_until(
         others: opened.others,
         resources: resources.shared.clone(),
         memory_plan: extras.memory,
+        standby: extras.standby,
         host,
     };
     let outcome = serving.run(options, ports.served, ports.node, stop).await;

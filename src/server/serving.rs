@@ -16,6 +16,7 @@ use crate::api::tenant::CertificateTenancy;
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
 use crate::mvcc::{Instance, Options, Resources};
+use crate::standby;
 use crate::store::disk_cache::DiskCache;
 use crate::store::{Store, StoreError};
 use anyhow::{Context, Result, anyhow};
@@ -43,6 +44,7 @@ pub(super) struct Serving<'a> {
     pub others: Option<Arc<PeerHashClient>>,
     pub resources: Resources,
     pub memory_plan: Option<MemoryPlan>,
+    pub standby: Option<standby::Options>,
     pub host: Host<'a>,
 }
 
@@ -60,6 +62,31 @@ impl Serving<'_> {
         let Some(instance) = starting.await? else {
             return Ok(());
         };
+        let following =
+            match standby::start(self.standby.as_ref(), &instance, options.scratch.clone()) {
+                Ok(following) => following,
+                Err(error) => {
+                    instance.close().await;
+                    return Err(error);
+                }
+            };
+        // Requests in flight still need the source while the server shuts down.
+        tokio::select! {
+            served = self.serve(instance, options, limits, ports, node, stop) => served,
+            never = following => match never {},
+        }
+    }
+
+    /// Serves an open keyspace, and closes it afterwards.
+    async fn serve(
+        &self,
+        instance: Instance,
+        options: Options,
+        limits: Limits,
+        ports: Ports,
+        node: Option<shard::Node>,
+        mut stop: impl Future<Output = ()> + Unpin,
+    ) -> Result<()> {
         if let Some(port) = &self.peer_port {
             port.accept_forwarded(&instance);
         }
@@ -132,9 +159,18 @@ impl Serving<'_> {
         mut stop: impl Future<Output = ()> + Unpin,
     ) -> Result<Option<Instance>> {
         let starting = Starting::of(&self.store, &self.settings.instance);
+        let opening = async {
+            if let Some(source) = &self.standby {
+                let name = &self.settings.instance;
+                Box::pin(standby::seed(source, &self.store, name, &options.scratch)).await?;
+            }
+            self.open(options.clone())
+                .await
+                .context("cannot open the keyspace")
+        };
         let instance = tokio::select! {
             // A member may first have to receive a Raft snapshot.
-            opened = extend_start(self.open(options.clone())) => opened.context("cannot open the keyspace")?,
+            opened = extend_start(opening) => opened?,
             never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
             () = &mut stop => return Ok(None),
         };

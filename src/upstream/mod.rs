@@ -1,19 +1,28 @@
-//! The running etcd, kine or kvtool that a migration or a backup reads from.
+//! The running etcd, kine or kvtool that a migration, a backup or a standby reads from.
+//!
+//! - `snapshot` downloads the base of a copy, and `changes` reads the revisions after it.
+//! - `feed` applies those to a `replica`, with the help of `kine`.
+//! - `verify` compares the keys of both sides.
 
+pub(crate) mod changes;
+pub(crate) mod feed;
+mod kine;
+pub(crate) mod replica;
 pub(crate) mod snapshot;
+pub(crate) mod verify;
 
 use crate::bolt::Database;
-use crate::client::kine::{self, Kine};
+use crate::client::kine::{HEALTH_KEY, Kine, least_version, ttl_of};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::{Client, Dialer, LEASES_AT_ONCE, header, is_too_many};
 use crate::mvcc::snapshot::{Lease, Listing, UNKNOWN_LEASE_SECONDS};
 use crate::output::progress;
 use crate::pb::etcdserverpb::{
     AlarmMember, AlarmRequest, AuthStatusRequest, AuthStatusResponse, LeaseLeasesRequest,
-    LeaseStatus, ResponseHeader,
+    LeaseStatus, RangeRequest, ResponseHeader,
 };
 use crate::pb::mvccpb::KeyValue;
-use crate::retry::Backoff;
+use crate::retry::{Backoff, needs_reauthentication};
 use anyhow::{Context, Result, bail};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use indicatif::ProgressBar;
@@ -40,7 +49,11 @@ pub struct Upstream<'a> {
 impl<'a> Upstream<'a> {
     /// Connects to the source. It fails on a learner, which serves snapshots but nothing else.
     pub async fn connect(dialer: &'a Dialer) -> Result<Self> {
-        let mut client = dialer.connect().await?;
+        Self::over(dialer, dialer.connect().await?).await
+    }
+
+    /// Like [`connect`](Self::connect), over a connection that `dialer` has opened.
+    pub async fn over(dialer: &'a Dialer, mut client: Client) -> Result<Self> {
         let mut source = Self {
             dialer,
             cluster: newest(&mut client).await?.cluster_id,
@@ -75,9 +88,21 @@ impl<'a> Upstream<'a> {
         let header = newest(&mut self.client).await?;
         if header.cluster_id != self.cluster {
             let url = self.client.url();
-            bail!("{url} belongs to another cluster than the one being copied: check --endpoints");
+            bail!(
+                "{url} belongs to another cluster than the one being copied: check the endpoints"
+            );
         }
         Ok(header.revision)
+    }
+
+    /// Reads one key at `revision`, which fails if the source has compacted that revision.
+    pub async fn read_at(&self, revision: i64) -> Result<(), Status> {
+        let request = self.client.request(RangeRequest {
+            key: HEALTH_KEY,
+            revision,
+            ..RangeRequest::default()
+        });
+        self.client.kv.clone().range(request).await.map(drop)
     }
 
     /// Starts to read the keys at `revision`.
@@ -135,7 +160,7 @@ impl<'a> Upstream<'a> {
         let bar = progress::counted("listing", "keys");
         while let Some(batch) = self.read(&mut scan, &bar).await? {
             for mut kv in batch {
-                kv.version = kv.version.max(kine::least_version(&kv));
+                kv.version = kv.version.max(least_version(&kv));
                 listing.add(&kv).with_context(|| cannot_save(directory))?;
             }
         }
@@ -146,9 +171,9 @@ impl<'a> Upstream<'a> {
     }
 
     /// Returns the function that gives the TTL of a lease without asking the source.
-    pub fn assumed_ttl(&self) -> fn(i64) -> i64 {
+    fn assumed_ttl(&self) -> fn(i64) -> i64 {
         match self.is_kine() {
-            true => kine::ttl_of,
+            true => ttl_of,
             false => |_| UNKNOWN_LEASE_SECONDS,
         }
     }
@@ -192,11 +217,49 @@ impl<'a> Upstream<'a> {
         });
         asked.buffer_unordered(LEASES_AT_ONCE).try_collect().await
     }
+
+    /// Returns those leases that still exist, as far as the source can tell.
+    pub async fn live_leases(&mut self, ids: &[i64]) -> Result<Vec<Lease>> {
+        if self.is_kine() || ids.is_empty() {
+            return Ok(ids.iter().map(|id| self.assumed_lease(*id)).collect());
+        }
+        let ids = || ids.iter().map(|&id| LeaseStatus { id }).collect();
+        let mut leases = match logged_in(self, async |it| it.leases(ids()).await).await {
+            Err(error) if error.downcast_ref().is_some_and(is_unsupported) => Vec::new(),
+            leases => leases?,
+        };
+        leases.retain(|lease| lease.ttl_seconds > 0);
+        Ok(leases)
+    }
+
+    /// Returns a lease without asking the source.
+    pub fn assumed_lease(&self, id: i64) -> Lease {
+        let ttl_seconds = self.assumed_ttl()(id);
+        Lease {
+            id,
+            ttl_seconds,
+            left_seconds: ttl_seconds,
+        }
+    }
+}
+
+/// Makes a request, and repeats it after a new login if the token is no longer valid.
+pub async fn logged_in<'a, T>(
+    source: &mut Upstream<'a>,
+    request: impl AsyncFn(&mut Upstream<'a>) -> Result<T>,
+) -> Result<T> {
+    match request(source).await {
+        Err(error) if error.downcast_ref().is_some_and(needs_reauthentication) => {
+            source.reconnect().await?;
+            request(source).await
+        }
+        result => result,
+    }
 }
 
 /// Returns a header with the source's current revision and cluster ID.
 async fn newest(client: &mut Client) -> Result<ResponseHeader> {
-    Ok(header(client, kine::HEALTH_KEY).await?)
+    Ok(header(client, HEALTH_KEY).await?)
 }
 
 fn cannot_save(directory: &Path) -> String {

@@ -15,6 +15,7 @@ mod backup;
 mod kubeadm;
 mod node;
 mod shapes;
+mod switch;
 mod toolkit;
 
 use crate::support::client::get;

@@ -2,10 +2,12 @@
 
 use super::{migrate, migrated, serve};
 use crate::snapshots::text;
+use crate::standby;
 use crate::support::client::Client;
 use crate::support::keyspace::{everything, revision};
 use crate::support::server::{Etcd, Program, Server};
-use kvtool::pb::etcdserverpb::{CompactionRequest, PutRequest};
+use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
+use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
 use std::process::Command;
 
@@ -126,4 +128,45 @@ async fn dry_run_predicts_the_next_run_and_changes_nothing() {
     assert!(!done && output.contains("--anew"), "{output}");
     let anew = [&dry_run[..], &["--anew"]].concat();
     assert_eq!(migrated(&endpoint, &anew)["method"], "snapshot");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn copy_of_a_lost_source_has_its_leases_and_users_but_not_its_fence() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let mut source = Server::start(&Program::Kvtool, &directory.path().join("source"), &[]);
+    let mut client = Client::connect(&source.endpoint()).await.expect("a server");
+    let fence = |action: AlarmAction| AlarmRequest {
+        action: action.into(),
+        member_id: 7,
+        alarm: AlarmType::Corrupt.into(),
+    };
+    client
+        .maintenance
+        .alarm(fence(AlarmAction::Activate))
+        .await
+        .expect("an alarm");
+    let copy = directory.path().join("copy");
+    let mut follower = follow(&source.endpoint(), &copy, &[]);
+    client
+        .maintenance
+        .alarm(fence(AlarmAction::Deactivate))
+        .await
+        .expect("no alarm");
+    let alice = AuthUserAddRequest {
+        name: "alice".into(),
+        ..AuthUserAddRequest::default()
+    };
+    client.auth.user_add(alice).await.expect("a user");
+    let lease = standby::grant(&client, 3600).await;
+    standby::put(&client, "leased", lease).await.expect("a put");
+    assert!(follower.wait_for_log("copied revision 2, lag 0 revisions, no writes"));
+    source.kill();
+    follower.terminate();
+
+    let server = serve(&["--data-dir", text(&copy)]);
+    let mut copied = Client::connect(&server.endpoint()).await.expect("a server");
+    assert_eq!(standby::ttl(&copied, lease).await, 3600);
+    let users = copied.auth.user_list(AuthUserListRequest {}).await;
+    assert_eq!(users.expect("a list").get_ref().users, ["alice"]);
+    assert_eq!(put(&mut copied, "new".to_owned()).await, 3);
 }

@@ -139,6 +139,18 @@ fn keyspace_format_4_opens() {
     assert_dump(&server, "34", expected);
 }
 
+/// The sample is a standby whose source is gone. Its second key has a lease of an hour.
+#[test]
+fn keyspace_format_5_opens_and_can_be_promoted() {
+    let directory = unpacked("formats/keyspace-5.tar.gz");
+    let follow = format!("--follow=127.0.0.1:{}", free_port());
+    let server = serve(&[&follow, "--data-dir"], directory.path().join("raft.data"));
+    let promote = ["promote", "--force", "--endpoints", &server.endpoint()];
+    assert!(output(Command::new(KVTOOL).args(promote)).contains("revision 3"));
+    let expected = std::fs::read_to_string(sample("formats/keyspace-5.jsonl")).unwrap();
+    assert_dump(&server, "3", &expected);
+}
+
 /// The sample is a master that is also its only group, and that has two partitions.
 #[test]
 fn released_shard_node_opens_whole() {

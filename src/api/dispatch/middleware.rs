@@ -35,11 +35,12 @@ use tonic::{Code, Status};
 static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
 /// The methods that a learner serves. Ranges must also be serializable, which `etcd/kv.rs` checks
 /// after decoding.
-const SERVED_BY_LEARNERS: [&str; 4] = [
+const SERVED_BY_LEARNERS: [&str; 5] = [
     "/etcdserverpb.KV/Range",
     "/etcdserverpb.Maintenance/Status",
     "/etcdserverpb.Maintenance/Snapshot",
     "/kvtool.admin.v1.Clients/ListClients",
+    "/kvtool.admin.v1.Standby/GetStandby",
 ];
 
 type ResponseResult<B = Body> = Result<Response<B>, Infallible>;

@@ -1,10 +1,14 @@
-//! `kvtool.admin.v1.Clients`, which authenticates its callers as etcd's services do.
+//! The services of `kvtool.admin.v1`, which authenticate their callers as etcd's services do.
 
 use super::authenticate::Authenticator;
 use crate::api::grpc::call_metrics::Calls;
 use crate::mvcc::Instance;
 use crate::pb::kvtool::admin::v1::clients_server::{self, ClientsServer};
-use crate::pb::kvtool::admin::v1::{ListClientsRequest, ListClientsResponse};
+use crate::pb::kvtool::admin::v1::standby_server::{self, StandbyServer};
+use crate::pb::kvtool::admin::v1::{
+    GetStandbyRequest, ListClientsRequest, ListClientsResponse, PromoteRequest, PromoteResponse,
+    StandbyStatus,
+};
 use std::sync::Arc;
 use tonic::{Request, Response, Status, async_trait};
 
@@ -33,5 +37,31 @@ impl clients_server::Clients for Clients {
         instance.check_operator().await?;
         let clients = self.calls.clients.list();
         Ok(Response::new(ListClientsResponse { clients }))
+    }
+}
+
+/// The service that shows and promotes a standby.
+pub(crate) struct Standby(Authenticator);
+
+pub(crate) fn standby(instance: &Instance) -> StandbyServer<Standby> {
+    StandbyServer::new(Standby(Authenticator::new(instance.clone())))
+}
+
+#[async_trait]
+impl standby_server::Standby for Standby {
+    async fn get_standby(
+        &self,
+        request: Request<GetStandbyRequest>,
+    ) -> Result<Response<StandbyStatus>, Status> {
+        let instance = self.0.open(&request).await?;
+        Ok(Response::new(instance.standby_status().await?))
+    }
+
+    async fn promote(
+        &self,
+        request: Request<PromoteRequest>,
+    ) -> Result<Response<PromoteResponse>, Status> {
+        let instance = self.0.open(&request).await?;
+        Ok(Response::new(instance.promote(request.into_inner()).await?))
     }
 }

@@ -11,6 +11,7 @@ mod peers;
 mod process;
 mod resources;
 pub(crate) mod shard;
+mod standby;
 mod tenants;
 pub(crate) mod text;
 
@@ -116,6 +117,7 @@ impl Metrics {
             disk_cache::write(&mut page, cache);
         }
         resources::write(&mut page, instance.resources());
+        standby::write(&mut page, instance.standby_status().await.ok());
         peers::write(&mut page, instance.member_id(), &self.traffic);
         tenants::write(&mut page, tenants);
         self.write_calls(&mut page);

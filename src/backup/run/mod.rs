@@ -28,7 +28,7 @@ use crate::client::scan::KeyRange;
 use crate::error::{Interrupted, UsageError};
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
-use crate::retry::{Backoff, needs_reauthentication};
+use crate::retry::Backoff;
 use crate::upstream::Upstream;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
@@ -237,19 +237,5 @@ async fn check_root_role(source: &mut Upstream<'_>) -> Result<()> {
             Err(status).context("the user of a backup needs the root role")
         }
         _ => Ok(()),
-    }
-}
-
-/// Makes a request, and repeats it after a new login if the token is no longer valid.
-async fn logged_in<'a, T>(
-    source: &mut Upstream<'a>,
-    request: impl AsyncFn(&mut Upstream<'a>) -> Result<T>,
-) -> Result<T> {
-    match request(source).await {
-        Err(error) if error.downcast_ref().is_some_and(needs_reauthentication) => {
-            source.reconnect().await?;
-            request(source).await
-        }
-        result => result,
     }
 }

@@ -1,12 +1,12 @@
 //! Deals with another backup that writes to the same archive.
 
-use super::{Backup, IDLE_INTERVAL, logged_in};
+use super::{Backup, IDLE_INTERVAL};
 use crate::backup::catalog::Catalog;
 use crate::backup::segment::Header;
 use crate::backup::{ArchiveError, Time};
 use crate::error::UsageError;
 use crate::output::progress;
-use crate::upstream::Upstream;
+use crate::upstream::{Upstream, logged_in};
 use anyhow::{Result, bail};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;

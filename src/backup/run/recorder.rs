@@ -2,14 +2,14 @@
 
 use super::changes::{Changes, fingerprint};
 use super::pending::Pending;
-use super::{Backup, IDLE_INTERVAL, Overtaken, logged_in, snapshots, unversioned};
+use super::{Backup, IDLE_INTERVAL, Overtaken, snapshots, unversioned};
 use crate::backup::Time;
 use crate::backup::archive::{LOG, path};
 use crate::backup::prune::prune;
 use crate::backup::segment::{Base, Header, Record};
 use crate::output::progress;
 use crate::retry::Backoff;
-use crate::upstream::Upstream;
+use crate::upstream::{Upstream, logged_in};
 use anyhow::{Result, bail, ensure};
 use std::cell::{Cell, RefCell};
 use std::collections::HashSet;

@@ -1,23 +1,15 @@
 //! Polls what watch events do not carry: leases, users and roles.
 
-use super::logged_in;
 use crate::backup::Time;
 use crate::backup::segment::Record;
-use crate::client::kine;
 use crate::mvcc::snapshot::extension::Auth;
-use crate::pb::etcdserverpb::LeaseStatus;
-use crate::upstream::Upstream;
+use crate::upstream::{Upstream, logged_in};
 use anyhow::Result;
 use std::collections::{BTreeMap, HashSet};
 
 /// Returns the granted TTLs of those leases that still exist.
 pub(super) async fn ttls(source: &mut Upstream<'_>, ids: &[i64]) -> Result<BTreeMap<i64, i64>> {
-    if source.is_kine() || ids.is_empty() {
-        return Ok(ids.iter().map(|id| (*id, kine::ttl_of(*id))).collect());
-    }
-    let ids = || ids.iter().map(|&id| LeaseStatus { id }).collect();
-    let leases = logged_in(source, async |it| it.leases(ids()).await).await?;
-    let leases = leases.into_iter().filter(|lease| lease.ttl_seconds > 0);
+    let leases = source.live_leases(ids).await?.into_iter();
     Ok(leases.map(|lease| (lease.id, lease.ttl_seconds)).collect())
 }
 

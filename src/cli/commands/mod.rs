@@ -16,6 +16,7 @@ pub(crate) mod load;
 pub(crate) mod member;
 pub(crate) mod migrate;
 mod namespace;
+pub(crate) mod promote;
 mod restore_target;
 pub(crate) mod serve;
 pub(crate) mod shard;

@@ -8,7 +8,7 @@ use crate::client::endpoint::ClientArgs;
 use crate::error::{Error, UsageError};
 use crate::input;
 use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
-use crate::mvcc::snapshot::{Bump, Restored, has_copy};
+use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy};
 use crate::output::OutputArgs;
 use crate::pb::mvccpb::KeyValue;
 use crate::server::member;
@@ -31,9 +31,6 @@ use tempfile::NamedTempFile;
 
 /// The read buffer size.
 const CHUNK_BYTES: usize = 1 << 20;
-/// The maximum revision bump: a thousand years at a million writes per second, and still a small
-/// part of the revision range.
-const BUMP_MAX: i64 = i64::MAX >> 8;
 /// How long an interrupted restore may take to remove its partial output.
 pub(super) const REMOVAL_GRACE: Duration = Duration::from_secs(60);
 

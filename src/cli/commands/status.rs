@@ -29,7 +29,8 @@ JSON and YAML fields:
   One record per endpoint:
   endpoint, error (null on success), and on success: member_id and
   cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
-  learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms")]
+  learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
+  Only for a standby: standby, with lag_revisions, lag_seconds, proxy and switching")]
 pub struct StatusArgs {
     /// Exit with code 3 if an endpoint is unhealthy
     ///
@@ -71,6 +72,16 @@ struct EndpointStatus {
     alarms: Vec<String>,
     errors: Vec<String>,
     latency_ms: f64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    standby: Option<Standby>,
+}
+
+#[derive(Debug, Serialize)]
+struct Standby {
+    lag_revisions: i64,
+    lag_seconds: f64,
+    proxy: bool,
+    switching: bool,
 }
 
 pub(crate) async fn run(args: StatusArgs) -> Result<()> {
@@ -162,7 +173,17 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
             }
         }
     };
+    let standby = client.standby_status().await.map(|standby| {
+        status.errors.extend(standby.errors);
+        Standby {
+            lag_revisions: standby.lag_revisions,
+            lag_seconds: standby.lag_ms as f64 / 1e3,
+            proxy: standby.proxy,
+            switching: standby.record.is_some_and(|it| it.is_switching()),
+        }
+    });
     Ok(EndpointStatus {
+        standby,
         member_id: format!("{:x}", header.member_id),
         cluster_id: format!("{:x}", header.cluster_id),
         version: status.version,
@@ -200,7 +221,7 @@ fn draw(rows: &[Row]) -> String {
         ],
         &["DB SIZE", "IN USE", "TERM", "REVISION", "INDEX", "LATENCY"],
     );
-    let mut errors = String::new();
+    let mut notes = String::new();
     for row in rows {
         let of = |cell: fn(&EndpointStatus) -> String| or_dash(row.status.as_ref().map(cell));
         table.add_row([
@@ -216,16 +237,34 @@ fn draw(rows: &[Row]) -> String {
             of(|a| join_or_dash(&a.alarms)),
             of(|a| format!("{:.1} ms", a.latency_ms)),
         ]);
+        if let Some(standby) = row.status.as_ref().and_then(|it| it.standby.as_ref()) {
+            notes += &format!(
+                "\n{}: {} standby, {} revisions and {:.1} s behind its source{}",
+                row.endpoint,
+                if standby.proxy {
+                    "proxy and"
+                } else {
+                    "read-only"
+                },
+                standby.lag_revisions,
+                standby.lag_seconds,
+                if standby.switching {
+                    "; a switch is in progress"
+                } else {
+                    ""
+                },
+            );
+        }
         // Error messages are too long for a column, so they follow the table.
         let own = row.status.iter().flat_map(|response| &response.errors);
         for error in row.error.iter().chain(own) {
-            errors += &match error.contains(&row.endpoint) {
+            notes += &match error.contains(&row.endpoint) {
                 true => format!("\n{error}"),
                 false => format!("\n{}: {error}", row.endpoint),
             };
         }
     }
-    format!("{}\n{errors}", table.draw().trim_end())
+    format!("{}\n{notes}", table.draw().trim_end())
 }
 
 fn role(response: &EndpointStatus) -> &'static str {

@@ -5,7 +5,8 @@ use crate::server::settings::raw::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 14] = [
+const KVTOOL_ONLY: [&str; 15] = [
+    "follow",
     "audit-log",
     "max-memory",
     "auto-repair",

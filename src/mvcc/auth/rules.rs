@@ -127,7 +127,8 @@ impl Rules {
         Ok(rules)
     }
 
-    fn add_record(&mut self, key: &[u8], record: &Bytes) -> Result<()> {
+    /// Adds a record, given its key within the subspace.
+    pub(crate) fn add_record(&mut self, key: &[u8], record: &Bytes) -> Result<()> {
         let corrupt = || Error::CorruptRecord {
             subspace: 'u',
             detail: "the auth record is not a valid user, role or secret",
@@ -373,11 +374,8 @@ impl RulesCache {
     }
 
     fn put(&self, rules: &Arc<Rules>) {
-        let age = |rules: &Rules| (rules.state.revision, rules.state.enabled);
         let mut newest = self.newest.write();
-        // Revisions only increase. Within one revision, the state with authentication enabled is
-        // the later one.
-        if age(&newest) < age(rules) {
+        if rules.state.is_after(newest.state) {
             *newest = rules.clone();
         }
     }

@@ -36,10 +36,15 @@ impl Instance {
         let call = Call::new(self.caller.clone(), request);
         let cost = call.request.cost();
         let response = match self.check(&call, cost) {
-            Ok(()) if self.has_space(cost) => Either::Left(self.inner.sequencer.submit(call)),
+            Ok(()) if self.standby().is_none() && self.has_space(cost) => {
+                Either::Left(self.inner.sequencer.submit(call))
+            }
             // Box the slow path, or its state would enlarge the future of every request.
             checked => Either::Right(Box::pin(async move {
                 checked?;
+                if let Some(response) = self.write_to_source(&call).await? {
+                    return Ok(response);
+                }
                 // Running out of space can raise an alarm, which unauthenticated callers must not
                 // trigger.
                 self.check_known().await?;

@@ -4,7 +4,7 @@ use super::{Inner, Instance, unexpected_response};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Caller, Change, Credentials, Need, Passwords, Rules, has_role};
 use crate::mvcc::keyspace::{AuthState, State};
-use crate::mvcc::write::request::{Request, Response};
+use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::authpb::{Permission, permission::Type};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
@@ -268,6 +268,13 @@ impl Instance {
     async fn submit_change(&self, mut change: Change) -> Result<ResponseHeader> {
         let added_bytes = added_bytes(&change);
         self.check_rate(added_bytes)?;
+        if self.standby().is_some() {
+            // The source needs the password, not its hash.
+            let call = Call::new(self.caller.clone(), Request::Auth(change.clone()));
+            if let Some(Response::Auth(revision)) = self.write_to_source(&call).await? {
+                return Ok(self.header_at(revision));
+            }
+        }
         // As in etcd, users can be added to a full keyspace. Tenants are the exception, or they
         // could grow without limit.
         if self.inner.options.is_tenant && added_bytes > 0 {
@@ -454,6 +461,9 @@ impl Instance {
     async fn newest_rules(&self) -> Result<(ResponseHeader, Arc<Rules>)> {
         self.check_rate(0)?;
         self.check_token()?;
+        if self.proxy().is_some() {
+            self.wait_for_source(false).await?;
+        }
         self.newest_rules_unchecked().await
     }
 

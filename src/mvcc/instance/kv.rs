@@ -35,6 +35,8 @@ enum Admitted {
     Cached(Option<State>),
     /// The store.
     Stored,
+    /// Either, once the standby has caught up with its source.
+    Standby,
 }
 
 /// The state of a read across its attempts.
@@ -74,7 +76,7 @@ impl Instance {
         let admitted = self.admit_read(&request);
         let known = admitted.as_ref().ok().and_then(|admitted| match admitted {
             Admitted::Cached(state) => self.cached_get(&request, state.as_ref()?.auth),
-            Admitted::Stored => None,
+            Admitted::Stored | Admitted::Standby => None,
         });
         match known {
             Some(result) => Either::Left(ready(result)),
@@ -211,7 +213,10 @@ impl Instance {
         self.inner.stats.ranges.add(1);
         self.check_token()?;
         self.check_rate(0)?;
-        Ok(self.source_of(request))
+        Ok(match self.standby() {
+            Some(_) => Admitted::Standby,
+            None => self.source_of(request),
+        })
     }
 
     fn source_of(&self, request: &RangeRequest) -> Admitted {
@@ -227,9 +232,13 @@ impl Instance {
     /// Authorizes an admitted read. Returns its cursor, and the current revision of its source.
     async fn admitted_cursor(
         &self,
-        admitted: Admitted,
+        mut admitted: Admitted,
         request: &RangeRequest,
     ) -> Result<(Cursor<'static>, i64)> {
+        if let Admitted::Standby = admitted {
+            self.wait_for_source(request.serializable).await?;
+            admitted = self.source_of(request);
+        }
         let rules = self.authorize_cached_read(admitted, request).await?;
         self.cursor(request, rules).await
     }
@@ -248,7 +257,7 @@ impl Instance {
                 Some(state) => state,
                 None => return Ok(None),
             },
-            Admitted::Stored => return Ok(None),
+            Admitted::Stored | Admitted::Standby => return Ok(None),
         };
         let rules = state.auth;
         Ok(self.may_read(rules, request)?.then_some(rules))
@@ -398,6 +407,7 @@ impl Instance {
         }
         let resources = &self.inner.resources;
         let mut memory = Reservation::new(&resources.memory, slots);
+        self.wait_for_source(request.serializable).await?;
         memory.wait_for(STREAM_BYTES).await?;
         let admitted = self.source_of(&request);
         let (cursor, newest) = self.admitted_cursor(admitted, &request).await?;
@@ -484,6 +494,7 @@ impl Instance {
         self.check_token()?;
         self.check_rate(0)?;
         let is_serializable = txn::is_serializable(&request);
+        self.wait_for_source(is_serializable).await?;
         let has_revision = txn::max_read_revision(&request) > 0;
         let mut is_cached = publisher.cache.is_enabled();
         if is_serializable {

@@ -84,6 +84,12 @@ impl Instance {
         request: LeaseTimeToLiveRequest,
     ) -> Result<LeaseTimeToLiveResponse> {
         self.check_rate(0)?;
+        // Only the source knows how much time is left.
+        let mut of_source = None;
+        if let Some(source) = self.proxy() {
+            self.wait_for_source(false).await?;
+            of_source = Some(source.lease(request.id).await);
+        }
         let (view, state) = match request.keys {
             true => self.view_of_attachments().await?,
             false => self.view(false).await?,
@@ -101,7 +107,10 @@ impl Instance {
         };
         if let Some(record) = view.get(&layout.lease(request.id)).await? {
             let lease = LeaseRecord::decode(record)?;
-            let left_ms = lease.deadline_ms - self.inner.publisher.lease_clock.now_ms();
+            let left_ms = match lease.is_started() {
+                true => lease.deadline_ms - self.inner.publisher.lease_clock.now_ms(),
+                false => i64::MAX,
+            };
             // A lease that is being revoked over several revisions has a deadline far in the past.
             response.ttl = (left_ms / 1000).min(lease.ttl_seconds).max(-1);
             response.granted_ttl = lease.ttl_seconds;
@@ -111,6 +120,9 @@ impl Instance {
                     rules.check_keys(&self.caller, Need::Read, &response.keys)?;
                 }
             }
+        }
+        if let Some(lease) = self.unless_promoted(of_source).await? {
+            (response.ttl, response.granted_ttl) = (lease.ttl, lease.granted_ttl);
         }
         Ok(response)
     }
@@ -123,6 +135,11 @@ impl Instance {
     /// cannot be read.
     pub async fn lease_leases(&self, _: LeaseLeasesRequest) -> Result<LeaseLeasesResponse> {
         self.check_rate(0)?;
+        let mut of_source = None;
+        if let Some(source) = self.proxy() {
+            self.wait_for_source(false).await?;
+            of_source = Some(source.leases().await);
+        }
         let (view, state) = self.view(false).await?;
         let layout = &self.inner.layout;
         let mut leases = lease::all(&view, layout).await?;
@@ -137,13 +154,17 @@ impl Instance {
             }
         }
         leases.sort_by_key(|(_, lease)| lease.deadline_ms);
+        let own = || leases.iter().map(|&(id, _)| LeaseStatus { id }).collect();
         Ok(LeaseLeasesResponse {
             header: Some(self.header_at(state.revision)),
-            leases: leases
-                .into_iter()
-                .map(|(id, _)| LeaseStatus { id })
-                .collect(),
+            leases: self.unless_promoted(of_source).await?.unwrap_or_else(own),
         })
+    }
+
+    /// Discards a response of a standby's source if the standby has been promoted meanwhile.
+    async fn unless_promoted<T>(&self, response: Option<Result<T>>) -> Result<Option<T>> {
+        let is_stale = response.is_some() && self.read_standby_record().await?.is_promoted();
+        response.filter(|_| !is_stale).transpose()
     }
 
     /// Opens a view in which no large transaction is being written. Attachments have no history, so

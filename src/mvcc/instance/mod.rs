@@ -11,6 +11,7 @@ mod members;
 mod observe;
 pub(crate) mod open;
 mod options;
+pub(crate) mod standby;
 mod start;
 
 pub use maintenance::{InstanceStatus, SnapshotFile};
@@ -85,6 +86,7 @@ struct Inner {
     leadership: state_watch::Receiver<Leadership>,
     registration: Registration,
     sequencer: Handle,
+    standby: Option<standby::Standby>,
     quota: Option<Quota>,
     limits: state_watch::Receiver<TenantLimits>,
     rates: Rates,
@@ -240,7 +242,8 @@ impl Instance {
             async move {
                 // A watcher without a start revision must begin after every revision that its
                 // client has seen. If the store is unavailable, it begins slightly earlier.
-                if let Err(error) = instance.catch_up().await {
+                let copied = instance.wait_for_source(true).await;
+                if let Err(error) = copied.and(instance.catch_up().await) {
                     tracing::debug!(%error, "could not catch up; the watcher may receive events that its client \
                          has already seen");
                 }

@@ -1,6 +1,7 @@
 //! Opens an instance: loads its state, connects its parts and starts its background tasks.
 
 use super::open::{self, Identity};
+use super::standby::Standby;
 use super::{ELECTION_GRACE, Inner, Instance, Options, corruption_check, members, observe};
 use crate::error::{Error, Result};
 use crate::mvcc::Resources;
@@ -9,6 +10,7 @@ use crate::mvcc::cache::Cache;
 use crate::mvcc::cluster::registry::Registration;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{Layout, PeerRecord, clock, lookup, retention};
 use crate::mvcc::maintenance::clock_sync::sync_clock_forever;
 use crate::mvcc::maintenance::compaction::{self, Deletion};
@@ -28,6 +30,7 @@ use crate::mvcc::watch::Hub;
 use crate::mvcc::write::forward::{self, Link};
 use crate::mvcc::write::{queue, sequencer};
 use crate::store::{Consistency, Leadership, Store};
+use futures_util::future::{FutureExt, OptionFuture};
 use std::sync::Arc;
 use tokio::sync::{Semaphore, watch};
 
@@ -46,6 +49,7 @@ struct Loaded {
     publisher: Arc<Publisher>,
     deletion: Deletion,
     overrides: Overrides,
+    standby: Option<StandbyRecord>,
     resources: Resources,
 }
 
@@ -125,6 +129,9 @@ impl Instance {
         if inner.quota.is_some() && inner.store.member().is_some() {
             inner.spawn(instance.clone().watch_space());
         }
+        if inner.standby.is_some() {
+            inner.spawn(instance.clone().track_standby());
+        }
         if let Some(check) = inner.options.audit.clone() {
             inner.spawn(corruption_check::check_forever(instance.clone(), check));
         }
@@ -183,6 +190,7 @@ impl Inner {
             cluster_id: identity.cluster_id,
             member_id: identity.member_id,
             sequencer: sequencer.waiting_for(publisher.last_step.clone()),
+            standby: loaded.standby.map(Standby::new),
             hub: loaded.hub,
             read_index: ReadIndex::new(publisher.clone(), tailer.clone(), stats.clone()),
             tailer,
@@ -222,13 +230,16 @@ impl Inner {
             compactions,
             channels.deletion,
         ));
-        self.spawn(compaction::compact_automatically(
+        let compacting = compaction::compact_automatically(
             job.clone(),
             self.sequencer.clone(),
             self.publisher.clone(),
             options.auto_compaction,
             options.is_tenant,
-        ));
+        );
+        // A standby applies only the compactions of its source.
+        let promoted = OptionFuture::from(self.standby.as_ref().map(Standby::promoted));
+        self.spawn(promoted.then(|_| compacting));
         self.spawn(gc::collect_forever(job.clone(), options.is_tenant));
         self.spawn(observe::count_leaders(
             job.leadership.clone(),
@@ -335,6 +346,7 @@ async fn load(
             failure: None,
         },
         overrides,
+        standby: StandbyRecord::load(&view, layout).await?,
         resources,
     })
 }

@@ -36,6 +36,7 @@ pub(crate) mod partial;
 mod peer;
 mod records;
 pub(crate) mod retention;
+pub(crate) mod standby;
 
 pub use counts::{CountsChunk, CountsRecord};
 pub(crate) use fence::check_format;

@@ -45,6 +45,14 @@ pub struct AuthState {
     pub revision: u64,
 }
 
+impl AuthState {
+    /// Returns whether this state is newer than `other`. Within one revision, the state with
+    /// authentication enabled is the later one.
+    pub(crate) fn is_after(self, other: Self) -> bool {
+        (self.revision, self.enabled) > (other.revision, other.enabled)
+    }
+}
+
 /// A value, or a reference to it. Many of these are held in memory, so the largest variant is boxed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Value {
@@ -541,6 +549,13 @@ impl Default for AuthState {
 }
 
 impl LeaseRecord {
+    /// The `due_ms` of a lease whose TTL has not started. It has no expiry check.
+    pub(crate) const NOT_STARTED: i64 = i64::MIN;
+
+    pub(crate) fn is_started(&self) -> bool {
+        self.due_ms != Self::NOT_STARTED
+    }
+
     /// Encodes the record for subspace `l`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(24);

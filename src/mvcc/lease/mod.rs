@@ -18,7 +18,7 @@
 mod keys;
 mod record;
 
-pub use record::{all, dated, undated};
+pub(crate) use record::{UNKNOWN_LEASE_SECONDS, all, dated, placeholder, undated};
 
 use super::overlay::Overlay;
 use crate::error::{Error, Result};
@@ -93,13 +93,13 @@ pub async fn keep_alive(
     let Some(mut lease) = overlay.lease(request.id).await? else {
         return Ok(response);
     };
-    if lease.deadline_ms <= received_ms {
+    if lease.is_started() && lease.deadline_ms <= received_ms {
         let is_revoked = expire(overlay, due(request.id, &lease), received_ms).await?;
         return is_revoked.then_some(response).ok_or(Error::Timeout);
     }
     lease.deadline_ms = deadline_ms(overlay, lease.ttl_seconds);
-    if lease.deadline_ms < lease.due_ms {
-        // The clock was set back after the check was scheduled.
+    if !lease.is_started() || lease.deadline_ms < lease.due_ms {
+        // The lease has no check yet, or the clock was set back after the check was scheduled.
         reschedule(overlay, request.id, lease);
     } else {
         overlay.set_lease(request.id, Some(lease));
@@ -107,6 +107,15 @@ pub async fn keep_alive(
     overlay.tally.renewed += 1;
     response.ttl = lease.ttl_seconds;
     Ok(response)
+}
+
+/// Starts the full TTL of a copied lease, unless a keep-alive has done so.
+pub async fn start(overlay: &mut Overlay, id: i64) -> Result<()> {
+    if let Some(mut lease) = overlay.lease(id).await?.filter(|it| !it.is_started()) {
+        lease.deadline_ms = deadline_ms(overlay, lease.ttl_seconds);
+        reschedule(overlay, id, lease);
+    }
+    Ok(())
 }
 
 /// Revokes a lease and deletes its keys in one revision. Returns `false` if the lease remains with

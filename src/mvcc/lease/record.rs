@@ -4,8 +4,9 @@ use crate::error::Result;
 use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
 use crate::store::{Direction, PageLimit, View};
 
-/// The `due_ms` of a lease whose TTL has not started. It has no expiry check.
-const NOT_STARTED: i64 = i64::MIN;
+/// The placeholder TTL of a lease until it is fetched from the source.
+pub(crate) const UNKNOWN_LEASE_SECONDS: i64 = 60;
+
 /// Page size for scanning leases.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
@@ -17,8 +18,13 @@ pub fn undated(ttl_seconds: i64, left_seconds: i64) -> LeaseRecord {
     LeaseRecord {
         ttl_seconds,
         deadline_ms: left_seconds.saturating_mul(1000),
-        due_ms: NOT_STARTED,
+        due_ms: LeaseRecord::NOT_STARTED,
     }
+}
+
+/// Returns a standby's lease whose TTL is not known. No other copied lease has a negative time left.
+pub fn placeholder() -> LeaseRecord {
+    undated(UNKNOWN_LEASE_SECONDS, -1)
 }
 
 /// Starts a lease's TTL at `now_ms`. Returns the updated lease and its expiry check, or `None` if
@@ -30,7 +36,7 @@ pub fn dated(id: i64, lease: LeaseRecord, now_ms: i64) -> Option<(LeaseRecord, D
         due_ms: deadline_ms,
         ..lease
     };
-    (lease.due_ms == NOT_STARTED).then(|| (dated, due(id, &dated)))
+    (!lease.is_started()).then(|| (dated, due(id, &dated)))
 }
 
 /// Returns a lease's scheduled expiry check.

@@ -199,7 +199,7 @@ impl Overlay {
                 continue;
             };
             // An expired lease with corrupt keys may have been rescheduled for later.
-            let is_expired = lease.deadline_ms.max(lease.due_ms) <= now_ms;
+            let is_expired = lease.is_started() && lease.deadline_ms.max(lease.due_ms) <= now_ms;
             let is_revoked = is_expired || revoked.contains(id);
             if is_revoked || to_authorize.contains(id) {
                 wanted.push((*id, is_revoked));

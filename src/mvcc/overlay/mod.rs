@@ -32,6 +32,7 @@ use crate::error::{Error, Result};
 use crate::memory::Reservation;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
+use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{BlobRef, Current, KeyTransition, Layout, State, blob};
 use crate::mvcc::stats::Tally;
 use crate::mvcc::watch::{Commit, MissingValues};
@@ -75,6 +76,8 @@ pub struct Overlay {
     pub options: Options,
     /// The memory of a read-only request, which can wait for more. A write cannot.
     pub(crate) memory: Option<Reservation>,
+    /// The record of a standby, once the batch has read it.
+    pub(crate) standby: Option<StandbyRecord>,
     /// The revision of the base.
     base_revision: i64,
     /// Number of changes in the current transaction.
@@ -125,6 +128,7 @@ impl Overlay {
             tally: Tally::default(),
             options: Options::default(),
             memory: None,
+            standby: None,
             written: 0,
             response_bytes: 0,
             keys: Keys::default(),

@@ -10,6 +10,7 @@
 use crate::error::Result;
 use crate::mvcc::auth::new_secret;
 use crate::mvcc::cluster::writer_record;
+use crate::mvcc::keyspace::standby::{self, StandbyRecord};
 use crate::mvcc::keyspace::{
     Layout, LeaseRecord, State, clock, identity, lookup, retention, successor,
 };
@@ -41,6 +42,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     if !identity::awaits_first_open(&view, layout).await? {
         return Ok(());
     }
+    let is_standby = StandbyRecord::load(&view, layout).await?.is_some();
     let begun = State {
         batch: BatchId::NOBODY,
         ..state
@@ -52,8 +54,33 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
             return Ok(());
         }
     }
-    let start = writer_record::start_clock(store, layout, INITIALIZED.sequence, clock::now_ms());
+    let mut initialized = State {
+        batch: INITIALIZED,
+        ..state
+    };
+    if is_standby {
+        initialized = initialized.with_format(standby::FORMAT, INITIALIZED.writer);
+    }
+    let sequence = initialized.batch.sequence;
+    let start = writer_record::start_clock(store, layout, sequence, clock::now_ms());
     let now_ms = start.await?;
+    // The leases of a standby start at its promotion.
+    if !is_standby && !start_leases(store, layout, &begun, now_ms).await? {
+        return Ok(());
+    }
+    let mut last = identity::first_records(store, layout);
+    last.extend(is_standby.then(|| identity::format(layout, standby::FORMAT)));
+    last.push(retention::initial_progress(layout));
+    // Tokens issued by the source cluster must not be valid here.
+    last.push(Op::Set(layout.secret(), new_secret()));
+    last.push(Op::Clear(layout.meta(identity::META_SOURCE)));
+    last.push(Op::Clear(layout.meta(identity::META_BUMPED)));
+    last.push(Op::Set(layout.state(), initialized.encode()));
+    write(store, layout, &begun, last).await.map(drop)
+}
+
+/// Gives each lease its deadline. Returns `false` if the state record no longer equals `begun`.
+async fn start_leases(store: &Store, layout: &Layout, begun: &State, now_ms: i64) -> Result<bool> {
     let (mut from, end) = layout.subspace(b'l');
     loop {
         let view = store.view(Consistency::Linearizable).await?;
@@ -67,26 +94,14 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
                 dated.push(Op::Set(layout.due(due), Default::default()));
             }
         }
-        if !dated.is_empty() && !write(store, layout, &begun, dated).await? {
-            return Ok(());
+        if !dated.is_empty() && !write(store, layout, begun, dated).await? {
+            return Ok(false);
         }
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),
-            _ => break,
+            _ => return Ok(true),
         }
     }
-    let mut last = identity::first_records(store, layout);
-    last.push(retention::initial_progress(layout));
-    // Tokens issued by the source cluster must not be valid here.
-    last.push(Op::Set(layout.secret(), new_secret()));
-    last.push(Op::Clear(layout.meta(identity::META_SOURCE)));
-    last.push(Op::Clear(layout.meta(identity::META_BUMPED)));
-    let initialized = State {
-        batch: INITIALIZED,
-        ..state
-    };
-    last.push(Op::Set(layout.state(), initialized.encode()));
-    write(store, layout, &begun, last).await.map(drop)
 }
 
 /// Applies `ops` if the state record equals `state`. Returns `false` on a conflict or an unknown

@@ -11,25 +11,24 @@ use super::loader::KeyspaceLoader;
 use super::restore::{check_key, check_roles, rules};
 use crate::bolt::Database;
 use crate::error::{Error, Result};
+use crate::mvcc::keyspace::standby::{self, StandbyRecord};
 use crate::mvcc::keyspace::{Current, Layout, Revision, State, identity, lookup};
-use crate::mvcc::lease;
+use crate::mvcc::lease::{self, UNKNOWN_LEASE_SECONDS};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::tenant::limits::Overrides;
 use crate::mvcc::write::apply::alarm;
-use crate::pb::etcdserverpb::AlarmMember;
+use crate::pb::etcdserverpb::{AlarmMember, AlarmType};
 use crate::pb::mvccpb::Event;
 use crate::pb::mvccpb::event::EventType;
 use crate::store::{Consistency, Op, Store, StoreError, View};
 use bytes::Bytes;
+use prost::Message;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Number of keys whose live versions are read at once. Each value may be 64 KiB.
 const KEYS_AT_ONCE: usize = 256;
-
-/// The placeholder TTL of a lease until it is fetched from the source.
-pub(crate) const UNKNOWN_LEASE_SECONDS: i64 = 60;
 
 /// A running restore writes at least this often.
 const RESTORE_ACTIVITY_WINDOW: Duration = Duration::from_secs(10);
@@ -107,6 +106,7 @@ impl<'a> Mirror<'a> {
         let key = layout.meta(identity::META_SOURCE);
         let source = Bytes::copy_from_slice(&source.to_be_bytes());
         let leases = lease::all(&view, layout).await?;
+        let alarms = alarm::decode(view.get(&layout.meta(alarm::META)).await?)?;
         let mut mirror = Self {
             store,
             layout,
@@ -115,7 +115,7 @@ impl<'a> Mirror<'a> {
             leases: leases.into_iter().map(|(id, _)| id).collect(),
         };
         mirror.loader.set(key, source).await?;
-        mirror.end(state.revision).await?;
+        mirror.set_alarms(&alarms).await?;
         Ok(mirror)
     }
 
@@ -171,30 +171,11 @@ impl<'a> Mirror<'a> {
     /// Fails if the key differs, which means that the histories have diverged, or if the store
     /// cannot be read.
     pub async fn check(&self, event: Event) -> Result<()> {
-        self.check_all(vec![event]).await
-    }
-
-    /// Like [`check`](Self::check) for each event, with far fewer reads of the store.
-    pub(crate) async fn check_all(&self, events: Vec<Event>) -> Result<()> {
-        for events in events.chunks(KEYS_AT_ONCE) {
-            let (view, _) =
-                lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
-            let key = |event: &Event| Some(event.kv.as_ref()?.key.clone());
-            let keys: Option<Vec<_>> = events.iter().map(key).collect();
-            let keys = keys.ok_or(corrupt_file("event without a key"))?;
-            let currents = lookup::currents(&view, self.layout, &keys).await?;
-            for (event, current) in events.iter().zip(currents) {
-                self.compare(&view, event.clone(), current).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Compares an event with its key's live version.
-    async fn compare(&self, view: &View, event: Event, current: Option<Current>) -> Result<()> {
         let Event { r#type, kv, .. } = event;
         let kv = kv.ok_or(corrupt_file("event without a key"))?;
-        let found = match current {
+        let view = &self.store.view(Consistency::Linearizable).await?;
+        let current = view.get(&self.layout.current(&kv.key)).await?;
+        let found = match current.map(Current::decode).transpose()? {
             Some(current) => {
                 let value = lookup::value(view, self.layout, &current.value).await?;
                 Some(current.to_key_value(kv.key.clone(), value))
@@ -204,11 +185,7 @@ impl<'a> Mirror<'a> {
         let expected = (r#type != EventType::Delete as i32).then_some(kv);
         match found == expected {
             true => Ok(()),
-            false => Err(refused(
-                "the copy's history differs from the source's, which may be another cluster \
-                 or may have been restored: start again with a new data directory or another \
-                 --instance",
-            )),
+            false => Err(Error::Diverged),
         }
     }
 
@@ -286,8 +263,8 @@ impl<'a> Mirror<'a> {
         Ok(())
     }
 
-    /// Replaces all leases and alarms. They are set separately because watch events do not carry
-    /// them.
+    /// Replaces all leases and alarms, which watch events do not carry. A CORRUPT alarm is left
+    /// out, because it describes a member of the source.
     ///
     /// # Errors
     ///
@@ -299,14 +276,34 @@ impl<'a> Mirror<'a> {
             self.loader.add(Op::Clear(self.layout.lease(*id))).await?;
             self.end_if_full().await?;
         }
+        self.set_leases(leases).await?;
+        self.set_alarms(alarms).await
+    }
+
+    /// Turns the copy into a standby, which a server can open without ending the copying.
+    pub(crate) async fn make_standby(mut self, record: StandbyRecord) -> Result<()> {
+        let key = self.layout.meta(standby::META);
+        self.loader.set(key, record.encode_to_vec().into()).await?;
+        self.set_alarms(&[]).await
+    }
+
+    /// Replaces the alarms, and commits the pending operations.
+    async fn set_alarms(&mut self, alarms: &[AlarmMember]) -> Result<()> {
+        let mut alarms = alarms.to_vec();
+        alarms.retain(|alarm| alarm.alarm() != AlarmType::Corrupt);
+        let key = self.layout.meta(alarm::META);
+        self.loader.set(key, alarm::encode(&alarms)).await?;
+        alarm::set_flags(&mut self.state, &alarms);
+        self.end(self.state.revision).await
+    }
+
+    /// Adds leases, which are committed with the next changes at the latest.
+    pub(crate) async fn set_leases(&mut self, leases: &[Lease]) -> Result<()> {
         for lease in leases {
             self.set_lease(*lease).await?;
             self.end_if_full().await?;
         }
-        let alarm = self.layout.meta(alarm::META);
-        self.loader.set(alarm, alarm::encode(alarms)).await?;
-        alarm::set_flags(&mut self.state, alarms);
-        self.end(self.state.revision).await
+        Ok(())
     }
 
     async fn set_lease(&mut self, lease: Lease) -> Result<()> {

@@ -14,11 +14,12 @@ pub(crate) mod reader;
 mod restore;
 mod save;
 
+pub(crate) use super::lease::UNKNOWN_LEASE_SECONDS;
 pub use first_open::initialize_restored;
 pub(crate) use listing::Listing;
+pub(crate) use mirror::copied_revision;
 pub use mirror::{Lease, Mirror, has_copy};
-pub(crate) use mirror::{UNKNOWN_LEASE_SECONDS, copied_revision};
-pub(crate) use restore::restore_with_progress;
+pub(crate) use restore::{BUMP_MAX, check_key, read_rules, restore_with_progress};
 pub use restore::{Bump, Restored, restore};
 pub use save::{SnapshotMeta, SpaceCheckedFile, save};
 

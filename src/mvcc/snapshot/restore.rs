@@ -4,6 +4,7 @@ use super::loader::KeyspaceLoader;
 use super::*;
 use crate::bolt::Database;
 use crate::error::Result;
+use crate::mvcc::auth::Rules;
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};
 use crate::mvcc::lease;
 use crate::mvcc::tenant::limits;
@@ -18,6 +19,9 @@ use tokio::sync::mpsc;
 
 /// Bytes of records read from the file at a time. The next chunk is read while one is being stored.
 const CHUNK_BYTES: usize = 1 << 20;
+/// The maximum revision bump: a thousand years at a million writes per second, and still a small
+/// part of the revision range.
+pub(crate) const BUMP_MAX: i64 = i64::MAX >> 8;
 /// How much of an oversized key is shown in the error.
 const KEY_SHOWN_BYTES: usize = 60;
 
@@ -176,6 +180,36 @@ pub async fn rules(
     layout: &Layout,
     database: &Arc<Database>,
 ) -> Result<AuthState> {
+    for (bucket, first) in [
+        (bucket::AUTH_ROLES, layout.role("")),
+        (bucket::AUTH_USERS, layout.user("")),
+    ] {
+        let mut rules = read(database, bucket);
+        while let Some((name, value)) = rules.next().await? {
+            let mut key = BytesMut::from(&first[..]);
+            key.put_slice(&name);
+            loader.set(key.freeze(), value).await?;
+        }
+    }
+    auth_state(database).await
+}
+
+/// Returns the users and roles of a file, for a store whose values may have `value_bytes_max`.
+pub(crate) async fn read_rules(database: &Arc<Database>, value_bytes_max: usize) -> Result<Rules> {
+    check_roles(database, value_bytes_max)?;
+    let mut rules = Rules::default();
+    rules.state = auth_state(database).await?;
+    for (bucket, kind) in [(bucket::AUTH_ROLES, b"r"), (bucket::AUTH_USERS, b"u")] {
+        let mut records = read(database, bucket);
+        while let Some((name, record)) = records.next().await? {
+            rules.add_record(&[kind, &name[..]].concat(), &record)?;
+        }
+    }
+    rules.rebuild_access();
+    Ok(rules)
+}
+
+async fn auth_state(database: &Arc<Database>) -> Result<AuthState> {
     let mut auth = AuthState::default();
     let mut settings = read(database, bucket::AUTH);
     while let Some((key, value)) = settings.next().await? {
@@ -186,17 +220,6 @@ pub async fn rules(
                 .first_chunk()
                 .ok_or(corrupt_file("invalid auth revision"))?;
             auth.revision = u64::from_be_bytes(*revision);
-        }
-    }
-    for (bucket, first) in [
-        (bucket::AUTH_ROLES, layout.role("")),
-        (bucket::AUTH_USERS, layout.user("")),
-    ] {
-        let mut rules = read(database, bucket);
-        while let Some((name, value)) = rules.next().await? {
-            let mut key = BytesMut::from(&first[..]);
-            key.put_slice(&name);
-            loader.set(key.freeze(), value).await?;
         }
     }
     Ok(auth)

@@ -183,18 +183,19 @@ impl Dispatcher {
         for commit in commits {
             self.deliver(Arc::new(commit));
         }
-        self.skip_to(state.revision);
+        self.skip_to(&state);
         self.state = state;
     }
 
-    /// Advances past commits up to `revision` that were not published to the hub. Live watchers
+    /// Advances past commits up to `state` that were not published to the hub. Live watchers
     /// become unsynced and read them from the store.
-    fn skip_to(&mut self, revision: i64) {
+    fn skip_to(&mut self, state: &State) {
+        let revision = state.revision;
         if revision <= self.state.revision {
             return;
         }
         let missed = self.state.revision + 1;
-        self.state.revision = revision;
+        self.state = *state;
         self.recent.clear();
         self.recent_bytes = 0;
         let mut left = Vec::new();
@@ -211,7 +212,10 @@ impl Dispatcher {
         self.live = Groups::default();
         self.future = self.future.split_off(&(revision + 1));
         for (stream, watch_id, from) in left {
-            self.fall_behind(stream, watch_id, from, true);
+            // After a revision bump, a watcher that was waiting for a later revision has seen a
+            // history that was lost.
+            let was_synced = from == missed || from >= state.compacted;
+            self.fall_behind(stream, watch_id, from, was_synced);
         }
     }
 

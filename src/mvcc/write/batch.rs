@@ -93,9 +93,13 @@ impl Evaluation {
                 && pending.mode == Mode::OneBatch
                 && matches!(request, Request::Txn(_) | Request::Delete(_))
                 && !request.collect_reads(&mut Vec::new(), &mut Vec::new());
-            let response = match is_skipped {
-                true => Err(Error::Timeout),
-                false => pending.call.evaluate(&mut self.overlay).await,
+            let response = match &pending.update {
+                _ if is_skipped => Err(Error::Timeout),
+                Some(update) => {
+                    let applied = Box::pin(update.apply(&mut self.overlay)).await;
+                    applied.map(|()| Response::LeaseExpire(false))
+                }
+                None => pending.call.evaluate(&mut self.overlay).await,
             };
             match response {
                 Err(error) if aborts_evaluation(&error) => return Err(error),
@@ -125,7 +129,10 @@ impl Evaluation {
             && let Some(next) = waiting.get(prefetched)
         {
             let (call, known) = (&next.call, leases.len());
-            call.request.collect_reads(&mut keys, &mut leases);
+            match &next.update {
+                Some(update) => update.collect_reads(&mut keys, &mut leases),
+                None => _ = call.request.collect_reads(&mut keys, &mut leases),
+            }
             self.overlay.options.wants_values |= call.request.reads_values();
             // A caller without the root role needs permission for every key attached to the
             // leases in its request.

@@ -5,6 +5,7 @@
 //! in a bounded backlog. Beyond these limits requests are rejected, except for lease keep-alives,
 //! which wait.
 
+use super::apply::standby::Update;
 use super::forward::{self, ForwardOutcome, NewestSeen};
 use super::request::{Call, Request, Response};
 use crate::error::{Error, Result};
@@ -45,6 +46,9 @@ pub struct Pending {
     pub staged: Vec<Staged>,
     /// How the request's changes are committed.
     pub mode: Mode,
+    /// A standby's write, which is executed in place of the call. It is no [`Request`], because
+    /// programs can match on that enum.
+    pub(crate) update: Option<Box<Update>>,
     reply: oneshot::Sender<Outcome>,
     bytes: OwnedSemaphorePermit,
     /// The request's queue slot, held until the sequencer dequeues it.
@@ -273,6 +277,32 @@ impl Handle {
             }
             outcome
         }
+    }
+
+    /// Queues the writes of a standby together, and waits for them. The caller limits their size.
+    pub(crate) async fn update(&self, updates: Vec<Update>) -> Result<()> {
+        let mut outcomes = Vec::with_capacity(updates.len());
+        for update in updates {
+            let (call, (reply, outcome)) = (Call::no_op(), oneshot::channel());
+            let pending = Pending {
+                bytes: self.try_permit(&call).map_err(|_| Error::TooManyRequests)?,
+                call,
+                staged: Vec::new(),
+                mode: Mode::OneBatch,
+                update: Some(Box::new(update)),
+                reply,
+                slot: None,
+            };
+            self.queue.try_send(pending).map_err(|_| Error::Stopped)?;
+            outcomes.push(outcome);
+        }
+        for outcome in outcomes {
+            match outcome.await.map_err(|_| Error::Stopped)? {
+                Outcome::Completed(response) => response?,
+                Outcome::Redirected(..) => return Err(Error::NotLeader),
+            };
+        }
+        Ok(())
     }
 
     /// Queues the request immediately if there is capacity and it has no values to stage.
@@ -545,6 +575,7 @@ impl Handle {
             call,
             staged,
             mode: Mode::OneBatch,
+            update: None,
             reply,
             bytes,
             slot: Some(slot),

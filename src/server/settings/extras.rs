@@ -3,6 +3,7 @@
 
 use super::disk_cache::disk_cache;
 use super::memory::MemoryPlan;
+use super::standby::standby;
 use super::{Layers, Settings, parse};
 use crate::error::UsageError;
 use crate::store::disk_cache;
@@ -18,6 +19,8 @@ pub(crate) struct Extras {
     pub(crate) memory: Option<MemoryPlan>,
     /// The file of the audit log, if the server has one.
     pub(crate) audit_log: Option<PathBuf>,
+    /// The source, if the server is a standby.
+    pub(crate) standby: Option<crate::standby::Options>,
 }
 
 impl Extras {
@@ -28,6 +31,7 @@ impl Extras {
             memory: MemoryPlan::of(layers, settings, cache.as_ref())?,
             audit_log: (!audit_log.is_empty()).then(|| audit_log.into()),
             cache,
+            standby: standby(layers, settings)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })
     }

@@ -12,6 +12,7 @@ pub(crate) mod memory;
 pub(crate) mod raw;
 pub(crate) mod shard;
 pub(crate) mod spelling;
+mod standby;
 mod tls;
 mod tokens;
 mod values;

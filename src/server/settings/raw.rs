@@ -324,6 +324,42 @@ pub struct RawSettings {
         help_heading = "Corruption checks"
     )]
     auto_repair: Option<String>,
+
+    /// Be a standby of the etcd, kine or kvtool at these client URLs
+    ///
+    /// The server copies the source with its revisions, leases, users and roles. It serves reads and
+    /// watches, and refuses writes until `kvtool promote`. Every member needs this setting from its
+    /// first start. After the promotion it has no effect.
+    #[arg(long, value_name = "URL,...", help_heading = "Standby")]
+    follow: Option<String>,
+    /// Send writes to the source instead of refusing them [default: false]
+    ///
+    /// Clients can then use either side. Each client keeps the rights that it has on the source.
+    #[arg(
+        long,
+        value_name = "BOOL",
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "true",
+        value_parser = ["true", "false"],
+        help_heading = "Standby"
+    )]
+    follow_proxy: Option<String>,
+    /// CA bundle for verifying the source's certificates
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Standby")]
+    follow_cacert: Option<String>,
+    /// Client certificate for the source
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Standby")]
+    follow_cert: Option<String>,
+    /// Private key for --follow-cert
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Standby")]
+    follow_key: Option<String>,
+    /// User with the root role on the source
+    #[arg(long, value_name = "NAME", help_heading = "Standby")]
+    follow_user: Option<String>,
+    /// File whose first line is the password for --follow-user
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Standby")]
+    follow_password_file: Option<String>,
     /// Certificate for peer connections (PEM)
     ///
     /// Used for both incoming and outgoing connections, unless --peer-client-cert-file is set.
@@ -607,6 +643,13 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("compact-hash-check-time", "1m"),
     ("initial-corrupt-check", "false"),
     ("auto-repair", "true"),
+    ("follow", ""),
+    ("follow-proxy", "false"),
+    ("follow-cacert", ""),
+    ("follow-cert", ""),
+    ("follow-key", ""),
+    ("follow-user", ""),
+    ("follow-password-file", ""),
     ("peer-cert-file", ""),
     ("peer-key-file", ""),
     ("peer-client-cert-file", ""),

@@ -1,7 +1,7 @@
 //! `migrate --follow`: keeps the copy caught up until the cut-over.
 
-use super::feed::{Feed, WatchFailed, check_not_ahead};
-use super::unversioned::copy_leases;
+use super::catch_up::advance;
+use super::unversioned::{copy_leases, copy_users};
 use crate::cli::commands::restore_target::Target;
 use crate::client::ConnectError;
 use crate::client::errors::error_message;
@@ -11,6 +11,8 @@ use crate::output::progress;
 use crate::retry::{Backoff, may_succeed_later};
 use crate::server::signals::{Signals, hangup};
 use crate::upstream::Upstream;
+use crate::upstream::changes::WatchFailed;
+use crate::upstream::feed::{Feed, check_not_ahead};
 use anyhow::Result;
 use futures_util::future::OptionFuture;
 use indicatif::ProgressBar;
@@ -27,6 +29,8 @@ const LONG_CATCH_UP: Duration = Duration::from_secs(1);
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 /// How often leases are copied. Otherwise the copy would keep every lease that it has ever seen.
 const LEASE_INTERVAL: Duration = Duration::from_secs(300);
+/// How often the source is asked whether its users or roles have changed.
+const USER_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Decides when to stop following.
 #[derive(Debug, Default)]
@@ -115,13 +119,17 @@ async fn stay_caught_up(
     cut_over: &CutOver,
     lag: &mut LagLine,
 ) -> Result<()> {
-    let mut feed = Feed::open(source, mirror).await?;
+    let mut feed = Feed::open(source, mirror.revision()).await?;
     let (mut newest, mut written_at) = (0, Instant::now());
-    let mut leases_at = Instant::now();
+    let (mut leases_at, mut users_at) = (Instant::now(), Instant::now());
     while !cut_over.is_signalled() {
         if leases_at.elapsed() > LEASE_INTERVAL {
             copy_leases(source, mirror).await?;
             leases_at = Instant::now();
+        }
+        if users_at.elapsed() > USER_INTERVAL {
+            copy_users(source, target, mirror, true).await?;
+            users_at = Instant::now();
         }
         let asked_at = Instant::now();
         let wanted = source.revision().await?;
@@ -140,7 +148,7 @@ async fn stay_caught_up(
                 lag.show(has, wanted, Duration::ZERO);
             }
         };
-        feed.advance(source, target, mirror, wanted, show).await?;
+        advance(&mut feed, source, target, mirror, wanted, show).await?;
         sleep(POLL).await;
     }
     Ok(())

@@ -1,13 +1,11 @@
 //! `kvtool migrate`: copies the keyspace of a running server to another backend.
 //!
-//! - `kine` applies the events of kine.
-//! - `feed` applies watch events to the copy, and `follow` does so until the cut-over.
+//! - `catch_up` applies the source's changes to the copy, and `follow` does so until the cut-over.
 //! - `unversioned` copies leases, alarms, users and roles.
 //! - `verify` compares both sides, and `plan` is the dry run.
 
-mod feed;
+mod catch_up;
 mod follow;
-mod kine;
 mod plan;
 mod unversioned;
 mod verify;
@@ -24,10 +22,11 @@ use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy};
 use crate::output::{OutputArgs, progress};
 use crate::server::takeover::check_space_in;
+use crate::upstream::changes::HistoryGone;
 use crate::upstream::{Snapshot, Upstream};
 use anyhow::{Context, Result, bail};
+use catch_up::{catch_up, with_remedy};
 use clap::Args;
-use feed::{HistoryGone, catch_up};
 use follow::{CutOver, follow};
 use serde::Serialize;
 use std::cell::Cell;
@@ -45,7 +44,7 @@ const RESTARTS_MAX: usize = 3;
 ///
 /// To migrate, start it with --follow under normal load. When the lag is small, stop all writers,
 /// press Ctrl-C, and start a server on the target. Once a server has opened the target, nothing
-/// more can be copied to it.
+/// more can be copied to it. To switch without stopping the writers, see `kvtool promote`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -130,7 +129,9 @@ pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     let mut source = Upstream::connect(&dialer).await?;
     if args.dry_run {
         return interruptible(async {
-            let plan = plan::make(&mut source, backend, instance, args.anew).await?;
+            let plan = plan::make(&mut source, backend, instance, args.anew)
+                .await
+                .map_err(with_remedy)?;
             args.output.print(&plan, plan::draw)
         })
         .await;
@@ -163,7 +164,7 @@ pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
         copied = copying => copied,
     };
     let closed = target.close(is_complete.get()).await;
-    let report = copied?;
+    let report = copied.map_err(with_remedy)?;
     closed?;
     args.output.print(&report, draw)?;
     if args.follow && report.source_revision > report.revision {
@@ -263,6 +264,11 @@ impl Migration<'_> {
             warnings.push(format!(
                 "the source cannot list its leases, so each has a TTL of {UNKNOWN_LEASE_SECONDS} s"
             ));
+        }
+        if leases.is_corrupt {
+            let text = "the source has a CORRUPT alarm, which was not copied: unless the alarm is a \
+                        fence, make sure that --endpoints names a member with intact data";
+            warnings.push(text.to_owned());
         }
         if source.range == KeyRange::prefix(b"/") {
             warnings.push(ONLY_SLASH_KEYS.to_owned());

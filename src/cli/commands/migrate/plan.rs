@@ -1,6 +1,5 @@
 //! `migrate --dry-run`: checks both sides and describes what a run would copy.
 
-use super::feed::{HistoryGone, check_not_ahead};
 use crate::cli::commands::restore_target::Target;
 use crate::client::{is_compacted, kine};
 use crate::mvcc::snapshot::copied_revision;
@@ -10,6 +9,8 @@ use crate::server::settings::Backend;
 use crate::store::disk::{check_room, spare_bytes};
 use crate::store::local::FORMAT;
 use crate::upstream::Upstream;
+use crate::upstream::changes::HistoryGone;
+use crate::upstream::feed::check_not_ahead;
 use anyhow::{Context, Result};
 use rustix::fs::statvfs;
 use serde::Serialize;

@@ -1,7 +1,8 @@
 //! Copies what watch events do not carry: leases, alarms, users and roles.
 
 use crate::cli::commands::restore_target::Target;
-use crate::mvcc::snapshot::{Lease, Mirror};
+use crate::mvcc::snapshot::Mirror;
+use crate::pb::etcdserverpb::AlarmType;
 use crate::upstream::Upstream;
 use anyhow::Result;
 
@@ -11,6 +12,8 @@ pub struct Leases {
     pub count: usize,
     /// Whether their TTLs are placeholders, because the source cannot list its leases.
     pub are_guessed: bool,
+    /// Whether the source has a CORRUPT alarm, which the copy omits.
+    pub is_corrupt: bool,
 }
 
 /// Replaces the copy's leases and alarms. The caller must catch up afterwards, to copy the
@@ -18,18 +21,15 @@ pub struct Leases {
 pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> Result<Leases> {
     let ids = source.lease_ids().await?;
     let is_listed = ids.is_some();
-    let ttl_of = source.assumed_ttl();
-    let assumed = |id| Lease {
-        id,
-        ttl_seconds: ttl_of(id),
-        left_seconds: ttl_of(id),
-    };
+    let assumed = |id| source.assumed_lease(id);
     let leases = match ids {
         Some(ids) => source.leases(ids).await?,
         None => mirror.lease_ids().map(assumed).collect(),
     };
-    mirror.set_present(&leases, &source.alarms().await?).await?;
+    let alarms = source.alarms().await?;
+    mirror.set_present(&leases, &alarms).await?;
     Ok(Leases {
+        is_corrupt: alarms.iter().any(|it| it.alarm() == AlarmType::Corrupt),
         count: leases.len(),
         are_guessed: !is_listed && !source.is_kine() && !leases.is_empty(),
     })

@@ -2,10 +2,10 @@
 
 use crate::client::is_compacted;
 use crate::mvcc::snapshot::Mirror;
-use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
 use crate::pb::etcdserverpb::HashKvRequest;
 use crate::upstream::snapshot::corrupt;
+use crate::upstream::verify::first_difference;
 use crate::upstream::{Upstream, is_unsupported};
 use anyhow::Result;
 use serde::Serialize;
@@ -60,30 +60,4 @@ async fn hashes_match(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Opti
     }
     let hash = mirror.hash(response.compact_revision).await?;
     Ok(Some(hash == response.hash))
-}
-
-/// Describes the first difference between the copy's keys and the source's at `revision`.
-pub async fn first_difference(
-    source: &Upstream<'_>,
-    mirror: &Mirror<'_>,
-    revision: i64,
-) -> Result<Option<String>> {
-    let mut scan = source.scan(revision).await?;
-    let bar = progress::counted("comparing", "keys");
-    let mut listed = 0;
-    while let Some(batch) = source.read(&mut scan, &bar).await? {
-        listed += batch.len() as u64;
-        let keys: Vec<_> = batch.iter().map(|kv| kv.key.clone()).collect();
-        for (mut theirs, ours) in batch.into_iter().zip(mirror.live_versions(&keys).await?) {
-            if let Some(ours) = ours.as_ref().filter(|_| source.is_kine()) {
-                theirs.version = ours.version;
-            }
-            if ours.as_ref() != Some(&theirs) {
-                let key = printable(&theirs.key, NAME_CHARS_MAX);
-                return Ok(Some(format!("the key {key} is missing or different")));
-            }
-        }
-    }
-    let copied = mirror.count_keys().await?;
-    Ok((copied != listed).then(|| format!("it has {copied} keys instead of {listed}")))
 }

@@ -35,6 +35,10 @@ pub struct Member {
     pub slow_watchers: Option<u64>,
     pub resident_bytes: Option<u64>,
     pub cpu_percent: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub standby_lag_revisions: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub standby_lag_seconds: Option<f64>,
     #[serde(skip)]
     cluster: u64,
 }
@@ -226,6 +230,10 @@ impl Member {
         self.watchers = gauge("etcd_debugging_mvcc_watcher_total");
         self.slow_watchers = gauge("etcd_debugging_mvcc_slow_watcher_total");
         self.resident_bytes = gauge("process_resident_memory_bytes");
+        if gauge("kvtool_standby") == Some(1) {
+            self.standby_lag_revisions = gauge("kvtool_standby_lag_revisions");
+            self.standby_lag_seconds = metrics.sum("kvtool_standby_lag_seconds");
+        }
     }
 
     fn set_rates(&mut self, growth: &Metrics, elapsed: Duration) {

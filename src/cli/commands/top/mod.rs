@@ -62,7 +62,8 @@ JSON and YAML fields:
   seconds, requests_per_second, members, requests, clients, prefixes, problems
   members: endpoint, role (leader, follower, learner, no leader or unreachable), version, revision,
     lag, db_size_bytes, db_size_in_use_bytes, quota_bytes, read_ms, fsync_p99_ms, watchers,
-    slow_watchers, resident_bytes, cpu_percent (each null if unknown)
+    slow_watchers, resident_bytes, cpu_percent (each null if unknown), and only for a standby
+    standby_lag_revisions and standby_lag_seconds (behind its source)
   requests: method, per_second, errors_per_second, p50_ms, p99_ms
   clients: address, user, requests_per_second, received_bytes_per_second, sent_bytes_per_second, load
   prefixes: prefix (or prefix_base64), puts_per_second, deletes_per_second, bytes_per_second

@@ -39,11 +39,16 @@ pub fn rate(per_second: f64) -> String {
 /// terminal drops the last ones.
 pub fn members(sample: &Sample) -> Grid {
     let rows = sample.members.iter().map(|member| {
+        let standby = member.standby_lag_revisions.zip(member.standby_lag_seconds);
         let quota = member.db_size_bytes.zip(member.quota_bytes);
         vec![
             name(&member.endpoint),
-            member.role.to_owned(),
-            number(member.lag),
+            standby.map_or(member.role.to_owned(), |_| {
+                format!("standby {}", member.role)
+            }),
+            standby.map_or(number(member.lag), |(count, age)| {
+                format!("{count} ({age:.1} s)")
+            }),
             latency(member.read_ms),
             or_dash(member.db_size_bytes.map(bytes)),
             or_dash(

@@ -48,6 +48,10 @@ impl Mirror<'_> {
         }
     }
 
+    pub(crate) fn has_lease(&self, id: i64) -> bool {
+        self.leases.contains(&id)
+    }
+
     /// Returns the IDs of the leases in the copy.
     pub(crate) fn lease_ids(&self) -> impl Iterator<Item = i64> {
         self.leases.iter().copied()

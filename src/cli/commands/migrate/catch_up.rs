@@ -1,0 +1,57 @@
+//! Brings the copy up to a revision of the source.
+
+use crate::cli::commands::restore_target::Target;
+use crate::error::Error;
+use crate::mvcc::snapshot::Mirror;
+use crate::output::progress;
+use crate::upstream::Upstream;
+use crate::upstream::changes::HistoryGone;
+use crate::upstream::feed::Feed;
+use anyhow::{Result, anyhow};
+
+/// Copies all changes up to the source's current revision, and shows a progress bar.
+pub async fn catch_up(
+    source: &mut Upstream<'_>,
+    target: &Target,
+    mirror: &mut Mirror<'_>,
+) -> Result<()> {
+    let (first, wanted) = (mirror.revision(), source.revision().await?);
+    if first == wanted {
+        return Ok(());
+    }
+    let bar = progress::counted("catching up", "revisions");
+    let show = |at: i64| progress::advance(&bar, at.abs_diff(first), wanted.abs_diff(first));
+    let mut feed = Feed::open(source, first).await?;
+    advance(&mut feed, source, target, mirror, wanted, show).await
+}
+
+/// Copies changes until the copy has the revision `wanted`. It calls `show` with the copy's
+/// revision as it goes.
+pub async fn advance(
+    feed: &mut Feed,
+    source: &mut Upstream<'_>,
+    target: &Target,
+    mirror: &mut Mirror<'_>,
+    wanted: i64,
+    mut show: impl FnMut(i64),
+) -> Result<()> {
+    while mirror.revision() < wanted {
+        show(mirror.revision());
+        target.check_space()?;
+        feed.step(source, mirror, wanted).await?;
+    }
+    Ok(())
+}
+
+/// Adds the remedy to an error after which the copy cannot be continued.
+pub fn with_remedy(error: anyhow::Error) -> anyhow::Error {
+    if error.is::<HistoryGone>() {
+        anyhow!(
+            "{error}: rerun with --anew, and with --follow to stay ahead of the next compaction"
+        )
+    } else if error.downcast_ref() == Some(&Error::Diverged) {
+        anyhow!("{error}: start again with a new data directory or another --instance")
+    } else {
+        error
+    }
+}

@@ -1,0 +1,256 @@
+//! An instance that copies another cluster, its source, until it is promoted (ADR 62).
+//!
+//! This file tracks the phase and admits the copied changes. `proxy` serves the requests of clients
+//! that need the source. The connections to the source belong to `crate::standby`.
+
+mod proxy;
+
+use super::{Inner, Instance};
+use crate::error::{Error, Result};
+use crate::mvcc::keyspace::standby::{META, StandbyRecord};
+use crate::mvcc::keyspace::{AuthState, LeaseRecord, State};
+use crate::mvcc::lease;
+use crate::mvcc::snapshot::check_key;
+use crate::mvcc::write::request::{Request, Response};
+use crate::pb::etcdserverpb::{LeaseStatus, LeaseTimeToLiveResponse};
+use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse, StandbyStatus};
+use crate::store::Consistency;
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+
+pub(crate) use crate::mvcc::write::apply::standby::Update;
+
+/// The shortest pause between two reads of the record. It delays the release of held writes.
+const READ_PAUSE: Duration = Duration::from_millis(20);
+/// The pause between two reads while nothing is written, and after an error.
+const IDLE_PAUSE: Duration = Duration::from_millis(500);
+/// The number of updates that are queued at a time.
+const UPDATES_AT_ONCE: usize = 1024;
+
+/// The credentials with which a client's request is sent to the source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// None. The request fails with `InvalidAuthToken` if the source requires authentication.
+    Anonymous,
+    /// The standby's own, after it has authorized the client by the source's current rules.
+    Own,
+}
+
+/// How far the source is.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Position {
+    pub(crate) revision: i64,
+    /// Only a request with [`Access::Own`] learns the auth state.
+    pub(crate) auth: Option<AuthState>,
+}
+
+/// What an instance needs from the part of the server that is connected to the source.
+pub(crate) trait Source: Send + Sync {
+    /// Returns whether writes are sent to the source instead of being refused.
+    fn is_proxy(&self) -> bool;
+    /// Returns a position that includes every write that the source acknowledged before the call.
+    fn position(self: Arc<Self>, access: Access) -> BoxFuture<'static, Result<Position>>;
+    /// Executes a write at most once.
+    fn write(&self, request: Request, access: Access) -> BoxFuture<'_, Result<Response>>;
+    fn lease(&self, id: i64) -> BoxFuture<'_, Result<LeaseTimeToLiveResponse>>;
+    fn leases(&self) -> BoxFuture<'_, Result<Vec<LeaseStatus>>>;
+    /// Returns the status of a member that has `record` and `revision`.
+    fn status(&self, record: StandbyRecord, revision: i64) -> StandbyStatus;
+    fn promote(&self, request: PromoteRequest) -> BoxFuture<'_, Result<PromoteResponse>>;
+}
+
+/// What one server knows about a keyspace that is or was a standby.
+pub(super) struct Standby {
+    record: watch::Sender<StandbyRecord>,
+    /// A copy of the phase, which every request reads.
+    is_promoted: AtomicBool,
+    /// When the last successful read of the record began.
+    read_at: Mutex<Instant>,
+    source: OnceLock<Arc<dyn Source>>,
+    /// The newest revision that this server has passed from the source to a client.
+    shown: AtomicI64,
+}
+
+impl Standby {
+    pub(super) fn new(record: StandbyRecord) -> Self {
+        Self {
+            is_promoted: record.is_promoted().into(),
+            record: watch::Sender::new(record),
+            read_at: Mutex::new(Instant::now()),
+            source: OnceLock::new(),
+            shown: AtomicI64::new(0),
+        }
+    }
+
+    fn record(&self) -> StandbyRecord {
+        *self.record.borrow()
+    }
+
+    async fn wait_for(&self, condition: impl FnMut(&StandbyRecord) -> bool) {
+        // The sender lives as long as `self`.
+        let _ = self.record.subscribe().wait_for(condition).await;
+    }
+
+    /// Returns a future that completes at the promotion.
+    pub(super) fn promoted(&self) -> impl Future<Output = ()> + use<> {
+        let mut record = self.record.subscribe();
+        async move { _ = record.wait_for(StandbyRecord::is_promoted).await }
+    }
+
+    fn source(&self) -> Result<&Arc<dyn Source>> {
+        self.source.get().ok_or(Error::Standby)
+    }
+}
+
+impl Instance {
+    /// Returns the standby's state, unless this server knows that the keyspace accepts writes.
+    pub(super) fn standby(&self) -> Option<&Standby> {
+        let standby = self.inner.standby.as_ref();
+        standby.filter(|it| !it.is_promoted.load(Ordering::Acquire))
+    }
+
+    /// Subscribes to the record of a keyspace that is or was a standby.
+    pub(crate) fn standby_record(&self) -> Option<watch::Receiver<StandbyRecord>> {
+        Some(self.inner.standby.as_ref()?.record.subscribe())
+    }
+
+    /// Connects a standby to its source.
+    pub(crate) fn follow(&self, source: Arc<dyn Source>) {
+        if let Some(standby) = self.standby() {
+            standby.source.get_or_init(|| source);
+        }
+    }
+
+    /// Returns the phase and the lag.
+    pub(crate) async fn standby_status(&self) -> Result<StandbyStatus> {
+        let Some(standby) = &self.inner.standby else {
+            return Ok(StandbyStatus::default());
+        };
+        self.check_known().await?;
+        let record = standby.record();
+        Ok(match standby.source.get() {
+            Some(source) if !record.is_promoted() => source.status(record, self.state().revision),
+            _ => StandbyStatus {
+                record: Some(record),
+                ..StandbyStatus::default()
+            },
+        })
+    }
+
+    /// Serves a request of `kvtool promote`.
+    pub(crate) async fn promote(&self, request: PromoteRequest) -> Result<PromoteResponse> {
+        self.check_operator().await?;
+        self.read_standby_record().await?;
+        let source = self.standby().ok_or(Error::NotStandby)?.source()?;
+        if !self.inner.leadership.borrow().leads() {
+            return Err(Error::NotLeader);
+        }
+        source.promote(request).await
+    }
+
+    /// Reads the record linearizably.
+    pub(crate) async fn read_standby_record(&self) -> Result<StandbyRecord> {
+        let Inner { store, layout, .. } = &*self.inner;
+        let standby = self.inner.standby.as_ref().ok_or(Error::NotStandby)?;
+        let (key, begun) = (layout.meta(META), Instant::now());
+        let (_, stored) = store.view_and_get(&key, Consistency::Linearizable).await?;
+        let record = StandbyRecord::parse(stored.ok_or(Error::InstanceDeleted)?)?;
+        (standby.is_promoted).fetch_or(record.is_promoted(), Ordering::AcqRel);
+        standby.record.send_if_modified(|known| {
+            let is_newer = record.is_after(known);
+            if is_newer {
+                *known = record;
+            }
+            is_newer
+        });
+        *standby.read_at.lock() = begun;
+        Ok(standby.record())
+    }
+
+    /// Applies updates in order. It waits for as long as the store is unavailable.
+    pub(crate) async fn update(&self, updates: Vec<Update>) -> Result<()> {
+        let Inner { store, layout, .. } = &*self.inner;
+        for update in &updates {
+            let Update::Revision(changes) = update else {
+                continue;
+            };
+            if store.is_full() {
+                return Err(Error::NoSpace);
+            }
+            for kv in changes {
+                check_key(&kv.key, layout, store.limits().key_bytes)?;
+            }
+        }
+        let mut updates = updates.into_iter();
+        while updates.len() > 0 {
+            let next = updates.by_ref().take(UPDATES_AT_ONCE).collect();
+            self.inner.sequencer.update(next).await?;
+        }
+        Ok(())
+    }
+
+    /// Waits until this server's state meets `condition`.
+    pub(crate) async fn wait_for_state(&self, condition: impl FnMut(&State) -> bool) {
+        // The sender lives as long as `self`.
+        let _ = self.inner.publisher.states().wait_for(condition).await;
+    }
+
+    /// Returns the state of the keyspace itself, including the writes of other servers.
+    pub(crate) async fn newest_state(&self) -> Result<State> {
+        self.inner.read_index.newest().await
+    }
+
+    /// Returns the leases of the keyspace itself, and whether the TTL of each is known.
+    pub(crate) async fn copied_leases(&self) -> Result<Vec<(i64, bool)>> {
+        let leases = self.lease_records().await?.into_iter();
+        Ok(Vec::from_iter(
+            leases.map(|(id, it)| (id, it != lease::placeholder())),
+        ))
+    }
+
+    async fn lease_records(&self) -> Result<Vec<(i64, LeaseRecord)>> {
+        lease::all(&self.view(false).await?.0, &self.inner.layout).await
+    }
+
+    /// Returns those `ids` for which the keyspace has no lease.
+    pub(crate) async fn missing_leases(&self, ids: Vec<i64>) -> Result<Vec<i64>> {
+        let keys = Vec::from_iter(ids.iter().map(|id| self.inner.layout.lease(*id)));
+        let found = self.view(true).await?.0.get_many(&keys).await?;
+        let missing = ids.into_iter().zip(found).filter(|(_, it)| it.is_none());
+        Ok(missing.map(|(id, _)| id).collect())
+    }
+
+    /// Keeps this server's copy of the record current. After the promotion, the leader starts the
+    /// TTLs of the leases, so that their number does not prolong the commit of the promotion.
+    pub(super) async fn track_standby(self) {
+        let mut states = self.inner.publisher.states();
+        loop {
+            states.mark_unchanged();
+            let result = match self.read_standby_record().await {
+                Ok(record) if record.leases_started => return,
+                Ok(record) if record.is_promoted() && self.inner.registration.job.leads() => {
+                    self.start_leases().await
+                }
+                read => read.map(drop),
+            };
+            if let Err(error) = result {
+                tracing::debug!(%error, "could not track the standby's phase; retrying");
+            }
+            sleep(READ_PAUSE).await;
+            let _ = timeout(IDLE_PAUSE, states.changed()).await;
+        }
+    }
+
+    async fn start_leases(&self) -> Result<()> {
+        let leases = self.lease_records().await?.into_iter();
+        let waiting = leases.filter(|(_, lease)| !lease.is_started());
+        let starts = waiting.map(|(id, _)| Update::StartLease(id)).collect();
+        self.update(starts).await?;
+        self.update(vec![Update::LeasesStarted]).await
+    }
+}

@@ -1,0 +1,232 @@
+//! Serves a standby's clients as a Raft follower would: the source executes the writes, and a
+//! linearizable read waits until the copy has the source's revision.
+
+use super::{Access, Instance, Position, Source, Standby};
+use crate::error::{Error, Result};
+use crate::mvcc::auth::Caller;
+use crate::mvcc::keyspace::State;
+use crate::mvcc::keyspace::standby::StandbyRecord;
+use crate::mvcc::overlay::Overlay;
+use crate::mvcc::overlay::base::Base;
+use crate::mvcc::write::authorize;
+use crate::mvcc::write::request::{Call, Request, Response};
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+
+/// How long a write may wait for the source or for the switch. The leader aborts a switch sooner.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long a proxy's read may wait for the copy. It covers an election on FoundationDB.
+const PROXY_READ_TIMEOUT: Duration = Duration::from_secs(15);
+/// The same without `--follow-proxy`. etcdctl then still shows the error.
+const READ_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a serializable read or a new watcher waits for the writes that this server has passed on.
+const OWN_WRITES_TIMEOUT: Duration = Duration::from_secs(1);
+/// A server that has not read the record for this long may have missed the promotion.
+const RECORD_AGE_MAX: Duration = Duration::from_secs(2);
+/// How long a write is repeated while the source has a CORRUPT alarm without a switch. The fence of
+/// an aborted switch is removed within this time.
+const ALARM_TIMEOUT: Duration = Duration::from_secs(3);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+impl Instance {
+    /// Waits until a standby's copy is recent enough for a read. The caller must then read as usual:
+    /// the source knows nothing of the writes after a promotion.
+    pub(in super::super) fn wait_for_source(
+        &self,
+        serializable: bool,
+    ) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async move {
+            let Some(standby) = self.standby() else {
+                return Ok(());
+            };
+            let is_proxy = self.proxy().is_some();
+            // A standby stays ready when its source is lost, unless it is a proxy.
+            if self.caller == Caller::Server && (serializable || !is_proxy) {
+                return Ok(());
+            }
+            if serializable {
+                let shown = standby.shown.load(Ordering::Acquire);
+                let copied = self.wait_for_copy(standby, |state| state.revision >= shown);
+                let _ = timeout(OWN_WRITES_TIMEOUT, copied).await;
+                return Ok(());
+            }
+            let limit = if is_proxy {
+                PROXY_READ_TIMEOUT
+            } else {
+                READ_TIMEOUT
+            };
+            match timeout(limit, self.synchronize(standby, self.access())).await {
+                Ok(Ok(())) => Ok(()),
+                _ if !is_proxy => Err(Error::StandbyBehind),
+                failed => failed.unwrap_or(Err(Error::Timeout)),
+            }
+        })
+    }
+
+    /// Returns the source, if this server is a proxy for it.
+    pub(in super::super) fn proxy(&self) -> Option<&Arc<dyn Source>> {
+        self.standby()?.source.get().filter(|it| it.is_proxy())
+    }
+
+    /// Has the source execute a write. Returns `None` if this server must execute it instead.
+    pub(in super::super) fn write_to_source<'a>(
+        &'a self,
+        call: &'a Call,
+    ) -> BoxFuture<'a, Result<Option<Response>>> {
+        async move {
+            // Alarms and downgrades concern the standby's own members.
+            let is_own = matches!(call.request, Request::Alarm(_) | Request::Downgrade(_));
+            let Some(standby) = self.standby().filter(|_| !is_own) else {
+                return Ok(None);
+            };
+            if self.proxy().is_none() {
+                let is_promoted = self.read_standby_record().await?.is_promoted();
+                return is_promoted.then_some(None).ok_or(Error::Standby);
+            }
+            let _reservation = self.inner.sequencer.reserve_backlog(call)?;
+            let written = timeout(WRITE_TIMEOUT, self.send_or_hold(standby, call)).await;
+            written.unwrap_or(Err(Error::Timeout))
+        }
+        .boxed()
+    }
+
+    /// A fenced source rejects a write without executing it, so the write can wait for the end of
+    /// the switch and go to whichever side is then writable.
+    async fn send_or_hold(&self, standby: &Standby, call: &Call) -> Result<Option<Response>> {
+        let (mut access, mut rejected_at) = (self.access(), None);
+        loop {
+            let is_recent = standby.read_at.lock().elapsed() < RECORD_AGE_MAX;
+            let record = match is_recent && rejected_at.is_none() {
+                true => standby.record(),
+                false => self.newest_record().await,
+            };
+            // The fence does not stop changes to users.
+            let passes_fence = !record.can_fence() || matches!(call.request, Request::Auth(_));
+            if record.is_switching() && (rejected_at.take().is_some() || passes_fence) {
+                standby.wait_for(|now| !now.is_switching()).await;
+            } else if rejected_at.is_some() && !record.is_promoted() {
+                sleep(RETRY_PAUSE).await;
+            }
+            // A compaction must not remove revisions that the copy lacks.
+            if access == Access::Own || matches!(call.request, Request::Compact(_)) {
+                self.synchronize(standby, access).await?;
+                self.authorize(call).await?;
+            }
+            if self.standby().is_none() {
+                return Ok(None);
+            }
+            match standby.source()?.write(call.request.clone(), access).await {
+                Err(Error::InvalidAuthToken) if access == Access::Anonymous => access = Access::Own,
+                Err(Error::Corrupt)
+                    if rejected_at.get_or_insert_with(Instant::now).elapsed() < ALARM_TIMEOUT => {}
+                Err(Error::SourceUnreachable) if self.standby().is_none() => return Ok(None),
+                response => return self.confirm(standby, call, response?).await,
+            }
+        }
+    }
+
+    /// Returns the source's response, or `None` if a promotion has made the write ineffective.
+    async fn confirm(
+        &self,
+        standby: &Standby,
+        call: &Call,
+        response: Response,
+    ) -> Result<Option<Response>> {
+        let revision = revision_of(&response);
+        standby.shown.fetch_max(revision, Ordering::AcqRel);
+        let is_effective = match call.request {
+            // The fence does not stop keep-alives.
+            Request::LeaseKeepAlive(_) => !self.newest_record().await.is_promoted(),
+            Request::Auth(_) => {
+                self.synchronize(standby, Access::Own).await?;
+                // After a promotion, the change may or may not have been copied.
+                self.standby().ok_or(Error::Timeout)?;
+                true
+            }
+            // kine ignores the request, and no read shows a compaction at the first revision.
+            Request::Compact(to @ 2..) if standby.record().can_fence() => {
+                self.wait_for_copy(standby, |it| it.compacted >= to).await;
+                true
+            }
+            _ if !standby.record().can_fence() => {
+                self.wait_for_copy(standby, |it| it.revision >= revision)
+                    .await;
+                let record = self.newest_record().await;
+                !record.is_promoted() || revision <= record.last_revision
+            }
+            _ => true,
+        };
+        Ok(is_effective.then_some(response))
+    }
+
+    fn access(&self) -> Access {
+        match self.state().auth.enabled {
+            true => Access::Own,
+            false => Access::Anonymous,
+        }
+    }
+
+    /// Waits until the copy has the source's current revision and rules, or has been promoted.
+    async fn synchronize(&self, standby: &Standby, access: Access) -> Result<()> {
+        let source = standby.source()?;
+        let asked = async {
+            match source.clone().position(access).await {
+                Err(Error::InvalidAuthToken) => source.clone().position(Access::Own).await,
+                position => position,
+            }
+        };
+        let Position { revision, auth } = tokio::select! {
+            biased;
+            () = standby.promoted() => return Ok(()),
+            position = asked => position?,
+        };
+        let has_rules = |state: &State| !auth.is_some_and(|auth| auth.is_after(state.auth));
+        self.wait_for_copy(standby, |state| {
+            state.revision >= revision && has_rules(state)
+        })
+        .await;
+        Ok(())
+    }
+
+    /// Waits until the copy meets `condition` or has been promoted.
+    async fn wait_for_copy(&self, standby: &Standby, condition: impl FnMut(&State) -> bool) {
+        tokio::select! {
+            biased;
+            () = self.wait_for_state(condition) => {}
+            () = standby.promoted() => {}
+        }
+    }
+
+    async fn authorize(&self, call: &Call) -> Result<()> {
+        let (view, state) = self.view(false).await?;
+        let (publisher, layout) = (self.inner.publisher.clone(), self.inner.layout.clone());
+        let mut overlay = Overlay::new(Base::from_view(view, publisher, layout, state), state);
+        authorize::check(&mut overlay, &call.caller, &call.request).await
+    }
+
+    /// Reads the record, and retries while the standby's own store is unavailable.
+    async fn newest_record(&self) -> StandbyRecord {
+        loop {
+            match self.read_standby_record().await {
+                Ok(record) => return record,
+                Err(_) => sleep(RETRY_PAUSE).await,
+            }
+        }
+    }
+}
+
+/// Returns the revision of a write that may have changed keys, or else 0.
+fn revision_of(response: &Response) -> i64 {
+    let header = match response {
+        Response::Put(put) => put.header,
+        Response::Delete(delete) => delete.header,
+        Response::Txn(txn) => txn.header,
+        Response::LeaseRevoke(revision) => return *revision,
+        _ => None,
+    };
+    header.map_or(0, |header| header.revision)
+}

@@ -1,0 +1,197 @@
+//! The only writes to a standby: copies of its source's changes, and the steps of its promotion.
+//!
+//! Each update checks that it still applies. A former leader can therefore do no harm, and nothing
+//! is copied after the promotion.
+
+use crate::error::{Error, Result};
+use crate::mvcc::auth::{Rules, new_secret};
+use crate::mvcc::keyspace::standby::{META, Phase, StandbyRecord};
+use crate::mvcc::lease;
+use crate::mvcc::overlay::Overlay;
+use crate::pb::mvccpb::KeyValue;
+use bytes::Bytes;
+use prost::Message;
+
+/// The number of keys that are read at a time.
+const READ_KEYS: usize = 256;
+
+/// A write to a standby.
+#[derive(Debug, Clone)]
+pub(crate) enum Update {
+    /// Copies all changes of one revision. A deletion has the version 0.
+    Revision(Vec<KeyValue>),
+    /// Passes over revisions without changes. The history before them counts as compacted.
+    Skip { from: i64, to: i64 },
+    /// Copies a compaction.
+    Compact(i64),
+    /// Copies a lease. Its TTL does not start.
+    Lease { id: i64, ttl_seconds: i64 },
+    /// Deletes a lease, unless it still has keys.
+    EndLease(i64),
+    /// Replaces the users and roles, unless they are newer.
+    Rules(Box<Rules>),
+    /// Records the time before which the keyspace has all writes.
+    CompleteAt(i64),
+    /// Starts the switch.
+    Switch,
+    /// Ends the switch that has this fence, which can then never lead to a promotion.
+    Abort { fence: u64 },
+    /// Completes the switch that has this fence.
+    Promote { fence: u64 },
+    /// Promotes the standby in any phase, and adds `bump` to its revision.
+    Force { bump: i64 },
+    /// Starts the TTL of a copied lease after the promotion.
+    StartLease(i64),
+    /// Records that all copied leases have been started.
+    LeasesStarted,
+}
+
+impl Update {
+    /// Appends the first keys and leases that the update will read.
+    pub(crate) fn collect_reads(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) {
+        match self {
+            Self::Revision(changes) => {
+                for kv in changes.iter().take(READ_KEYS) {
+                    keys.push(kv.key.clone());
+                    leases.extend(Some(kv.lease).filter(|id| *id != 0));
+                }
+            }
+            Self::Lease { id, .. } | Self::EndLease(id) | Self::StartLease(id) => leases.push(*id),
+            _ => {}
+        }
+    }
+
+    /// Applies the update on top of the batch's earlier changes.
+    pub(crate) async fn apply(&self, overlay: &mut Overlay) -> Result<()> {
+        let before = match overlay.standby {
+            Some(record) => record,
+            None => StandbyRecord::parse(overlay.meta(META).await?.ok_or(Error::NotStandby)?)?,
+        };
+        if before.is_promoted() != matches!(self, Self::StartLease(_) | Self::LeasesStarted) {
+            return Err(Error::NotStandby);
+        }
+        let (mut record, revision) = (before, overlay.state.revision);
+        match *self {
+            Self::Revision(ref changes) => copy_revision(overlay, changes).await?,
+            Self::Skip { from, to } if from == revision => skip_to(overlay, to),
+            Self::Compact(to) => {
+                overlay.state.compacted = overlay.state.compacted.max(to.min(revision));
+            }
+            Self::Lease { id, ttl_seconds } => {
+                overlay.set_lease(id, Some(lease::undated(ttl_seconds, ttl_seconds)));
+            }
+            Self::EndLease(id) => {
+                if overlay.next_attached(id, &Bytes::new()).await?.is_none() {
+                    overlay.set_lease(id, None);
+                }
+            }
+            Self::Rules(ref rules) => copy_rules(overlay, rules).await?,
+            Self::CompleteAt(ms) => record.complete_ms = record.complete_ms.max(ms),
+            Self::Switch => record.set_phase(Phase::Switching),
+            Self::Abort { fence } if record.is_switching() && fence == record.fence => {
+                record.set_phase(Phase::Following);
+                record.fence += 1;
+            }
+            Self::Promote { fence } if record.is_switching() && fence == record.fence => {
+                record.set_phase(Phase::Promoted);
+                record.last_revision = revision;
+            }
+            Self::Force { bump } => {
+                record.set_phase(Phase::Promoted);
+                (record.last_revision, record.forced) = (revision, true);
+                skip_to(overlay, revision.saturating_add(bump));
+            }
+            Self::StartLease(id) => lease::start(overlay, id).await?,
+            Self::LeasesStarted => record.leases_started = true,
+            // Another update came first.
+            Self::Skip { .. } | Self::Abort { .. } | Self::Promote { .. } => {}
+        }
+        if record != before {
+            overlay.set_meta(META, record.encode_to_vec().into());
+        }
+        overlay.standby = Some(record);
+        Ok(())
+    }
+}
+
+fn skip_to(overlay: &mut Overlay, revision: i64) {
+    if revision > overlay.state.revision {
+        (overlay.state.revision, overlay.state.compacted) = (revision, revision);
+    }
+}
+
+async fn copy_revision(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()> {
+    let next = overlay.state.revision + 1;
+    let Some(first) = changes.first().filter(|kv| kv.mod_revision >= next) else {
+        return Ok(());
+    };
+    if first.mod_revision > next {
+        // The previous revision has failed or was deferred.
+        return Err(Error::Timeout);
+    }
+    // A transaction cannot fail after its first change, so only that one is checked.
+    let version = overlay.get(&first.key).await?.map_or(0, |it| it.version);
+    if first.version != version + 1 && (first.version != 0 || version == 0) {
+        return Err(Error::Diverged);
+    }
+    for (index, changes) in changes.chunks(READ_KEYS).enumerate() {
+        if overlay.is_too_large() {
+            break;
+        }
+        if overlay.is_step_over() {
+            overlay.end_step().await?;
+        }
+        if index > 0 {
+            prefetch(overlay, changes).await?;
+        }
+        for kv in changes {
+            if overlay.is_step_full() {
+                overlay.end_step().await?;
+            }
+            copy_change(overlay, kv).await?;
+        }
+    }
+    overlay.end_transaction();
+    Ok(())
+}
+
+async fn prefetch(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()> {
+    // Reads from memory or a local disk never suspend.
+    tokio::task::yield_now().await;
+    overlay.check_deadline()?;
+    let keys = Vec::from_iter(changes.iter().map(|kv| kv.key.clone()));
+    if keys.is_sorted() {
+        overlay.prefetch_neighbors(&keys).await?;
+    }
+    overlay.prefetch(keys, Vec::new()).await
+}
+
+async fn copy_change(overlay: &mut Overlay, kv: &KeyValue) -> Result<()> {
+    if kv.version == 0 {
+        if let Some(before) = overlay.get(&kv.key).await? {
+            overlay.delete(kv.key.clone(), &before).await?;
+            overlay.tally.add_deletes(1);
+        }
+        return Ok(());
+    }
+    // Without a lease record, the key would never expire.
+    if kv.lease != 0 && overlay.lease(kv.lease).await?.is_none() {
+        overlay.set_lease(kv.lease, Some(lease::placeholder()));
+    }
+    overlay.tally.add_put();
+    let put = overlay.put(kv.key.clone(), kv.value.clone(), kv.lease);
+    put.await.map(drop)
+}
+
+async fn copy_rules(overlay: &mut Overlay, rules: &Rules) -> Result<()> {
+    let previous = overlay.rules().await?;
+    if rules.state.is_after(previous.state) {
+        let mut rules = rules.clone();
+        rules.secret = match previous.state.enabled {
+            true => previous.secret.clone(),
+            false => new_secret(),
+        };
+        overlay.set_rules(&previous, rules);
+    }
+    Ok(())
+}

@@ -1,0 +1,47 @@
+//! The settings of a standby.
+
+use super::{Layers, Settings, parse};
+use crate::client::Dialer;
+use crate::client::sharded::default_args;
+use crate::error::UsageError;
+use crate::input::password;
+use crate::standby::{Options, describe};
+use std::path::Path;
+
+/// Returns the options of `--follow`, or `None` without that setting.
+pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Options>, UsageError> {
+    let given = |key| Some(layers.get(key)).filter(|it| !it.text.is_empty());
+    let Some(follow) = given("follow") else {
+        return match layers.find_explicit("follow-") {
+            Some(setting) => Err(setting.refuse("requires --follow")),
+            None => Ok(None),
+        };
+    };
+    if settings.tenants.is_some() || layers.find_explicit("shard-").is_some() {
+        return Err(follow.refuse("a standby cannot have tenants or be a shard node"));
+    }
+    for pair in [
+        ["follow-cert", "follow-key"],
+        ["follow-user", "follow-password-file"],
+    ] {
+        if given(pair[0]).is_some() != given(pair[1]).is_some() {
+            let [one, other] = pair;
+            return Err(UsageError::new(format!(
+                "--{one} and --{other} require each other"
+            )));
+        }
+    }
+    let mut args = default_args(follow.text.split(',').map(String::from).collect());
+    let path = |key| given(key).map(|it| it.text.clone().into());
+    args.cacert = path("follow-cacert");
+    (args.cert, args.key) = (path("follow-cert"), path("follow-key"));
+    args.user = given("follow-user").map(|it| it.text.clone());
+    if let Some(file) = given("follow-password-file") {
+        let password = password::read(Path::new(&file.text));
+        args.password = Some(password.map_err(|error| file.refuse(error))?);
+    }
+    Ok(Some(Options {
+        dialer: Dialer::new(&args).map_err(|error| follow.refuse(describe(&error)))?,
+        is_proxy: parse(layers.get("follow-proxy"), str::parse)?,
+    }))
+}

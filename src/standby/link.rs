@@ -1,0 +1,236 @@
+//! A member's connection to the source, as its instance uses it.
+
+use super::lag::Lag;
+use super::requests;
+use crate::client::Client;
+use crate::error::{Error, Result};
+use crate::mvcc::instance::standby::{Access, Position, Source};
+use crate::mvcc::keyspace::clock;
+use crate::mvcc::write::request::{Request, Response};
+use crate::pb::etcdserverpb::{LeaseStatus, LeaseTimeToLiveResponse};
+use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse, StandbyRecord, StandbyStatus};
+use crate::retry::{broken_connection, is_transient, needs_reauthentication, timed_out};
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, pending};
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::error::Error as _;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::{Instant, timeout_at};
+use tonic::Status;
+
+/// How long a request waits for a connection. This is etcd's own timeout for a write.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(7);
+/// The number of requests of `kvtool promote` that may wait for an earlier one.
+const COMMANDS_MAX: usize = 16;
+
+/// A request of `kvtool promote`, and the channel for its response.
+pub(super) type Command = (PromoteRequest, oneshot::Sender<Result<PromoteResponse>>);
+
+/// What a member's instance shares with the tasks that follow the source.
+pub(super) struct Link {
+    is_proxy: bool,
+    state: watch::Sender<State>,
+    /// The last position for each [`Access`], and when it was requested.
+    positions: [tokio::sync::Mutex<Option<(Instant, Result<Position>)>>; 2],
+    commands: mpsc::Sender<Command>,
+    pub(super) lag: Mutex<Lag>,
+    /// The last error of each failing task.
+    pub(super) errors: Mutex<BTreeMap<&'static str, String>>,
+}
+
+#[derive(Clone)]
+enum State {
+    Connecting,
+    Connected(Arc<Connection>),
+    /// The standby has been promoted.
+    Closed,
+}
+
+struct Connection {
+    own: Client,
+    anonymous: Client,
+    /// Takes the first error after which the connection must be replaced.
+    broken: Mutex<Option<oneshot::Sender<Status>>>,
+}
+
+impl Link {
+    pub(super) fn new(is_proxy: bool) -> (Arc<Self>, mpsc::Receiver<Command>) {
+        let (commands, receiver) = mpsc::channel(COMMANDS_MAX);
+        let link = Self {
+            is_proxy,
+            state: watch::Sender::new(State::Connecting),
+            positions: Default::default(),
+            commands,
+            lag: Mutex::default(),
+            errors: Mutex::default(),
+        };
+        (Arc::new(link), receiver)
+    }
+
+    /// Sends the requests over a new connection. The future yields the error that breaks it.
+    pub(super) async fn connect(&self, own: Client, anonymous: Client) -> Status {
+        let (broken, error) = oneshot::channel();
+        let broken = Mutex::new(Some(broken));
+        let connection = Connection {
+            own,
+            anonymous,
+            broken,
+        };
+        self.state
+            .send_replace(State::Connected(Arc::new(connection)));
+        match error.await {
+            Ok(status) => status,
+            Err(_) => pending().await,
+        }
+    }
+
+    /// Returns the current connection.
+    pub(super) fn client(&self) -> Option<Client> {
+        match &*self.state.borrow() {
+            State::Connected(connection) => Some(connection.own.clone()),
+            State::Connecting | State::Closed => None,
+        }
+    }
+
+    pub(super) fn disconnect(&self) {
+        self.state.send_replace(State::Connecting);
+    }
+
+    pub(super) fn close(&self) {
+        self.state.send_replace(State::Closed);
+    }
+
+    async fn connection(&self, deadline: Instant) -> Result<Arc<Connection>> {
+        let mut states = self.state.subscribe();
+        let known = states.wait_for(|state| match state {
+            State::Connecting => false,
+            State::Connected(connection) => connection.broken.lock().is_some(),
+            State::Closed => true,
+        });
+        match timeout_at(deadline, known)
+            .await
+            .map(|it| it.map(|it| it.clone()))
+        {
+            Ok(Ok(State::Connected(connection))) => Ok(connection),
+            _ => Err(Error::SourceUnreachable),
+        }
+    }
+
+    /// Sends a request. It is repeated on a new connection if it `is_idempotent`, or if the source
+    /// has certainly not executed it.
+    async fn call<T>(
+        &self,
+        access: Access,
+        is_idempotent: bool,
+        send: impl Fn(&Client) -> BoxFuture<'_, Result<T, Status>>,
+    ) -> Result<T> {
+        let deadline = Instant::now() + CONNECT_TIMEOUT;
+        loop {
+            let connection = self.connection(deadline).await?;
+            let client = match access {
+                Access::Anonymous => &connection.anonymous,
+                Access::Own => &connection.own,
+            };
+            let status = match send(client).await {
+                Ok(response) => return Ok(response),
+                Err(status) => status,
+            };
+            let error = match &status {
+                status if broken_connection(status) => Error::LeaderLost,
+                status if timed_out(status) => Error::Timeout,
+                status => Error::relayed(status.code(), status.message()),
+            };
+            // etcd also rejects a change to a user without a name with `UserEmpty`.
+            let lacks_token = is_idempotent && error == Error::UserEmpty;
+            let needs_login =
+                access == Access::Own && (needs_reauthentication(&status) || lacks_token);
+            if !needs_login && !is_transient(&status) {
+                return Err(error);
+            }
+            let may_repeat = is_idempotent || needs_login || is_unsent(&status);
+            if let Some(broken) = connection.broken.lock().take() {
+                // The receiver is gone if a poll has failed first.
+                let _ = broken.send(status);
+            }
+            if !may_repeat {
+                return Err(error);
+            }
+        }
+    }
+
+    /// Asks for the source's position. All callers that arrive during one request share the next.
+    async fn shared_position(self: Arc<Self>, access: Access) -> Result<Position> {
+        let arrived = Instant::now();
+        let mut last = self.positions[access as usize].lock().await;
+        if let Some((_, position)) = last.as_ref().filter(|(asked, _)| *asked > arrived) {
+            return position.clone();
+        }
+        let asked = Instant::now();
+        let position = self.call(access, true, |it| requests::position(it, access).boxed());
+        last.insert((asked, position.await)).1.clone()
+    }
+}
+
+/// Returns whether a request failed before any of it was sent.
+fn is_unsent(status: &Status) -> bool {
+    let mut causes = std::iter::successors(status.source(), |cause| (*cause).source());
+    causes.any(|cause| cause.is::<tonic::ConnectError>())
+}
+
+impl Source for Link {
+    fn is_proxy(&self) -> bool {
+        self.is_proxy
+    }
+
+    fn position(self: Arc<Self>, access: Access) -> BoxFuture<'static, Result<Position>> {
+        // The caller may be a stream that is no longer polled, which must not keep the lock.
+        let task = tokio::spawn(self.shared_position(access));
+        task.map(|it| it.unwrap_or(Err(Error::Stopped))).boxed()
+    }
+
+    fn write(&self, request: Request, access: Access) -> BoxFuture<'_, Result<Response>> {
+        let is_idempotent = request.is_idempotent();
+        Box::pin(self.call(access, is_idempotent, move |client| {
+            requests::write(client, request.clone()).boxed()
+        }))
+    }
+
+    fn lease(&self, id: i64) -> BoxFuture<'_, Result<LeaseTimeToLiveResponse>> {
+        Box::pin(self.call(Access::Own, true, move |it| {
+            it.look_up_lease(id, false).boxed()
+        }))
+    }
+
+    fn leases(&self) -> BoxFuture<'_, Result<Vec<LeaseStatus>>> {
+        Box::pin(self.call(Access::Own, true, |it| requests::leases(it).boxed()))
+    }
+
+    fn status(&self, record: StandbyRecord, revision: i64) -> StandbyStatus {
+        let (lag_revisions, complete_ms) = self.lag.lock().at(revision);
+        let errors = self.errors.lock();
+        // Without a connection, all tasks fail for the same reason.
+        let is_cut_off = errors.contains_key(super::lag::TASK);
+        let shown = errors
+            .iter()
+            .filter(|(task, _)| !is_cut_off || **task == super::lag::TASK);
+        StandbyStatus {
+            record: Some(record),
+            proxy: self.is_proxy,
+            lag_revisions,
+            lag_ms: (clock::now_ms() - complete_ms.max(record.complete_ms)).max(0),
+            errors: Vec::from_iter(shown.map(|(task, error)| format!("cannot {task}: {error}"))),
+        }
+    }
+
+    fn promote(&self, request: PromoteRequest) -> BoxFuture<'_, Result<PromoteResponse>> {
+        Box::pin(async move {
+            let (reply, response) = oneshot::channel();
+            let queued = self.commands.try_send((request, reply));
+            queued.map_err(|_| Error::TooManyRequests)?;
+            response.await.unwrap_or(Err(Error::Stopped))
+        })
+    }
+}

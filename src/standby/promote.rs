@@ -1,0 +1,108 @@
+//! Serves the requests of `kvtool promote` on the leader.
+
+use super::link::Command;
+use super::{Follower, OtherCluster, describe};
+use crate::client::ConnectError;
+use crate::error::Error;
+use crate::mvcc::instance::standby::Update;
+use crate::mvcc::snapshot::BUMP_MAX;
+use crate::pb::kvtool::admin::v1::promote_request::Action;
+use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
+use crate::retry::is_transient;
+use anyhow::{Context, Result, bail, ensure};
+use tokio::sync::mpsc;
+use tonic::Code;
+
+impl Follower<'_> {
+    /// Serves one request at a time. A request ends early if its client is gone.
+    pub(super) async fn serve_commands(&self, mut commands: mpsc::Receiver<Command>) {
+        while let Some((request, mut reply)) = commands.recv().await {
+            let response = tokio::select! {
+                biased;
+                () = reply.closed() => continue,
+                response = self.promote(request) => response,
+            };
+            let _ = reply.send(response.map_err(|error| match error.downcast() {
+                Ok(own) => own,
+                Err(error) => Error::relayed(Code::FailedPrecondition, &describe(&error)),
+            }));
+        }
+    }
+
+    async fn promote(&self, request: PromoteRequest) -> Result<PromoteResponse> {
+        ensure!(!self.record().is_promoted(), Error::NotStandby);
+        let mut response = PromoteResponse::default();
+        let update = match Action::try_from(request.action)? {
+            Action::Switch if self.record().is_switching() => None,
+            Action::Switch => {
+                self.check(&request, &mut response).await?;
+                Some(Update::Switch)
+            }
+            Action::Abort if request.dry_run => bail!("an abort has no dry run"),
+            Action::Abort => self.abort().await.map(|()| None)?,
+            Action::Force => {
+                let bump = request.bump_revision;
+                ensure!(
+                    (0..=BUMP_MAX).contains(&bump),
+                    "the bump must be 0 to {BUMP_MAX}"
+                );
+                self.check_source_is_lost().await?;
+                Some(Update::Force { bump })
+            }
+        };
+        response.status = Some(self.instance.standby_status().await?);
+        if let Some(update) = update.filter(|_| !request.dry_run) {
+            tracing::info!(
+                force = request.action() == Action::Force,
+                "starting the switch"
+            );
+            self.commit(update).await?;
+        }
+        Ok(response)
+    }
+
+    async fn abort(&self) -> Result<()> {
+        let record = self.record();
+        let fence = record.fence;
+        let mut has_undone = record.is_switching();
+        if !self
+            .commit(Update::Abort { fence })
+            .await?
+            .aborted_fences()
+            .is_empty()
+        {
+            let removal = async {
+                let mut source = self.connect_after(&mut None).await?;
+                self.remove_aborted_fences(&mut source).await
+            };
+            has_undone |= removal.await.context(
+                "the switch is aborted, but the source may stay fenced until the standby reaches it",
+            )?;
+        }
+        ensure!(
+            has_undone,
+            "no switch is in progress, so there is nothing to abort"
+        );
+        Ok(())
+    }
+
+    /// Fails if any endpoint of the source still serves linearizable reads.
+    async fn check_source_is_lost(&self) -> Result<()> {
+        let mut last = None;
+        for _ in self.dialer.endpoints() {
+            match self.connect_after(&mut last).await {
+                Ok(source) => bail!(
+                    "the source still serves requests at {}, so --force would leave two writable \
+                     clusters: promote without --force, or stop the source first",
+                    source.client.url()
+                ),
+                // No endpoint has responded.
+                Err(error) if error.is::<ConnectError>() => break,
+                Err(error) if error.is::<OtherCluster>() => {}
+                Err(error) if error.downcast_ref().is_some_and(is_transient) => {}
+                Err(error) => return Err(error.context("the source still responds: stop it first")),
+            }
+        }
+        Ok(())
+    }
+}

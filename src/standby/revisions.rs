@@ -1,0 +1,114 @@
+//! Copies the source's revisions into the running instance.
+
+use super::Follower;
+use crate::error::Result;
+use crate::mvcc::Instance;
+use crate::mvcc::instance::standby::Update;
+use crate::mvcc::snapshot::Lease;
+use crate::pb::etcdserverpb::RangeRequest;
+use crate::pb::mvccpb::KeyValue;
+use crate::upstream::feed::Feed;
+use crate::upstream::replica::Replica;
+use crate::upstream::{Upstream, logged_in};
+use bytes::Bytes;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use std::convert::Infallible;
+
+pub(super) const TASK: &str = "copy the source's changes";
+/// The number of keys that are read concurrently.
+const KEYS_AT_ONCE: usize = 64;
+
+/// A standby's keyspace at one revision.
+pub(super) struct Keyspace<'a> {
+    pub(super) instance: &'a Instance,
+    pub(super) revision: i64,
+}
+
+impl Follower<'_> {
+    pub(super) async fn copy_revisions(
+        &self,
+        mut source: Upstream<'_>,
+    ) -> anyhow::Result<Infallible> {
+        let instance = &self.instance;
+        let revision = instance.newest_state().await?.revision;
+        let mut keyspace = Keyspace { instance, revision };
+        let mut feed = Feed::open(&mut source, revision).await?;
+        let mut wanted = revision;
+        loop {
+            let is_idle = !feed.step(&mut source, &mut keyspace, wanted).await?;
+            if is_idle {
+                // A member of the source that has lost its quorum sends no events and no error.
+                wanted = logged_in(&mut source, async |it| it.revision().await).await?;
+            }
+            if keyspace.revision > revision || (is_idle && wanted == revision) {
+                self.succeeded(TASK);
+            }
+        }
+    }
+}
+
+impl Keyspace<'_> {
+    fn read(&self, key: Bytes) -> RangeRequest {
+        RangeRequest {
+            key,
+            revision: self.revision,
+            serializable: true,
+            ..RangeRequest::default()
+        }
+    }
+}
+
+impl Replica for Keyspace<'_> {
+    fn revision(&self) -> i64 {
+        self.revision
+    }
+
+    async fn versions(&self, keys: &[Bytes]) -> Result<Vec<Option<KeyValue>>> {
+        let reads = stream::iter(keys).map(|key| self.instance.range(self.read(key.clone())));
+        let responses = reads.buffered(KEYS_AT_ONCE);
+        responses.map_ok(|mut it| it.kvs.pop()).try_collect().await
+    }
+
+    async fn count(&self) -> Result<u64> {
+        let all = RangeRequest {
+            range_end: "\0".into(),
+            count_only: true,
+            ..self.read("\0".into())
+        };
+        Ok(self.instance.range(all).await?.count as u64)
+    }
+
+    async fn append(&mut self, changes: Vec<KeyValue>) -> Result<()> {
+        let (mut updates, mut last) = (Vec::new(), self.revision);
+        for kv in changes {
+            let is_same = std::mem::replace(&mut last, kv.mod_revision) == last;
+            match updates.last_mut() {
+                Some(Update::Revision(changes)) if is_same => changes.push(kv),
+                _ => updates.push(Update::Revision(vec![kv])),
+            }
+        }
+        self.instance.update(updates).await?;
+        self.revision = last;
+        Ok(())
+    }
+
+    async fn skip(&mut self, to: i64) -> Result<()> {
+        let from = std::mem::replace(&mut self.revision, to);
+        self.instance.update(vec![Update::Skip { from, to }]).await
+    }
+
+    async fn missing_leases(&self, ids: Vec<i64>) -> Result<Vec<i64>> {
+        self.instance.missing_leases(ids).await
+    }
+
+    async fn add_leases(&mut self, leases: Vec<Lease>) -> Result<()> {
+        self.instance.update(lease_updates(leases)).await
+    }
+}
+
+pub(super) fn lease_updates(leases: Vec<Lease>) -> Vec<Update> {
+    let update = |Lease {
+                      id, ttl_seconds, ..
+                  }| Update::Lease { id, ttl_seconds };
+    leases.into_iter().map(update).collect()
+}

@@ -1,0 +1,141 @@
+//! Makes the first copy of the source, before any server opens the keyspace.
+
+use super::{Options, describe};
+use crate::client::ConnectError;
+use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::standby::StandbyRecord;
+use crate::mvcc::keyspace::{Layout, clock, identity};
+use crate::mvcc::snapshot::{Bump, Mirror, has_copy, restore};
+use crate::retry::may_succeed_later;
+use crate::store::{Consistency, Store, StoreError};
+use crate::upstream::Upstream;
+use anyhow::{Result, anyhow, ensure};
+use std::path::Path;
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// The pause between two attempts, and between two looks at the leader's progress.
+const PAUSE: Duration = Duration::from_millis(250);
+/// A server that makes the copy writes at least once within this many pauses.
+const OTHER_WRITER_PAUSES: usize = 40;
+
+/// Waits until the keyspace `name` exists, which the Raft leader copies from the source. On
+/// FoundationDB, the first server that writes makes the copy.
+pub(crate) async fn seed(
+    options: &Options,
+    store: &Store,
+    name: &str,
+    scratch: &Path,
+) -> Result<()> {
+    let mut logged = String::new();
+    loop {
+        let attempt = async {
+            let is_ready = is_ready(store, name).await?;
+            if !is_ready
+                && store
+                    .member()
+                    .is_none_or(|it| it.leadership().borrow().leads())
+            {
+                return copy(options, store, name, scratch).await.map(|()| true);
+            }
+            Ok(is_ready)
+        };
+        let reason = match attempt.await {
+            Ok(true) => return Ok(()),
+            Ok(false) => "the leader is copying the source".to_owned(),
+            Err(error) if may_pass(&error) || has_other_writer(store, name, &error).await => {
+                describe(&error)
+            }
+            Err(error) => return Err(anyhow!("cannot copy the source: {}", describe(&error))),
+        };
+        if reason != logged {
+            tracing::warn!(reason, "waiting for the standby's keyspace");
+            logged = reason;
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// Returns whether the keyspace is a standby or has been opened before.
+async fn is_ready(store: &Store, name: &str) -> Result<bool, Error> {
+    let Some(layout) = store.find_instance(name).await?.map(Layout::new) else {
+        return Ok(false);
+    };
+    let view = store.view(Consistency::Linearizable).await?;
+    let format = view.get(&layout.meta(identity::META_FORMAT)).await?;
+    Ok(match format.map(identity::number).transpose()? {
+        None | Some(identity::UNFINISHED) => false,
+        Some(identity::RESTORED) => StandbyRecord::load(&view, &layout).await?.is_some(),
+        Some(_) => true,
+    })
+}
+
+/// Restores a snapshot of the source, unless a migration or a restore has left a copy.
+async fn copy(options: &Options, store: &Store, name: &str, scratch: &Path) -> Result<()> {
+    let mut source = Upstream::connect(&options.dialer).await?;
+    // The age of an existing copy is unknown.
+    let mut complete_ms = 0;
+    if !has_copy(store, name).await? {
+        ensure!(
+            source.auth_status().await?.is_some() || source.is_kine(),
+            "a standby needs etcd 3.5 or later: upgrade the source, or use `kvtool migrate`"
+        );
+        tracing::info!(source = source.client.url(), "downloading the keyspace");
+        complete_ms = clock::now_ms();
+        let (database, bytes) = source.snapshot(scratch).await?;
+        tracing::info!(bytes, "restoring the keyspace");
+        restore(store, name, database, Bump::default()).await?;
+    }
+    let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
+    let mirror = Mirror::open(store, &layout, source.cluster).await?;
+    let record = StandbyRecord::new(source.cluster, complete_ms);
+    Ok(mirror.make_standby(record).await?)
+}
+
+/// Returns whether one of the two sides is only unavailable.
+fn may_pass(error: &anyhow::Error) -> bool {
+    let is_unavailable = |error: &Error| error.code() == tonic::Code::Unavailable;
+    error.is::<ConnectError>()
+        || error.downcast_ref().is_some_and(may_succeed_later)
+        || error.downcast_ref().is_some_and(is_unavailable)
+}
+
+/// Returns whether `error` may come from another server that is making the copy.
+async fn has_other_writer(store: &Store, name: &str, error: &anyhow::Error) -> bool {
+    let is_refusal = matches!(
+        error.downcast_ref(),
+        Some(Error::Store(StoreError::Fatal(_)))
+    );
+    let state = async || {
+        let layout = Layout::new(store.find_instance(name).await.ok()??);
+        let read = store
+            .view_and_get(&layout.state(), Consistency::Linearizable)
+            .await;
+        read.ok()?.1
+    };
+    if !is_refusal || !store.is_shared() {
+        return false;
+    }
+    let before = state().await;
+    for _ in 0..OTHER_WRITER_PAUSES {
+        sleep(PAUSE).await;
+        if state().await != before || is_ready(store, name).await == Ok(true) {
+            return true;
+        }
+    }
+    false
+}
+
+pub(super) fn has_own_data() -> UsageError {
+    UsageError::new(
+        "--follow needs a new keyspace, but a server has run on this one without that flag: start \
+         all members with --follow and empty data directories, or with another --instance",
+    )
+}
+
+pub(super) fn needs_source() -> UsageError {
+    UsageError::new(
+        "this keyspace is a standby: start the server with --follow, even if the source is lost, \
+         and run `kvtool promote` to make it writable",
+    )
+}

@@ -1,0 +1,148 @@
+//! Reads whole revisions from the source. A deletion is a key with the version 0.
+
+use super::Upstream;
+use crate::client::watch::{RangeWatch, Step};
+use crate::client::{is_compacted, kine};
+use crate::pb::mvccpb::event::EventType;
+use crate::pb::mvccpb::{Event, KeyValue};
+use anyhow::{Context, Result, bail};
+use futures_util::FutureExt;
+use futures_util::stream::{self, LocalBoxStream, StreamExt};
+use std::collections::VecDeque;
+
+/// A batch takes no further revision at this size. One response of etcd can have 1,000 revisions.
+const BATCH_BYTES: usize = 1 << 20;
+
+/// The source no longer has all changes after this revision.
+#[derive(Debug, thiserror::Error)]
+#[error("the server has compacted its history beyond revision {0}, which is the copy's")]
+pub struct HistoryGone(pub i64);
+
+/// The watch has ended, but a new one may succeed.
+#[derive(Debug, thiserror::Error)]
+#[error("the watch failed")]
+pub struct WatchFailed;
+
+/// A watch on the source that continues where a copy ends. Its methods lose nothing if they are
+/// cancelled.
+pub struct Changes {
+    /// Each step, and whether more events of its last revision may follow.
+    steps: LocalBoxStream<'static, (Result<Step>, bool)>,
+    is_fragment: bool,
+    is_kine: bool,
+    /// The last revision that the caller has.
+    revision: i64,
+    /// Changes that have not been returned yet.
+    received: VecDeque<KeyValue>,
+    /// An error that follows the last batch.
+    error: Option<anyhow::Error>,
+}
+
+impl Changes {
+    /// Watches from the copy's last `revision`, not the next one: a compaction at the next one may
+    /// have dropped its deletions.
+    pub async fn after(source: &Upstream<'_>, revision: i64) -> Result<Self> {
+        let range = source.range.clone();
+        let watch = RangeWatch::open_unfragmented(&source.client, range, revision, false).await?;
+        // kine's watches do not report a compaction.
+        match source.read_at(revision).await {
+            Err(status) if is_compacted(&status) => bail!(HistoryGone(revision)),
+            read => read?,
+        }
+        let steps = stream::unfold(watch, |mut watch| async move {
+            let step = watch.next().await;
+            Some(((step, watch.is_fragment), watch))
+        });
+        Ok(Self {
+            steps: steps.boxed_local(),
+            is_fragment: false,
+            is_kine: source.is_kine(),
+            revision,
+            received: VecDeque::new(),
+            error: None,
+        })
+    }
+
+    /// Waits for the first events, and returns those of the revision that the copy already has. They
+    /// show whether the source still has the same history.
+    pub async fn repeated(&mut self) -> Result<Vec<KeyValue>> {
+        self.receive().await?;
+        let count = (self.received).partition_point(|kv| kv.mod_revision <= self.revision);
+        Ok(self.received.drain(..count).collect())
+    }
+
+    /// Waits for the next revision, and returns its changes with those of the later revisions that
+    /// have already arrived.
+    pub async fn next(&mut self) -> Result<Vec<KeyValue>> {
+        if let Some(error) = self.error.take() {
+            return Err(error);
+        }
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        while batch.is_empty() {
+            bytes += self.take_revision(&mut batch).await?;
+        }
+        while bytes < BATCH_BYTES
+            && self.error.is_none()
+            && let Some(taken) = self.take_revision(&mut batch).now_or_never()
+        {
+            match taken {
+                Ok(taken) => bytes += taken,
+                Err(error) => self.error = Some(error),
+            }
+        }
+        Ok(batch)
+    }
+
+    /// Moves one revision to `batch` unless the caller has it, and returns its size in memory.
+    async fn take_revision(&mut self, batch: &mut Vec<KeyValue>) -> Result<usize> {
+        let revision = self.receive().await?;
+        // An old etcd can skip changes during a compaction.
+        if revision > self.revision + 1 && !self.is_kine {
+            bail!(HistoryGone(self.revision));
+        }
+        let count = (self.received).partition_point(|kv| kv.mod_revision == revision);
+        let (is_new, mut bytes) = (revision > self.revision, 0);
+        for kv in self.received.drain(..count).filter(|_| is_new) {
+            bytes += size_of::<KeyValue>() + kv.key.len() + kv.value.len();
+            batch.push(kv);
+        }
+        self.revision = self.revision.max(revision);
+        Ok(bytes)
+    }
+
+    /// Waits until the first received revision is whole, and returns it.
+    async fn receive(&mut self) -> Result<i64> {
+        loop {
+            if let Some((first, last)) = self.received.front().zip(self.received.back())
+                && (first.mod_revision != last.mod_revision || !self.is_fragment)
+            {
+                return Ok(first.mod_revision);
+            }
+            let (step, is_fragment) = self.steps.next().await.context(WatchFailed)?;
+            match step.context(WatchFailed)? {
+                Step::Events(events) => {
+                    let changes = events.into_iter().filter_map(|it| change(it, self.is_kine));
+                    self.received.extend(changes);
+                    self.is_fragment = is_fragment;
+                }
+                Step::Reached(_) => {}
+                Step::StartsAt(_) => bail!(HistoryGone(self.revision)),
+            }
+        }
+    }
+}
+
+fn change(event: Event, is_kine: bool) -> Option<KeyValue> {
+    let (kind, mut kv) = (event.r#type(), event.kv?);
+    if is_kine {
+        kv.version = kine::least_version(&kv);
+    }
+    Some(match kind {
+        EventType::Put => kv,
+        EventType::Delete => KeyValue {
+            key: kv.key,
+            mod_revision: kv.mod_revision,
+            ..KeyValue::default()
+        },
+    })
+}

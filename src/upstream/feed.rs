@@ -1,0 +1,150 @@
+//! Applies the source's changes to a copy.
+
+use super::changes::Changes;
+use super::replica::Replica;
+use super::{Upstream, kine, verify};
+use crate::client::kine::COMPACTION_KEY;
+use crate::error::Error;
+use crate::pb::mvccpb::KeyValue;
+use anyhow::{Result, bail};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+use tokio::time::timeout;
+
+/// How long the source may be ahead of the copy without sending the missing events.
+const SILENCE_MAX: Duration = Duration::from_secs(300);
+/// The silence after which the missing revisions of a kine source probably have no events. kine
+/// polls its database once per second.
+const KINE_SILENCE: Duration = Duration::from_millis(1500);
+/// How long one step waits for events.
+const WAIT: Duration = Duration::from_millis(500);
+
+/// A watch on the source that continues where the copy ends.
+pub struct Feed {
+    changes: Changes,
+    /// The revision at which the watch began, until it has been compared with the source's.
+    unchecked: Option<i64>,
+    /// How long the source has been ahead without sending events.
+    silence: Duration,
+    kine_silence: Duration,
+}
+
+/// Fails if the copy, at revision `has`, is ahead of a source at revision `wanted`.
+pub fn check_not_ahead(has: i64, wanted: i64) -> Result<()> {
+    if has > wanted {
+        bail!(
+            "the copy is at revision {has} but the server is at {wanted}: is it a different \
+             server, or was it restored from a backup?"
+        );
+    }
+    Ok(())
+}
+
+impl Feed {
+    /// Continues a copy that is at `revision`.
+    pub async fn open(source: &mut Upstream<'_>, revision: i64) -> Result<Self> {
+        check_not_ahead(revision, source.revision().await?)?;
+        Ok(Self {
+            changes: Changes::after(source, revision).await?,
+            unchecked: Some(revision),
+            silence: Duration::ZERO,
+            kine_silence: KINE_SILENCE,
+        })
+    }
+
+    /// Copies the next changes, or returns `false` if none arrive soon. The source is known to have
+    /// the revision `wanted`.
+    pub async fn step(
+        &mut self,
+        source: &mut Upstream<'_>,
+        replica: &mut impl Replica,
+        wanted: i64,
+    ) -> Result<bool> {
+        let has = replica.revision();
+        if self.unchecked == Some(has) {
+            if let Ok(repeated) = timeout(WAIT, self.changes.repeated()).await {
+                check(source, replica, repeated?).await?;
+                self.unchecked = None;
+                return Ok(true);
+            }
+        } else if let Ok(changes) = timeout(WAIT, self.changes.next()).await {
+            apply(source, replica, changes?).await?;
+            (self.silence, self.kine_silence) = (Duration::ZERO, KINE_SILENCE);
+            return Ok(true);
+        }
+        if has < wanted {
+            self.silence += WAIT;
+            self.handle_silence(source, replica, wanted).await?;
+        }
+        Ok(false)
+    }
+
+    async fn handle_silence(
+        &mut self,
+        source: &Upstream<'_>,
+        replica: &mut impl Replica,
+        wanted: i64,
+    ) -> Result<()> {
+        if self.silence > SILENCE_MAX {
+            let has = replica.revision();
+            bail!("the server is at revision {wanted} but has sent no events after {has}");
+        }
+        // kine's progress notifications are unreliable, so only its keys can show that no event is
+        // missing.
+        if source.is_kine() && self.silence >= self.kine_silence {
+            let begun = Instant::now();
+            match verify::first_difference(source, replica, wanted).await? {
+                Some(_) => self.kine_silence = 2 * (self.silence + begun.elapsed()),
+                None => {
+                    replica.skip(wanted).await?;
+                    (self.silence, self.kine_silence) = (Duration::ZERO, KINE_SILENCE);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Checks that the source's changes at the copy's last revision match the copy.
+async fn check(
+    source: &Upstream<'_>,
+    replica: &impl Replica,
+    changes: Vec<KeyValue>,
+) -> Result<()> {
+    let mut last = BTreeMap::from_iter(changes.into_iter().map(|kv| (kv.key.clone(), kv)));
+    if source.is_kine() {
+        last.remove(COMPACTION_KEY);
+    }
+    let ours = replica
+        .versions(&Vec::from_iter(last.keys().cloned()))
+        .await?;
+    let mut pairs = last.into_values().zip(ours);
+    match pairs.all(|(theirs, ours)| match ours {
+        Some(ours) => verify::is_same(source, theirs, &ours),
+        None => theirs.version == 0,
+    }) {
+        true => Ok(()),
+        false => Err(Error::Diverged.into()),
+    }
+}
+
+/// Copies changes, and first the TTLs of their leases: the source may be lost at any time.
+async fn apply(
+    source: &mut Upstream<'_>,
+    replica: &mut impl Replica,
+    mut changes: Vec<KeyValue>,
+) -> Result<()> {
+    // The copy may have skipped revisions whose events arrive late.
+    changes.retain(|kv| kv.mod_revision > replica.revision());
+    let ids = BTreeSet::from_iter(changes.iter().map(|kv| kv.lease).filter(|id| *id != 0));
+    if !ids.is_empty() {
+        let missing = replica.missing_leases(Vec::from_iter(ids)).await?;
+        replica
+            .add_leases(source.live_leases(&missing).await?)
+            .await?;
+    }
+    match source.is_kine() {
+        true => kine::append(replica, changes).await,
+        false => Ok(replica.append(changes).await?),
+    }
+}

@@ -1,0 +1,63 @@
+# shellcheck shell=bash disable=SC2154
+# This machine is node a. Members b and c use its settings with their own addresses.
+"$root/packaging/debian/postinst" configure >/dev/null
+systemctl() {
+    case $* in
+    "enable --now kvtool") start_service && members=($!) ;;
+    "disable --now kvtool") stop "${members[@]}" ;;
+    *) fail "the test does not imitate systemctl $*" ;;
+    esac
+}
+
+pki=/etc/kubernetes/pki/etcd manifests=/etc/kubernetes/manifests
+mkdir -p $pki $manifests
+certificate $pki/ca
+certificate $pki/peer $pki/ca
+echo "    - --etcd-servers=https://127.0.0.1:2379" >$manifests/kube-apiserver.yaml
+touch $manifests/etcd.yaml
+ctl() {
+    etcdctl --cacert $pki/ca.crt --cert $pki/peer.crt --key $pki/peer.key --endpoints "$@"
+}
+start etcd kvtool serve --data-dir /var/lib/etcd --trusted-ca-file $pki/ca.crt \
+    --cert-file $pki/peer.crt --key-file $pki/peer.key \
+    --listen-client-urls https://10.0.0.5:2379,https://10.0.0.6:2379,https://10.0.0.7:2379
+etcd=$!
+eventually ctl https://10.0.0.5:2379 put greeting hello
+
+switch="Switch a kubeadm cluster"
+block "$switch"
+for member in b:6 c:7; do
+    name=${member%:*}
+    sed -e "s/^name: a/name: $name/; s|/var/lib/kvtool|$name.data|; s|,https://127.*||" \
+        -e "/-urls:/s/10.0.0.5/10.0.0.${member#*:}/" /etc/kvtool.yaml >"$name.yaml"
+    start "$name" kvtool serve --config-file "$name.yaml"
+    members+=($!)
+done
+for host in 5 6 7; do
+    eventually ctl "https://10.0.0.$host:2479" put proxied yes
+done
+block "$switch" "behind its source"
+block "$switch"
+endpoint=$(sed 's/.*=//' $manifests/kube-apiserver.yaml)
+block "$switch" "can be promoted"
+block "$switch" "promoted the standby"
+block "$switch"
+stop "$etcd"
+ctl "$endpoint" put greeting switched
+
+block "Go back to etcd"
+! command -v etcdutl37 >/dev/null || ln -s "$(command -v etcdutl37)" /run/bin/etcdutl
+if needs etcdutl "Go back to etcd"; then
+    block "Go back to etcd"
+    [ -f /var/lib/etcd/member/snap/db ]
+fi
+unset KVTOOL_ENDPOINTS KVTOOL_CACERT KVTOOL_CERT KVTOOL_KEY
+
+start source kvtool serve --data-dir source --listen-client-urls http://10.0.0.1:2379
+source=$!
+eventually etcdctl --endpoints 10.0.0.1:2379 put greeting hello
+terminal "A standby in another site"
+ready 10.0.0.8:2379
+stop "$source"
+block "A standby in another site" "may be missing"
+[ "$(etcdctl --endpoints 10.0.0.8:2379 get greeting --print-value-only)" = hello ]

@@ -1,0 +1,105 @@
+//! A client of the proxy has its own rights, and never those of the standby.
+
+use super::site::{EtcdCluster, connect};
+use super::{Node, eventually, put, put_of};
+use crate::support::client::Client;
+use kvtool::pb::authpb::Permission;
+use kvtool::pb::authpb::permission::Type;
+use kvtool::pb::etcdserverpb::*;
+use tonic::{Code, Request};
+
+/// The standby's certificate names the user `root`, so it needs no login to have all rights.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn changes_of_rights_on_the_source_apply_to_the_next_write() {
+    let Some(etcd) = EtcdCluster::start("a proxy with authentication", 1).await else {
+        return;
+    };
+    let flags = etcd.follow_flags();
+    let standby = Node::start(
+        super::Program::Kvtool,
+        &Vec::from_iter(flags.iter().map(String::as_str)),
+    )
+    .await;
+    let (mut root, mut client) = (connect(&etcd.url(0), &etcd.tls), standby.client.clone());
+    let (name, password) = (String::from("alice"), String::from("wonder"));
+    let alice = AuthUserAddRequest {
+        name: name.clone(),
+        password: password.clone(),
+        ..Default::default()
+    };
+    client.auth.user_add(alice).await.unwrap();
+    root.auth
+        .role_add(AuthRoleAddRequest { name: name.clone() })
+        .await
+        .unwrap();
+    let perm = Some(Permission {
+        perm_type: Type::Readwrite.into(),
+        key: "own".into(),
+        ..Default::default()
+    });
+    let permission = AuthRoleGrantPermissionRequest {
+        name: name.clone(),
+        perm,
+    };
+    root.auth.role_grant_permission(permission).await.unwrap();
+    let role = AuthUserGrantRoleRequest {
+        user: name.clone(),
+        role: name.clone(),
+    };
+    root.auth.user_grant_role(role.clone()).await.unwrap();
+    put(&client, "other", 0).await.unwrap();
+
+    root.enable_auth().await;
+    let refusal = put(&client, "other", 0).await.unwrap_err();
+    assert_eq!(refusal.message(), "etcdserver: user name is empty");
+    let login = AuthenticateRequest {
+        name: name.clone(),
+        password,
+    };
+    let token = client
+        .auth
+        .authenticate(login)
+        .await
+        .unwrap()
+        .into_inner()
+        .token;
+    let write = async |client: &Client, key| {
+        let mut request = Request::new(put_of(key, 0));
+        request
+            .metadata_mut()
+            .insert("token", token.parse().unwrap());
+        client
+            .kv
+            .clone()
+            .put(request)
+            .await
+            .map(drop)
+            .map_err(|it| it.code())
+    };
+    assert_eq!(write(&client, "own").await, Ok(()));
+    assert_eq!(write(&client, "other").await, Err(Code::PermissionDenied));
+    assert!(
+        client
+            .auth
+            .auth_disable(AuthDisableRequest {})
+            .await
+            .is_err()
+    );
+    standby.refuses(&["--user=alice:wonder"], "permission denied");
+
+    let revoke = AuthUserRevokeRoleRequest {
+        name: name.clone(),
+        role: name,
+    };
+    root.auth.user_revoke_role(revoke).await.unwrap();
+    assert!(write(&client, "own").await.is_err());
+    root.auth.user_grant_role(role).await.unwrap();
+    eventually("the role", async || write(&client, "own").await.is_ok()).await;
+
+    assert_eq!(
+        standby.promote(&["--user=root:secret"])["outcome"],
+        "promoted"
+    );
+    assert_eq!(write(&client, "own").await, Ok(()));
+    assert_eq!(write(&client, "other").await, Err(Code::PermissionDenied));
+}

@@ -1,0 +1,136 @@
+//! Tests `kvtool serve --follow` and `kvtool promote`.
+#![allow(clippy::unwrap_used)]
+
+mod auth;
+mod copy;
+mod drill;
+mod promote;
+mod relay;
+pub mod site;
+
+use crate::support::client::Client;
+use crate::support::server::{Etcd, Program, Server};
+use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest, PutRequest};
+use serde_json::Value;
+use std::process::{Command, Output, Stdio};
+use std::time::{Duration, Instant};
+use tempfile::TempDir;
+use tonic::Status;
+
+/// A server of one member, with a client.
+struct Node {
+    server: Server,
+    client: Client,
+    program: Program,
+    flags: Vec<String>,
+    directory: TempDir,
+}
+
+impl Node {
+    async fn start(program: Program, flags: &[&str]) -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let server = Server::start(&program, &directory.path().join("data"), flags);
+        Self {
+            client: Client::connect(&server.endpoint()).await.unwrap(),
+            server,
+            program,
+            flags: flags.iter().map(ToString::to_string).collect(),
+            directory,
+        }
+    }
+
+    /// Starts an etcd, or a kvtool if no etcd is installed.
+    async fn source() -> Self {
+        let etcd = Etcd::reference("a standby of etcd");
+        Self::start(etcd.map_or(Program::Kvtool, Program::Etcd), &[]).await
+    }
+
+    async fn standby(source: &str, flags: &[&str]) -> Self {
+        Self::start(Program::Kvtool, &[&["--follow", source], flags].concat()).await
+    }
+
+    /// Starts a stopped server again.
+    async fn restart(&mut self) {
+        let flags = Vec::from_iter(self.flags.iter().map(String::as_str));
+        let data = self.directory.path().join("data");
+        self.server = Server::start_at(&self.program, &data, self.server.port(), &flags);
+        self.client = Client::connect(&self.url()).await.unwrap();
+    }
+
+    fn url(&self) -> String {
+        self.server.endpoint()
+    }
+
+    fn status(&self) -> Value {
+        report(command("status", &self.url(), &[]).output().unwrap())[0].take()
+    }
+
+    fn promote(&self, flags: &[&str]) -> Value {
+        report(command("promote", &self.url(), flags).output().unwrap())
+    }
+
+    /// Asserts that `promote` is refused with `text`.
+    #[track_caller]
+    fn refuses(&self, flags: &[&str], text: &str) {
+        let output = command("promote", &self.url(), flags).output().unwrap();
+        let has_text = String::from_utf8_lossy(&output.stderr).contains(text);
+        assert!(output.status.code() == Some(4) && has_text, "{output:?}");
+    }
+}
+
+fn command(name: &str, endpoints: &str, flags: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    command
+        .args([name, "-o", "json", "--endpoints", endpoints])
+        .args(flags);
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+}
+
+#[track_caller]
+fn report(output: Output) -> Value {
+    assert!(output.status.success(), "{output:?}");
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+fn put_of(key: &str, lease: i64) -> PutRequest {
+    PutRequest {
+        key: key.to_owned().into(),
+        value: "value".into(),
+        lease,
+        ..PutRequest::default()
+    }
+}
+
+/// Writes a key and returns its revision.
+pub async fn put(client: &Client, key: &str, lease: i64) -> Result<i64, Status> {
+    let response = client.kv.clone().put(put_of(key, lease)).await?;
+    Ok(response.get_ref().header.unwrap().revision)
+}
+
+pub async fn grant(client: &Client, ttl: i64) -> i64 {
+    let request = LeaseGrantRequest { ttl, id: 0 };
+    client
+        .lease
+        .clone()
+        .lease_grant(request)
+        .await
+        .unwrap()
+        .get_ref()
+        .id
+}
+
+/// Returns the granted TTL of a lease, or 0 if it does not exist.
+pub async fn ttl(client: &Client, id: i64) -> i64 {
+    let request = LeaseTimeToLiveRequest { id, keys: false };
+    let response = client.lease.clone().lease_time_to_live(request).await;
+    response.unwrap().get_ref().granted_ttl
+}
+
+async fn eventually(what: &str, is_true: impl AsyncFn() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !is_true().await {
+        assert!(Instant::now() < deadline, "timed out waiting for {what}");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
