@@ -121,6 +121,9 @@ impl<'a> Follower<'a> {
             let tasks = select_all([
                 self.repeat(revisions::TASK, |it| self.copy_revisions(it).boxed_local()),
                 self.repeat(unversioned::LEASES, |it| self.poll_leases(it).boxed_local()),
+                self.repeat(unversioned::COMPACTIONS, |it| {
+                    self.poll_compactions(it).boxed_local()
+                }),
                 self.repeat(unversioned::USERS, |it| self.poll_users(it).boxed_local()),
                 self.repeat(switch::TASK, |it| self.await_switch(it).boxed_local()),
                 self.abort_slow_switches().boxed_local(),

@@ -13,7 +13,8 @@ use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-pub(super) const LEASES: &str = "copy the source's leases and compactions";
+pub(super) const LEASES: &str = "copy the source's leases";
+pub(super) const COMPACTIONS: &str = "copy the source's compactions";
 pub(super) const USERS: &str = "copy the source's users and roles";
 const POLL: Duration = Duration::from_millis(500);
 /// The pause after a slow poll is this many times its duration, up to [`POLL_MAX`].
@@ -27,7 +28,6 @@ impl Follower<'_> {
         loop {
             let begun = Instant::now();
             self.copy_leases(&mut source).await?;
-            self.copy_compaction(&source).await?;
             let (_, complete_ms) = self.link.lag.lock().at(self.instance.state().revision);
             if complete_ms - self.record().complete_ms > STORE_LAG_MS {
                 self.instance
@@ -65,6 +65,14 @@ impl Follower<'_> {
             source.live_leases(&Vec::from_iter(wanted)).await?,
         ));
         Ok(self.instance.update(updates).await?)
+    }
+
+    pub(super) async fn poll_compactions(&self, source: Upstream<'_>) -> Result<Infallible> {
+        loop {
+            self.copy_compaction(&source).await?;
+            self.succeeded(COMPACTIONS);
+            sleep(POLL).await;
+        }
     }
 
     /// Compacts the copy as far as the source. No cheap request reports the compacted revision, so
