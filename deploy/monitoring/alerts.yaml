@@ -17,11 +17,17 @@ groups:
         expr: kvtool_alarm == 1
         annotations:
           summary: "{{ $labels.instance }} reports the {{ $labels.alarm }} alarm."
-      - alert: KvtoolDiskFills
-        expr: etcd_server_quota_backend_bytes - etcd_mvcc_db_total_size_in_bytes < 1e9
+      - alert: KvtoolQuotaFills
+        # The quota applies to the space in use. Without a quota, the disk's capacity is reported.
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }} has less than 1 GB of disk space or quota left."
+          summary: "{{ $labels.instance }} uses over 80% of its quota."
+      - alert: KvtoolDiskFills
+        expr: kvtool_disk_available_bytes < 1e9
+        for: 5m
+        annotations:
+          summary: "{{ $labels.instance }} has less than 1 GB of disk space left."
       - alert: KvtoolDisksFull
         expr: kvtool_disks_full == 1
         annotations:
@@ -44,6 +50,11 @@ groups:
         expr: increase(kvtool_audit_log_dropped_total[10m]) > 0
         annotations:
           summary: "{{ $labels.instance }} drops lines of its audit log."
+      - alert: KvtoolStandbyLags
+        expr: kvtool_standby * kvtool_standby_lag_seconds > 60
+        for: 1m
+        annotations:
+          summary: "The standby {{ $labels.instance }} is over a minute behind its source."
       - alert: KvtoolSlowCommits
         expr: histogram_quantile(0.99, rate(kvtool_commit_duration_seconds_bucket[5m])) > 0.5
         for: 10m
