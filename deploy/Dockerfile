@@ -3,24 +3,31 @@
 #   docker build -f deploy/Dockerfile -t kvtool .
 #
 # `--target foundationdb` adds FoundationDB's client library, and `--target kubeadm` runs as root.
+# `--build-arg KVTOOL_COMMIT=...` sets the commit that `kvtool --version` shows.
 
 # The client library must have the same major and minor version as the FoundationDB cluster.
 ARG FDB_VERSION=7.3.63
+ARG FDB_IMAGE=foundationdb/foundationdb:${FDB_VERSION}
+ARG RUST_IMAGE=rust:1.95-bookworm
+ARG BASE_IMAGE=debian:bookworm-slim
 
-FROM rust:1.95-bookworm AS build
+FROM ${RUST_IMAGE} AS build
+ARG KVTOOL_COMMIT
 WORKDIR /source
 COPY . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/source/target,sharing=locked \
-    cargo build --locked --profile dist --bin kvtool \
+    packaging/dependencies.py notices >THIRD-PARTY-NOTICES \
+    && cargo build --locked --profile dist --bin kvtool \
     && install -D --strip target/dist/kvtool /out/kvtool \
     && ln -s kvtool /out/etcd
 
-FROM debian:bookworm-slim AS base
+FROM ${BASE_IMAGE} AS base
 RUN useradd --uid 10001 --user-group --home-dir /var/lib/kvtool --shell /usr/sbin/nologin kvtool \
-    && install -d -o kvtool -g kvtool -m 0700 /var/lib/kvtool
+    && install -d -o kvtool -g kvtool -m 0700 /var/lib/kvtool /var/cache/kvtool
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /out/ /usr/local/bin/
+COPY --from=build /source/LICENSE /source/THIRD-PARTY-NOTICES /usr/share/doc/kvtool/
 # Kubernetes can verify `runAsNonRoot` only for a numeric user.
 USER 10001:10001
 WORKDIR /var/lib/kvtool
@@ -28,7 +35,7 @@ EXPOSE 2379 2380
 ENTRYPOINT ["kvtool"]
 CMD ["serve", "--data-dir=/var/lib/kvtool", "--listen-client-urls=http://0.0.0.0:2379"]
 
-FROM foundationdb/foundationdb:${FDB_VERSION} AS foundationdb-release
+FROM ${FDB_IMAGE} AS foundationdb-release
 
 FROM base AS foundationdb
 COPY --from=foundationdb-release /usr/lib/libfdb_c.so /usr/lib/

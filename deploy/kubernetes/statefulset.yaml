@@ -56,7 +56,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: kvtool}
       containers:
         - name: kvtool
-          image: registry.example/kvtool:0.1.0
+          image: registry.example/kvtool:0.2.0
           args:
             - serve
             - --name=$(POD)

@@ -1,10 +1,12 @@
 # shellcheck shell=bash disable=SC2154
 # The archive has the layout of a package, but a small program in place of a build of kvtool.
-printf '#include <stdio.h>\nint main() { puts("kvtool 0.0.0"); }\n' | cc -x c -o program -
-"$root/packaging/build" tar --binary program --output .
+printf '#include <stdio.h>\nint main() { puts("kvtool 0.0.0 (abc)"); }\n' | cc -x c -o program -
+touch notices
+"$root/packaging/build" tar --binary program --notices notices --output .
+[ -e "kvtool-0.0.0-linux-$(uname -m).tar.gz" ]
 userdel kvtool 2>/dev/null || true
 block Packages
-[ "$(/usr/local/bin/kvtool)" = "kvtool 0.0.0" ]
+[ "$(/usr/local/bin/kvtool)" = "kvtool 0.0.0 (abc)" ]
 [ -e /usr/local/lib/systemd/system/kvtool.service ]
 # systemd creates this directory.
 install -d -o kvtool -g kvtool /var/lib/kvtool
