@@ -1,0 +1,42 @@
+name: CI
+on:
+  push:
+    branches: [main]
+  pull_request:
+  # New advisories appear without any change to the code.
+  schedule:
+    - cron: "23 4 * * 1"
+permissions:
+  contents: read
+
+jobs:
+  checks:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: rust:1.95-bookworm
+      # Tests create namespaces and mounts, and keep their data in /dev/shm.
+      options: --privileged --init --tmpfs /dev/shm:exec,size=8g
+    steps:
+      # The tests of upgrades build earlier releases from the history.
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version-file: tests/etcd/go.mod, cache: false}
+      - uses: mamba-org/setup-micromamba@v2
+      - run: |
+          git config --global --add safe.directory "$PWD"
+          rustup component add clippy rustfmt
+          apt-get update
+          apt-get install --yes --no-install-recommends python3-venv systemd
+      - run: .ci/run
+
+  advisories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - run: cargo install --debug --locked cargo-deny
+      - run: cargo deny check advisories
