@@ -12,6 +12,7 @@ use crate::units::duration;
 use anyhow::{Context, Result};
 use clap::Args;
 use clap::builder::BoolishValueParser;
+use futures_util::FutureExt;
 use hyper_util::rt::TokioIo;
 use std::error::Error;
 use std::ffi::OsStr;
@@ -335,7 +336,12 @@ impl Endpoint {
                 io::Result::Ok(TokioIo::new(Watchdog::new(stream, meter, timeout)))
             }
         });
-        let opened = self.transport.connect_with_connector(connector).await;
+        // Without the box, Rust 1.90 cannot prove that the futures of the callers are `Send`.
+        let opened = self
+            .transport
+            .connect_with_connector(connector)
+            .boxed()
+            .await;
         // The outermost error only says that the transport failed.
         opened.map_err(|error| error.source().map_or_else(|| chain(&error), chain))
     }

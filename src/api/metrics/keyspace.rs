@@ -15,7 +15,7 @@ pub async fn write(page: &mut Page, instance: &Instance) {
     operations(page, &now, stats);
     leases(page, stats);
     watchers(page, &now.audience, stats);
-    disk(page, &now);
+    disk(page, instance, &now);
     batches(page, &now, stats);
     cache(page, &now.coverage);
     others(page, stats);
@@ -193,7 +193,14 @@ fn watchers(page: &mut Page, counts: &WatcherCounts, stats: &Stats) {
     );
 }
 
-fn disk(page: &mut Page, now: &Observation) {
+fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
+    if let Some(bytes) = instance.spare_bytes() {
+        page.gauge(
+            "kvtool_disk_available_bytes",
+            "Disk space that the store may still use, whatever its quota.",
+            bytes,
+        );
+    }
     if let Some(usage) = now.usage {
         page.gauge(
             "etcd_mvcc_db_total_size_in_bytes",

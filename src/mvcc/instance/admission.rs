@@ -288,11 +288,15 @@ impl Instance {
     /// Returns the maximum size of the keyspace, given its current size. Without a quota, the free
     /// disk space determines it.
     pub(super) fn effective_quota(&self, allocated_bytes: u64) -> Option<u64> {
-        let spare_bytes = || self.disk().as_ref().and_then(spare_bytes);
         match self.quota_bytes() {
-            None if !self.inner.options.is_tenant => Some(allocated_bytes + spare_bytes()?),
+            None if !self.inner.options.is_tenant => Some(allocated_bytes + self.spare_bytes()?),
             quota => quota,
         }
+    }
+
+    /// Returns the disk space that the store may still use, if it is local.
+    pub(crate) fn spare_bytes(&self) -> Option<u64> {
+        self.disk().as_ref().and_then(spare_bytes)
     }
 
     async fn reject_no_space(&self, reason: &str) -> Result<()> {
