@@ -21,12 +21,21 @@ pub(crate) fn error_message(error: &anyhow::Error) -> String {
     parts.join(": ")
 }
 
+/// Returns whether a message says that one side has rejected the other's TLS handshake. The HTTP/2
+/// library keeps only the text of such an error.
+pub(crate) fn is_tls_failure(message: &str) -> bool {
+    message.contains("fatal alert") || message.to_lowercase().contains("certificate")
+}
+
 /// Returns a human-readable message for a gRPC status.
 pub fn status_message(status: &Status) -> String {
     if broken_connection(status) {
         let cause = status
             .source()
             .map_or_else(|| status.message().to_owned(), chain);
+        if is_tls_failure(&cause) {
+            return format!("the connection broke ({cause}): check --cacert, --cert and --key");
+        }
         return format!(
             "the connection broke ({cause}): check that the server is running and whether it \
              expects https"

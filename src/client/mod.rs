@@ -26,6 +26,7 @@ pub(crate) mod testing;
 pub(crate) mod watch;
 
 use crate::error::Error;
+use crate::input::password;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::cluster_client::ClusterClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
@@ -47,6 +48,7 @@ use errors::error_message;
 use futures_util::future::ready;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
+use std::path::PathBuf;
 use std::time::Duration;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
@@ -168,6 +170,8 @@ impl Client {
 pub struct Dialer {
     endpoints: Vec<Endpoint>,
     credentials: Option<(String, String)>,
+    /// A file that is read again at each login, so that the password can change.
+    pub(crate) password_file: Option<PathBuf>,
     dial_timeout: Duration,
     command_timeout: Duration,
 }
@@ -182,6 +186,7 @@ impl Dialer {
         Ok(Self {
             endpoints: args.endpoints()?,
             credentials: args.credentials()?,
+            password_file: None,
             dial_timeout: args.dial_timeout,
             command_timeout: args.command_timeout,
         })
@@ -357,9 +362,13 @@ impl Dialer {
         let Some((name, password)) = &self.credentials else {
             return Ok(Token::default());
         };
+        let newest = self
+            .password_file
+            .as_ref()
+            .and_then(|it| password::read(it).ok());
         let mut request = Request::new(AuthenticateRequest {
             name: name.clone(),
-            password: password.clone(),
+            password: newest.unwrap_or_else(|| password.clone()),
         });
         request.set_timeout(self.command_timeout);
         let response = AuthClient::new(channel).authenticate(request).await;

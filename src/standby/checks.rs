@@ -8,7 +8,7 @@ use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::metrics::Metrics;
 use crate::client::scan::KeyRange;
 use crate::error::Error;
-use crate::pb::etcdserverpb::{AlarmType, HashKvRequest, MemberListRequest, StatusRequest};
+use crate::pb::etcdserverpb::{HashKvRequest, MemberListRequest, StatusRequest};
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
 use crate::upstream::Upstream;
 use crate::upstream::verify::first_difference;
@@ -35,6 +35,10 @@ impl Follower<'_> {
     ) -> Result<()> {
         let source = self.connect_after(&mut None).await;
         let mut source = source.context("cannot reach the source (if it is lost, see --force)")?;
+        ensure!(
+            source.client.standby_status().await.is_none(),
+            "the source is itself a standby, so a fence would not stop its writes: promote it first"
+        );
         self.check_standby().await?;
         self.check_lag(&mut source).await?;
         let warnings = &mut response.warnings;
@@ -103,14 +107,7 @@ impl Follower<'_> {
     /// Describes the source's unhealthy endpoints. Fails if the source has a CORRUPT alarm.
     async fn problems_of(&self, source: &mut Upstream<'_>) -> Result<Vec<String>> {
         self.remove_aborted_fences(source).await?;
-        for alarm in source.alarms().await? {
-            ensure!(
-                alarm.alarm() != AlarmType::Corrupt,
-                "the source has a CORRUPT alarm for member {:x}: its data is corrupt, or another \
-                 standby has been promoted",
-                alarm.member_id
-            );
-        }
+        self.check_no_other_fence(source).await?;
         let health = async |endpoint: &Endpoint| {
             let mut client = self.dialer.connect_to(endpoint).await?;
             let request = client.request(StatusRequest {});

@@ -1,18 +1,23 @@
 //! Measures how far a member is behind the source, and keeps its link connected.
 
 use super::Follower;
+use crate::client::Client;
 use crate::mvcc::keyspace::clock;
 use crate::upstream::Upstream;
 use crate::upstream::feed::check_not_ahead;
-use anyhow::Result;
+use anyhow::{Result, bail};
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::sleep;
 
-pub(super) const TASK: &str = "reach the source";
+pub(super) const TASK: &str = "follow the source";
 /// How often each member asks for the source's revision.
 const POLL: Duration = Duration::from_millis(100);
+/// The time after which another member of the source is tried.
+const SLOW_POLL: Duration = Duration::from_secs(1);
+/// Listing the alarms is a Raft proposal in etcd, so it is done less often.
+const POLLS_PER_ALARM_CHECK: usize = 10;
 /// The number of polls that are kept until the copy reaches their revisions.
 const SAMPLES_MAX: usize = 4096;
 
@@ -45,14 +50,23 @@ impl Lag {
 impl Follower<'_> {
     /// Offers the connection to the clients' requests for as long as it works.
     pub(super) async fn measure_lag(&self, mut source: Upstream<'_>) -> Result<Infallible> {
+        self.check_no_other_fence(&mut source).await?;
         self.sample(&mut source).await?;
         self.succeeded(TASK);
-        let anonymous = self.dialer.anonymous(&source.client);
-        let broken = self.link.connect(source.client.clone(), anonymous);
+        let client = source.client.clone();
+        let broken = self
+            .link
+            .connect(client.clone(), self.dialer.anonymous(&client));
         let polling = async {
             loop {
-                sleep(POLL).await;
-                self.sample(&mut source).await?;
+                for _ in 0..POLLS_PER_ALARM_CHECK {
+                    sleep(POLL).await;
+                    self.unless_frozen(&client, self.sample(&mut source))
+                        .await?;
+                }
+                // The source's revision means nothing once another standby has been promoted.
+                self.unless_frozen(&client, self.check_no_other_fence(&mut source))
+                    .await?;
             }
         };
         let failure = tokio::select! {
@@ -61,6 +75,28 @@ impl Follower<'_> {
         };
         self.link.disconnect();
         failure
+    }
+
+    /// Waits for a poll of `client`, unless it is slow and another member responds first. Waiting for
+    /// its timeout would cost the proxy's clients their short leases.
+    async fn unless_frozen(
+        &self,
+        client: &Client,
+        poll: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
+        let other_responds = async {
+            sleep(SLOW_POLL).await;
+            let other = self.connect_after(&mut Some(client.clone())).await;
+            other.is_ok_and(|other| other.client.url() != client.url())
+        };
+        tokio::select! {
+            biased;
+            polled = poll => polled,
+            true = other_responds, if self.dialer.endpoints().len() > 1 => {
+                self.frozen.send_replace(client.url().to_owned());
+                bail!("{} does not respond", client.url())
+            }
+        }
     }
 
     async fn sample(&self, source: &mut Upstream<'_>) -> Result<()> {

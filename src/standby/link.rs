@@ -23,18 +23,23 @@ use tonic::Status;
 
 /// How long a request waits for a connection. This is etcd's own timeout for a write.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(7);
+/// A member with more lag reports an error, even if no task has failed.
+const HEALTHY_LAG_MS: i64 = 30_000;
 /// The number of requests of `kvtool promote` that may wait for an earlier one.
 const COMMANDS_MAX: usize = 16;
 
 /// A request of `kvtool promote`, and the channel for its response.
 pub(super) type Command = (PromoteRequest, oneshot::Sender<Result<PromoteResponse>>);
 
+/// The source's last position, and when it was requested.
+type LastPosition = tokio::sync::Mutex<Option<(Instant, Result<Position>)>>;
+
 /// What a member's instance shares with the tasks that follow the source.
 pub(super) struct Link {
     is_proxy: bool,
     state: watch::Sender<State>,
-    /// The last position for each [`Access`], and when it was requested.
-    positions: [tokio::sync::Mutex<Option<(Instant, Result<Position>)>>; 2],
+    /// One entry for each [`Access`].
+    positions: [LastPosition; 2],
     commands: mpsc::Sender<Command>,
     pub(super) lag: Mutex<Lag>,
     /// The last error of each failing task.
@@ -119,6 +124,17 @@ impl Link {
         }
     }
 
+    async fn replacement_of(&self, used: &Arc<Connection>) {
+        let is_used =
+            |state: &State| matches!(state, State::Connected(it) if Arc::ptr_eq(it, used));
+        // The sender lives as long as `self`.
+        let _ = self
+            .state
+            .subscribe()
+            .wait_for(|state| !is_used(state))
+            .await;
+    }
+
     /// Sends a request. It is repeated on a new connection if it `is_idempotent`, or if the source
     /// has certainly not executed it.
     async fn call<T>(
@@ -134,7 +150,12 @@ impl Link {
                 Access::Anonymous => &connection.anonymous,
                 Access::Own => &connection.own,
             };
-            let status = match send(client).await {
+            let response = tokio::select! {
+                biased;
+                response = send(client) => response,
+                () = self.replacement_of(&connection), if is_idempotent => continue,
+            };
+            let status = match response {
                 Ok(response) => return Ok(response),
                 Err(status) => status,
             };
@@ -216,12 +237,18 @@ impl Source for Link {
         let shown = errors
             .iter()
             .filter(|(task, _)| !is_cut_off || **task == super::lag::TASK);
+        let mut errors =
+            Vec::from_iter(shown.map(|(task, error)| format!("cannot {task}: {error}")));
+        let lag_ms = (clock::now_ms() - complete_ms.max(record.complete_ms)).max(0);
+        if errors.is_empty() && lag_ms > HEALTHY_LAG_MS {
+            errors.push("has not caught up with the source".to_owned());
+        }
         StandbyStatus {
             record: Some(record),
             proxy: self.is_proxy,
             lag_revisions,
-            lag_ms: (clock::now_ms() - complete_ms.max(record.complete_ms)).max(0),
-            errors: Vec::from_iter(shown.map(|(task, error)| format!("cannot {task}: {error}"))),
+            lag_ms,
+            errors,
         }
     }
 

@@ -26,7 +26,7 @@ use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::retry::needs_reauthentication;
 use crate::upstream::Upstream;
 use crate::upstream::changes::HistoryGone;
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use futures_util::FutureExt;
 use futures_util::future::{LocalBoxFuture, pending, select_all};
 use link::{Command, Link};
@@ -53,14 +53,11 @@ struct Follower<'a> {
     instance: Instance,
     record: watch::Receiver<StandbyRecord>,
     link: Arc<Link>,
+    /// Announces the URL of a member of the source that all tasks should leave.
+    frozen: watch::Sender<String>,
     /// The directory for downloaded snapshots.
     scratch: PathBuf,
 }
-
-/// The source's endpoints lead to a cluster of which the standby is not a copy.
-#[derive(Debug, thiserror::Error)]
-#[error("{0} belongs to another cluster than the one that this standby has copied: check --follow")]
-struct OtherCluster(String);
 
 /// Connects `instance` to its source if it is a standby, and returns the work that the server must
 /// drive. Fails if a standby has no `options`, or another keyspace has some.
@@ -88,6 +85,7 @@ pub(crate) fn start<'a>(
         instance: instance.clone(),
         record,
         link,
+        frozen: watch::Sender::default(),
         scratch,
     };
     Ok(follower.run(commands).boxed_local())
@@ -148,7 +146,14 @@ impl<'a> Follower<'a> {
             loop {
                 let begun = Instant::now();
                 let Err(error) = match self.connect_after(&mut failed).await {
-                    Ok(source) => task(source).await,
+                    Ok(source) => {
+                        let url = source.client.url().to_owned();
+                        tokio::select! {
+                            biased;
+                            failed = task(source) => failed,
+                            () = self.freezing_of(url) => continue,
+                        }
+                    }
                     Err(error) => Err(error),
                 };
                 if begun.elapsed() > LONGEST_PAUSE {
@@ -172,6 +177,11 @@ impl<'a> Follower<'a> {
         })
     }
 
+    async fn freezing_of(&self, url: String) {
+        let mut frozen = self.frozen.subscribe();
+        while frozen.changed().await.is_ok() && *frozen.borrow() != url {}
+    }
+
     fn succeeded(&self, task: &'static str) {
         if self.link.errors.lock().remove(task).is_some() {
             tracing::info!("can {task} again");
@@ -185,10 +195,12 @@ impl<'a> Follower<'a> {
             None => self.dialer.connect().await?,
         };
         let source = Upstream::over(self.dialer, last.insert(client).clone()).await?;
-        match source.cluster == self.record().source {
-            true => Ok(source),
-            false => Err(OtherCluster(source.client.url().into()).into()),
-        }
+        ensure!(
+            source.cluster == self.record().source,
+            "{} belongs to another cluster than the one that this standby has copied: check --follow",
+            source.client.url()
+        );
+        Ok(source)
     }
 
     fn record(&self) -> StandbyRecord {

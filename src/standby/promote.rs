@@ -1,15 +1,19 @@
 //! Serves the requests of `kvtool promote` on the leader.
 
 use super::link::Command;
-use super::{Follower, OtherCluster, describe};
+use super::{Follower, describe};
 use crate::client::ConnectError;
+use crate::client::endpoint::Endpoint;
+use crate::client::errors::{error_message, is_tls_failure};
 use crate::error::Error;
 use crate::mvcc::instance::standby::Update;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::pb::kvtool::admin::v1::promote_request::Action;
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
 use crate::retry::is_transient;
+use crate::upstream::Upstream;
 use anyhow::{Context, Result, bail, ensure};
+use futures_util::future::try_join_all;
 use tokio::sync::mpsc;
 use tonic::Code;
 
@@ -86,23 +90,32 @@ impl Follower<'_> {
         Ok(())
     }
 
-    /// Fails if any endpoint of the source still serves linearizable reads.
+    /// Fails if any endpoint of the source serves linearizable reads, or rejects the standby.
     async fn check_source_is_lost(&self) -> Result<()> {
-        let mut last = None;
-        for _ in self.dialer.endpoints() {
-            match self.connect_after(&mut last).await {
-                Ok(source) => bail!(
+        let check = async |endpoint: &Endpoint| {
+            let read = async {
+                Upstream::over(self.dialer, self.dialer.connect_to(endpoint).await?).await
+            };
+            match read.await {
+                Ok(source) if source.cluster != self.record().source => Ok(()),
+                Ok(_) => bail!(
                     "the source still serves requests at {}, so --force would leave two writable \
                      clusters: promote without --force, or stop the source first",
-                    source.client.url()
+                    endpoint.url()
                 ),
-                // No endpoint has responded.
-                Err(error) if error.is::<ConnectError>() => break,
-                Err(error) if error.is::<OtherCluster>() => {}
-                Err(error) if error.downcast_ref().is_some_and(is_transient) => {}
-                Err(error) => return Err(error.context("the source still responds: stop it first")),
+                Err(error) if is_down(&error) => Ok(()),
+                Err(error) => Err(error.context("the source still responds, so stop it first")),
             }
-        }
-        Ok(())
+        };
+        try_join_all(self.dialer.endpoints().iter().map(check))
+            .await
+            .map(drop)
     }
+}
+
+/// Returns whether `error` shows that a server is unreachable or has no quorum.
+fn is_down(error: &anyhow::Error) -> bool {
+    let is_unavailable =
+        error.is::<ConnectError>() || error.downcast_ref().is_some_and(is_transient);
+    is_unavailable && !is_tls_failure(&error_message(error))
 }

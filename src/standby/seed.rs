@@ -10,6 +10,7 @@ use crate::retry::may_succeed_later;
 use crate::store::{Consistency, Store, StoreError};
 use crate::upstream::Upstream;
 use anyhow::{Result, anyhow, ensure};
+use std::collections::HashSet;
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -18,6 +19,8 @@ use tokio::time::sleep;
 const PAUSE: Duration = Duration::from_millis(250);
 /// A server that makes the copy writes at least once within this many pauses.
 const OTHER_WRITER_PAUSES: usize = 40;
+/// The number of different reasons for waiting that are logged.
+const REASONS_MAX: usize = 100;
 
 /// Waits until the keyspace `name` exists, which the Raft leader copies from the source. On
 /// FoundationDB, the first server that writes makes the copy.
@@ -27,10 +30,14 @@ pub(crate) async fn seed(
     name: &str,
     scratch: &Path,
 ) -> Result<()> {
-    let mut logged = String::new();
+    let (mut logged, source) = (HashSet::new(), options.dialer.endpoints());
     loop {
         let attempt = async {
-            let is_ready = is_ready(store, name).await?;
+            let is_ready = match is_ready(store, name).await {
+                // Opening the keyspace repairs or reports the corruption.
+                Err(Error::Store(StoreError::Unreadable(_))) => true,
+                is_ready => is_ready?,
+            };
             if !is_ready
                 && store
                     .member()
@@ -48,9 +55,8 @@ pub(crate) async fn seed(
             }
             Err(error) => return Err(anyhow!("cannot copy the source: {}", describe(&error))),
         };
-        if reason != logged {
-            tracing::warn!(reason, "waiting for the standby's keyspace");
-            logged = reason;
+        if logged.len() < REASONS_MAX && logged.insert(reason.clone()) {
+            tracing::warn!(reason, ?source, "waiting for the standby's keyspace");
         }
         sleep(PAUSE).await;
     }

@@ -48,8 +48,8 @@ impl Follower<'_> {
             let mut fences = fences(source).await?;
             fences.retain(|id| !record.aborted_fences().contains(id));
             if fences != [fence] {
-                self.commit(Update::Abort { fence }).await?;
-                bail!("the source's alarms have changed: is another standby being promoted?");
+                tracing::warn!("aborting the switch, because the source's alarms have changed");
+                return self.commit(Update::Abort { fence }).await.map(drop);
             }
         }
         tracing::info!("copying the last changes");
@@ -83,6 +83,21 @@ impl Follower<'_> {
     pub(super) async fn commit(&self, update: Update) -> Result<StandbyRecord> {
         self.instance.update(vec![update]).await?;
         Ok(self.instance.read_standby_record().await?)
+    }
+
+    /// Fails if the source has a CORRUPT alarm that this standby has not raised.
+    pub(super) async fn check_no_other_fence(&self, source: &mut Upstream<'_>) -> Result<()> {
+        match fences(source)
+            .await?
+            .into_iter()
+            .find(|id| !self.record().owns(*id))
+        {
+            None => Ok(()),
+            Some(id) => bail!(
+                "the source has a CORRUPT alarm for member {id:x}: another standby has been \
+                 promoted, or the source's data is corrupt"
+            ),
+        }
     }
 
     /// Returns whether the source had such a fence.

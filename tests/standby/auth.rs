@@ -2,7 +2,9 @@
 
 use super::site::{EtcdCluster, connect};
 use super::{Node, eventually, put, put_of};
+use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
+use crate::support::server::Program;
 use kvtool::pb::authpb::Permission;
 use kvtool::pb::authpb::permission::Type;
 use kvtool::pb::etcdserverpb::*;
@@ -16,7 +18,7 @@ async fn changes_of_rights_on_the_source_apply_to_the_next_write() {
     };
     let flags = etcd.follow_flags();
     let standby = Node::start(
-        super::Program::Kvtool,
+        Program::Kvtool,
         &Vec::from_iter(flags.iter().map(String::as_str)),
     )
     .await;
@@ -102,4 +104,76 @@ async fn changes_of_rights_on_the_source_apply_to_the_next_write() {
     );
     assert_eq!(write(&client, "own").await, Ok(()));
     assert_eq!(write(&client, "other").await, Err(Code::PermissionDenied));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn standby_reads_a_changed_password_from_its_file() {
+    let mut source = Node::start(Program::Kvtool, &["--bcrypt-cost=4"]).await;
+    source.client.enable_auth().await;
+    let file = source.directory.path().join("password");
+    std::fs::write(&file, "\u{feff}secret\r\n").unwrap();
+    let flags = [
+        "--follow-user=root",
+        "--follow-password-file",
+        file.to_str().unwrap(),
+    ];
+    let standby = Node::standby(&source.url(), &flags).await;
+    let (name, password) = (String::from("root"), String::from("changed"));
+    let login = AuthenticateRequest {
+        name: name.clone(),
+        password: password.clone(),
+    };
+    let change = AuthUserChangePasswordRequest {
+        name,
+        password,
+        ..Default::default()
+    };
+    let change = source.client.as_root(change).await;
+    source
+        .client
+        .auth
+        .user_change_password(change)
+        .await
+        .unwrap();
+    std::fs::write(&file, "changed").unwrap();
+    let is_copied = async || {
+        standby
+            .client
+            .auth
+            .clone()
+            .authenticate(login.clone())
+            .await
+            .is_ok()
+    };
+    eventually("the new password", is_copied).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn certificate_is_not_shared_and_its_rejection_is_no_loss_of_the_source() {
+    let Some(etcd) = EtcdCluster::start("a standby with a certificate", 1).await else {
+        return;
+    };
+    let flags = etcd.follow_flags();
+    let mut open = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    open.args([
+        "serve",
+        "--print-config",
+        "--listen-client-urls=http://0.0.0.0:1",
+    ]);
+    let refusal = open.args(&flags).output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&refusal.stderr).contains("need no certificate"),
+        "{refusal:?}"
+    );
+
+    let mut standby = Node::start(
+        Program::Kvtool,
+        &Vec::from_iter(flags.iter().map(String::as_str)),
+    )
+    .await;
+    standby.server.terminate();
+    let other = CertificateAuthority::new().issue_files(standby.directory.path());
+    standby.flags[1] = format!("--follow-cacert={}", other.authority.display());
+    standby.restart().await;
+    standby.refuses(&["--force"], "still responds");
 }

@@ -1,5 +1,6 @@
 //! What a standby copies, and when it stops copying.
 
+use super::relay::Relay;
 use super::{Node, eventually, grant, put, put_of, ttl};
 use crate::support::client::{Client, get};
 use crate::support::keyspace::{everything, history, revision};
@@ -69,7 +70,7 @@ async fn keys_leases_and_compactions_are_copied_across_restarts() {
     assert!(
         status["errors"]
             .to_string()
-            .contains("cannot reach the source"),
+            .contains("cannot follow the source"),
         "{status}"
     );
     assert!(
@@ -199,5 +200,23 @@ async fn flag_cannot_turn_a_standby_into_a_server_or_back() {
         let mut server = Server::spawn(&Program::Kvtool, &data, free_port(), flags);
         assert!(server.wait_for_log(text));
         assert_eq!(server.wait_exit().code(), Some(2));
+        assert_eq!(server.logged("ready to serve"), 0);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn frozen_endpoint_is_left_before_a_request_to_it_times_out() {
+    let source = Node::start(Program::Kvtool, &[]).await;
+    let relay = Relay::to(source.server.port()).await;
+    let urls = format!("127.0.0.1:{},{}", relay.port, source.url());
+    let standby = Node::standby(&urls, &["--follow-proxy"]).await;
+    assert_eq!(revision(&standby.client).await, 1);
+    relay.delay.send_replace(None);
+    put(&source.client, "a", 0).await.unwrap();
+    assert_eq!(revision(&standby.client).await, 2);
+    assert!(
+        standby
+            .server
+            .wait_for_log(&format!("{} does not respond", relay.port))
+    );
 }

@@ -40,6 +40,12 @@ async fn switch_from(mut source: Node) {
     assert_eq!(put(&standby.client, "own", 0).await.unwrap(), last + 2);
     assert!(is_fenced(&source).await);
     second.refuses(&["--allow-unhealthy"], "CORRUPT alarm");
+    let reports_fence = async || {
+        second.status()["errors"]
+            .to_string()
+            .contains("another standby")
+    };
+    eventually("the second standby's error", reports_fence).await;
     standby.refuses(&["--abort"], "cannot be aborted");
 
     source.server.terminate();
@@ -123,6 +129,7 @@ async fn forced_promotion_bumps_the_revision_and_starts_the_leases() {
     assert_eq!(forced["revision"], 2);
     assert_eq!(ttl(&standby.client, lease).await, 4);
     assert_eq!(put(&standby.client, "a", 0).await.unwrap(), 1003);
+    standby.refuses(&["--force", "--bump-revision=5"], "without this bump");
     let mut response = ahead.message().await.unwrap().unwrap();
     if response.created {
         response = ahead.message().await.unwrap().unwrap();
@@ -162,6 +169,8 @@ async fn switch_from_kine_needs_a_flag_and_loses_no_proxied_write() {
             "keys"
         );
         drop(kine);
+        let keys = everything(&standby.client, 0).await;
+        assert!(keys.iter().any(|kv| kv.key == "compact_rev_key"));
         for number in number..number + 30 {
             writer.write(number).await;
         }
@@ -211,4 +220,12 @@ async fn etcd_continues_from_a_snapshot_of_the_promoted_standby() {
     );
     assert_eq!(ttl(&back, lease).await, 600);
     assert_eq!(put(&back, "back", 0).await.unwrap(), last + 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn standby_of_a_standby_is_not_promoted() {
+    let source = Node::start(Program::Kvtool, &[]).await;
+    let first = Node::standby(&source.url(), &["--follow-proxy"]).await;
+    let second = Node::standby(&first.url(), &[]).await;
+    second.refuses(&[], "itself a standby");
 }

@@ -155,6 +155,10 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
         let text = "the standby has been promoted and may have new writes, so the switch cannot be \
                     aborted: to go back, restore a snapshot of it";
         ensure!(!args.abort, Status::failed_precondition(text));
+        let text = "the standby was already promoted without this bump: restart its clients, or \
+                    restore a snapshot of it with --bump-revision";
+        let has_bump = args.bump_revision.is_none_or(|bump| bump == record.bump);
+        ensure!(has_bump, Status::failed_precondition(text));
         return Ok(PromoteResponse::default());
     }
     let action = match (args.abort, args.force) {
@@ -318,7 +322,10 @@ impl Members {
         ensure!(
             self.record().is_promoted(),
             "the switch was aborted, and the standby still follows its source: {}",
-            error.map_or("see the log of its leader", String::as_str)
+            error.map_or(
+                "--abort was used, the switch took too long, or another standby was being promoted",
+                String::as_str
+            )
         );
         Ok(self.record())
     }

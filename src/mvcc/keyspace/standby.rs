@@ -52,6 +52,11 @@ impl StandbyRecord {
         self.source != 0
     }
 
+    /// Returns whether `fence` belongs to any switch of this standby.
+    pub(crate) fn owns(&self, fence: u64) -> bool {
+        fence >> ABORT_BITS == self.fence >> ABORT_BITS
+    }
+
     /// Returns the fences of the aborted switches.
     pub(crate) fn aborted_fences(&self) -> std::ops::Range<u64> {
         (self.fence >> ABORT_BITS << ABORT_BITS)..self.fence

@@ -404,6 +404,7 @@ mod tests {
     use super::*;
     use crate::bolt::Writer;
     use crate::mvcc::tenant::catalog;
+    use crate::mvcc::write::apply::standby::Update;
     use crate::mvcc::{Instance, Options};
     use crate::pb::etcdserverpb::{LeaseTimeToLiveRequest, RangeRequest};
     use crate::pb::mvccpb::KeyValue;
@@ -492,6 +493,44 @@ mod tests {
         };
         let lease = instance.lease_time_to_live(lease).await.unwrap();
         assert!(lease.ttl > 0 && lease.keys == ["a"], "{lease:?}");
+    }
+
+    #[tokio::test]
+    async fn late_updates_of_a_standbys_former_leader_have_no_effect() {
+        let store = Store::Memory(Memory::shared());
+        let layout = restored(&store).await;
+        let record = StandbyRecord::new(SOURCE, 0);
+        let mirror = Mirror::open(&store, &layout, SOURCE).await.unwrap();
+        mirror.make_standby(record).await.unwrap();
+        let open = || Instance::open(store.clone(), NAME, Options::default());
+        let (former, leader) = (open().await.unwrap(), open().await.unwrap());
+        let revision = |number| Update::Revision(Vec::from_iter(put(number).kv));
+        let fence = record.fence;
+        let restart = vec![
+            revision(2),
+            Update::Switch,
+            Update::Abort { fence },
+            Update::Switch,
+        ];
+        leader.update(restart).await.unwrap();
+        let late = vec![
+            revision(2),
+            Update::EndLease(LEASE),
+            Update::Promote { fence },
+        ];
+        former.update(late).await.unwrap();
+        assert!(leader.read_standby_record().await.unwrap().is_switching());
+        assert_eq!(leader.copied_leases().await, Ok(vec![(LEASE, false)]));
+
+        let fence = fence + 1;
+        leader
+            .update(vec![Update::Promote { fence }])
+            .await
+            .unwrap();
+        for late in [revision(3), Update::Abort { fence }] {
+            assert_eq!(former.update(vec![late]).await, Err(Error::NotStandby));
+        }
+        assert_eq!(versions(&former).await, [1]);
     }
 
     #[tokio::test]

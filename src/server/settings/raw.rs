@@ -334,7 +334,7 @@ pub struct RawSettings {
     follow: Option<String>,
     /// Send writes to the source instead of refusing them [default: false]
     ///
-    /// Clients can then use either side. Each client keeps the rights that it has on the source.
+    /// Clients can then use either side. The source's users and roles apply to them.
     #[arg(
         long,
         value_name = "BOOL",
@@ -349,6 +349,8 @@ pub struct RawSettings {
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Standby")]
     follow_cacert: Option<String>,
     /// Client certificate for the source
+    ///
+    /// The standby must then require certificates from its own clients, except on loopback.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Standby")]
     follow_cert: Option<String>,
     /// Private key for --follow-cert

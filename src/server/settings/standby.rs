@@ -31,6 +31,9 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
             )));
         }
     }
+    if given("follow-cert").is_some() {
+        check_client_certificates(settings)?;
+    }
     let mut args = default_args(follow.text.split(',').map(String::from).collect());
     let path = |key| given(key).map(|it| it.text.clone().into());
     args.cacert = path("follow-cacert");
@@ -40,8 +43,30 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
         let password = password::read(Path::new(&file.text));
         args.password = Some(password.map_err(|error| file.refuse(error))?);
     }
+    let mut dialer = Dialer::new(&args).map_err(|error| follow.refuse(describe(&error)))?;
+    dialer.password_file = path("follow-password-file");
     Ok(Some(Options {
-        dialer: Dialer::new(&args).map_err(|error| follow.refuse(describe(&error)))?,
+        dialer,
         is_proxy: parse(layers.get("follow-proxy"), str::parse)?,
     }))
+}
+
+/// Keeps a standby from opening a source that requires certificates to other machines.
+fn check_client_certificates(settings: &Settings) -> Result<(), UsageError> {
+    let verifies = settings
+        .tls
+        .as_ref()
+        .is_some_and(|tls| tls.authorities.is_some());
+    let urls = settings.listen.iter().chain(&settings.listen_http);
+    for url in urls.filter(|url| !(url.tls && verifies)) {
+        let problem = format!(
+            "clients of {url} need no certificate, so they would gain the access that \
+             --follow-cert gives: use https and --trusted-ca-file"
+        );
+        if !url.is_private() {
+            return Err(UsageError::new(problem));
+        }
+        tracing::warn!(problem, "check the configuration");
+    }
+    Ok(())
 }

@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, timeout};
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a proxy's read may wait for the copy. It covers an election on FoundationDB.
 const PROXY_READ_TIMEOUT: Duration = Duration::from_secs(15);
-/// The same without `--follow-proxy`. etcdctl then still shows the error.
+/// The same for a probe, and without `--follow-proxy`. etcdctl then still shows the error.
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a serializable read or a new watcher waits for the writes that this server has passed on.
 const OWN_WRITES_TIMEOUT: Duration = Duration::from_secs(1);
@@ -54,14 +54,15 @@ impl Instance {
                 let _ = timeout(OWN_WRITES_TIMEOUT, copied).await;
                 return Ok(());
             }
-            let limit = if is_proxy {
+            let may_wait = is_proxy && self.caller != Caller::Server;
+            let limit = if may_wait {
                 PROXY_READ_TIMEOUT
             } else {
                 READ_TIMEOUT
             };
             match timeout(limit, self.synchronize(standby, self.access())).await {
                 Ok(Ok(())) => Ok(()),
-                _ if !is_proxy => Err(Error::StandbyBehind),
+                _ if !may_wait => Err(Error::StandbyBehind),
                 failed => failed.unwrap_or(Err(Error::Timeout)),
             }
         })
@@ -142,12 +143,16 @@ impl Instance {
             // The fence does not stop keep-alives.
             Request::LeaseKeepAlive(_) => !self.newest_record().await.is_promoted(),
             Request::Auth(_) => {
-                self.synchronize(standby, Access::Own).await?;
-                // After a promotion, the change may or may not have been copied.
-                self.standby().ok_or(Error::Timeout)?;
+                // This fails if the change has locked out the standby's own user.
+                let is_copied = self.synchronize(standby, Access::Own).await.is_ok();
+                let record = self.newest_record().await;
+                // A switch may or may not have copied the change.
+                if record.is_promoted() || (record.is_switching() && !is_copied) {
+                    return Err(Error::Timeout);
+                }
                 true
             }
-            // kine ignores the request, and no read shows a compaction at the first revision.
+            // kine may ignore the request, and no read shows a compaction at revision 1.
             Request::Compact(to @ 2..) if standby.record().can_fence() => {
                 self.wait_for_copy(standby, |it| it.compacted >= to).await;
                 true
@@ -182,7 +187,11 @@ impl Instance {
         let Position { revision, auth } = tokio::select! {
             biased;
             () = standby.promoted() => return Ok(()),
-            position = asked => position?,
+            position = asked => match position {
+                // The promotion has closed the connection.
+                Err(_) if self.standby().is_none() => return Ok(()),
+                position => position?,
+            },
         };
         let has_rules = |state: &State| !auth.is_some_and(|auth| auth.is_after(state.auth));
         self.wait_for_copy(standby, |state| {

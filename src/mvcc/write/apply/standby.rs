@@ -93,13 +93,12 @@ impl Update {
                 record.fence += 1;
             }
             Self::Promote { fence } if record.is_switching() && fence == record.fence => {
-                record.set_phase(Phase::Promoted);
-                record.last_revision = revision;
+                promote(overlay, &mut record).await?;
             }
             Self::Force { bump } => {
-                record.set_phase(Phase::Promoted);
-                (record.last_revision, record.forced) = (revision, true);
-                skip_to(overlay, revision.saturating_add(bump));
+                promote(overlay, &mut record).await?;
+                (record.forced, record.bump) = (true, bump);
+                skip_to(overlay, overlay.state.revision.saturating_add(bump));
             }
             Self::StartLease(id) => lease::start(overlay, id).await?,
             Self::LeasesStarted => record.leases_started = true,
@@ -112,6 +111,17 @@ impl Update {
         overlay.standby = Some(record);
         Ok(())
     }
+}
+
+async fn promote(overlay: &mut Overlay, record: &mut StandbyRecord) -> Result<()> {
+    record.set_phase(Phase::Promoted);
+    record.last_revision = overlay.state.revision;
+    // A copy of kine lacks this key, and a kube-apiserver that has seen it panics if it is missing.
+    if !record.can_fence() {
+        overlay.put("compact_rev_key".into(), "0".into(), 0).await?;
+        overlay.end_transaction();
+    }
+    Ok(())
 }
 
 fn skip_to(overlay: &mut Overlay, revision: i64) {
