@@ -350,7 +350,8 @@ pub struct RawSettings {
     follow_cacert: Option<String>,
     /// Client certificate for the source
     ///
-    /// The standby must then require certificates from its own clients, except on loopback.
+    /// The standby must then require certificates from its own clients, except on an http
+    /// URL on loopback.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Standby")]
     follow_cert: Option<String>,
     /// Private key for --follow-cert
