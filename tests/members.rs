@@ -417,7 +417,14 @@ fn force_new_cluster_recovers_from_one_member() {
         assert!(output.status.success(), "{error}");
         serde_json::from_slice(&output.stdout).unwrap()
     };
+    let files = || {
+        let mut find = Command::new("find");
+        find.arg(&directory).args(["-printf", "%p %s %T@\n"]);
+        String::from_utf8(find.output().unwrap().stdout).unwrap()
+    };
+    let before = files();
     let mut dry_run = report(&["--dry-run"]);
+    assert_eq!(files(), before);
     let report = report(&[]);
     dry_run["dry_run"] = false.into();
     assert_eq!(dry_run, report);

@@ -27,7 +27,7 @@ pub(super) fn io(directory: &Path, doing: &str, error: &io::Error) -> StoreError
         ),
         ErrorKind::PermissionDenied => format!(
             "permission denied for {directory} (while {doing}): give the user that runs \
-             kvtool read and write access"
+             kvtool read and write access to all of its files, for example with `chown -R`"
         ),
         ErrorKind::NotADirectory | ErrorKind::AlreadyExists => {
             format!(

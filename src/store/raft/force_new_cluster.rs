@@ -7,7 +7,7 @@ use super::members::{MEMBERS_KEY, Member, Members};
 use super::wal::{self, Wal};
 use super::{Committed, GROUP, Payload, Raft, marker, removed};
 use crate::store::StoreError;
-use crate::store::local::{BlockCache, Local, POINT_KEY};
+use crate::store::local::{BlockCache, Local, POINT_KEY, scratch};
 use bytes::Bytes;
 use prost::Message as _;
 use protobuf::Message as _;
@@ -55,6 +55,24 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<ForcedClus
         let message = format!("{directory} is not the data directory of a cluster member");
         return Err(StoreError::Fatal(message.into()));
     }
+    if !dry_run {
+        return force(path, false);
+    }
+    // Opening a store writes files, which its server could not read if they belonged to root.
+    let copy = scratch::Scratch::new(path)?;
+    scratch::fill(path, &copy.path())?;
+    let rename = |text: &str| {
+        let text = text.replace(&*copy.path().to_string_lossy(), &path.to_string_lossy());
+        text.into()
+    };
+    force(&copy.path(), true).map_err(|error| match error {
+        StoreError::Fatal(text) => StoreError::Fatal(rename(&text)),
+        StoreError::Unreadable(text) => StoreError::Unreadable(rename(&text)),
+        error => error,
+    })
+}
+
+fn force(path: &Path, dry_run: bool) -> Result<Option<ForcedCluster>, StoreError> {
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
     let fault = |error| engine.store_error("forcing a new cluster", &error);
