@@ -6,7 +6,7 @@ use crate::standby::site::{Fault, Site, Victim, connect, faults};
 use crate::standby::{grant, put};
 use crate::support::client::Client;
 use crate::support::keyspace::everything;
-use crate::support::{note, skip};
+use crate::support::{note, repeat_on, skip};
 use kvtool::pb::etcdserverpb::LeaseKeepAliveRequest;
 use kvtool::pb::v3lockpb::lock_client::LockClient;
 use kvtool::pb::v3lockpb::{LockRequest, UnlockRequest};
@@ -82,6 +82,7 @@ async fn renew(mut client: Client, id: i64) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_request_fails_and_no_lock_changes_hands() {
+    repeat_on(&["fdb"]);
     let Some(program) = apiserver::find() else {
         return skip(TEST, "kube-apiserver is not installed");
     };

@@ -5,11 +5,11 @@ use super::{command, eventually, put, report};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
+use crate::support::env_number;
 use crate::support::keyspace::revision;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Server, free_port, test_store};
-use crate::support::{env_number, repeat_on};
 use kvtool::pb::etcdserverpb::StatusRequest;
 use std::fs::read;
 use std::process::Command;
@@ -148,7 +148,6 @@ pub struct Site {
 
 impl Site {
     pub async fn start(test: &str) -> Option<Self> {
-        repeat_on(&["fdb"]);
         let etcd = EtcdCluster::start(test, 3).await?;
         let standby = RaftCluster::new(3, &[]);
         let mut site = Self { standby, etcd };

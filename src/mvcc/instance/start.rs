@@ -346,7 +346,10 @@ async fn load(
             failure: None,
         },
         overrides,
-        standby: StandbyRecord::load(&view, layout).await?,
+        standby: match state.may_be_standby() {
+            true => StandbyRecord::load(&view, layout).await?,
+            false => None,
+        },
         resources,
     })
 }

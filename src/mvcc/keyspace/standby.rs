@@ -1,6 +1,6 @@
 //! The metadata record of a keyspace that is or was a standby (ADR 62).
 
-use super::{Layout, clock};
+use super::{Layout, State, clock};
 use crate::error::{Error, Result};
 use crate::store::View;
 use bytes::Bytes;
@@ -14,6 +14,13 @@ pub(crate) const META: &str = "standby";
 pub(crate) const FORMAT: u32 = 5;
 /// The bits of a fence that count the aborted switches.
 const ABORT_BITS: u32 = 32;
+
+impl State {
+    /// Returns whether the keyspace's format allows a standby record.
+    pub(crate) fn may_be_standby(&self) -> bool {
+        self.fenced_format() >= Some(FORMAT)
+    }
+}
 
 impl StandbyRecord {
     /// Returns the record of a new standby of the cluster `source`.

@@ -212,10 +212,10 @@ impl Dispatcher {
         self.live = Groups::default();
         self.future = self.future.split_off(&(revision + 1));
         for (stream, watch_id, from) in left {
-            // After a revision bump, a watcher that was waiting for a later revision has seen a
-            // history that was lost.
-            let was_synced = from == missed || from >= state.compacted;
-            self.fall_behind(stream, watch_id, from, was_synced);
+            // Only a standby's revision can be bumped while it has watchers. One that was waiting
+            // for a skipped revision has seen a history that was lost.
+            let may_be_skipped = state.may_be_standby() && missed < from && from < state.compacted;
+            self.fall_behind(stream, watch_id, from, !may_be_skipped);
         }
     }
 
