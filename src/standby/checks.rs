@@ -73,13 +73,9 @@ impl Follower<'_> {
     /// Fails if the standby would reject writes after the switch.
     async fn check_standby(&self) -> Result<()> {
         let status = self.instance.status().await?;
-        let is_full = status
-            .quota_bytes
-            .is_some_and(|it| status.usage.live_bytes >= it);
-        ensure!(
-            !is_full,
-            "the standby is full: raise --quota-backend-bytes, or free disk space"
-        );
+        if let Some(error) = self.instance.standby_quota_error(&status) {
+            bail!(error);
+        }
         if let Some(alarm) = status.alarms.first() {
             let alarm = alarm.alarm().as_str_name();
             bail!("the standby has a {alarm} alarm: remove its cause and disarm it");

@@ -81,7 +81,8 @@ impl Node {
 fn command(name: &str, endpoints: &str, flags: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
     command
-        .args([name, "-o", "json", "--endpoints", endpoints])
+        .args(name.split(' '))
+        .args(["-o", "json", "--endpoints", endpoints])
         .args(flags);
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     command

@@ -76,6 +76,16 @@ async fn fence_holds_on_each_etcd_version() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn abort_removes_the_fence_and_releases_writes_to_the_source() {
+    undo_a_switch(true).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slow_switch_is_aborted_by_the_leader() {
+    undo_a_switch(false).await;
+}
+
+/// Cuts a standby off from its fenced source until the switch has been aborted.
+async fn undo_a_switch(by_command: bool) {
     let source = Node::source().await;
     let relay = Relay::to(source.server.port()).await;
     let standby = Node::standby(&format!("127.0.0.1:{}", relay.port), &["--follow-proxy"]).await;
@@ -84,22 +94,25 @@ async fn abort_removes_the_fence_and_releases_writes_to_the_source() {
     assert!(standby.server.wait_for_log("copying the last changes"));
     relay.delay.send_replace(None);
     assert!(is_fenced(&source).await);
+    // A write that is sent earlier would fail with its connection to the source.
+    assert!(by_command || standby.server.wait_for_log("because it takes too long"));
     let client = standby.client.clone();
     let held = tokio::spawn(async move { put(&client, "held", 0).await });
 
-    let abort = command("promote", &standby.url(), &["--abort"])
-        .spawn()
-        .unwrap();
+    let mut abort = command("promote", &standby.url(), &["--abort"]);
+    let abort = by_command.then(|| abort.spawn().unwrap());
     let switch = switch.wait_with_output().unwrap();
     assert!(
         String::from_utf8_lossy(&switch.stderr).contains("was aborted"),
         "{switch:?}"
     );
     relay.delay.send_replace(Some(Duration::ZERO));
-    assert_eq!(
-        report(abort.wait_with_output().unwrap())["outcome"],
-        "aborted"
-    );
+    if let Some(abort) = abort {
+        assert_eq!(
+            report(abort.wait_with_output().unwrap())["outcome"],
+            "aborted"
+        );
+    }
     assert_eq!(held.await.unwrap().unwrap(), revision(&source.client).await);
     assert!(!is_fenced(&source).await);
     assert_eq!(standby.promote(&[])["revision"], 3);
@@ -228,4 +241,21 @@ async fn standby_of_a_standby_is_not_promoted() {
     let first = Node::standby(&source.url(), &["--follow-proxy"]).await;
     let second = Node::standby(&first.url(), &[]).await;
     second.refuses(&[], "itself a standby");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn standby_over_its_quota_is_unhealthy_and_is_not_promoted() {
+    let source = Node::start(Program::Kvtool, &[]).await;
+    let standby = Node::standby(&source.url(), &["--quota-backend-bytes=1000000"]).await;
+    let check = || {
+        command("status", &standby.url(), &["--check"])
+            .output()
+            .unwrap()
+    };
+    report(check());
+    let fill = ["--sequential", "--total=40", "--value-size=100000"];
+    report(command("bench put", &source.url(), &fill).output().unwrap());
+    eventually("the failure", async || !check().status.success()).await;
+    assert!(standby.status()["errors"].to_string().contains("is full"));
+    standby.refuses(&[], "is full");
 }

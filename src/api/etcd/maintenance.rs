@@ -163,6 +163,7 @@ impl maintenance_server::Maintenance for Maintenance {
                 .into_iter()
                 .chain(status.alarms.iter().map(alarm_text))
                 .chain(instance.store().corruption())
+                .chain(instance.standby_quota_error(&status))
                 .collect(),
             is_learner: status.progress.is_learner,
             downgrade_info: Some(status.downgrade),

@@ -5,6 +5,7 @@
 
 mod proxy;
 
+use super::maintenance::InstanceStatus;
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::standby::{META, StandbyRecord};
@@ -140,6 +141,14 @@ impl Instance {
                 ..StandbyStatus::default()
             },
         })
+    }
+
+    /// Describes a standby that has exceeded its quota. It goes on copying and raises no alarm, but
+    /// it would reject writes after its promotion.
+    pub(crate) fn standby_quota_error(&self, status: &InstanceStatus) -> Option<String> {
+        let text = "the standby is full: raise --quota-backend-bytes, or free disk space";
+        let is_full = status.usage.live_bytes >= status.quota_bytes?;
+        (is_full && self.standby().is_some()).then(|| text.to_owned())
     }
 
     /// Serves a request of `kvtool promote`.
