@@ -472,3 +472,21 @@ async fn member_without_quorum_is_live_but_not_ready() {
     wait_for_response("/readyz", " 503 ").await;
     wait_for_response("/metrics", "etcd_server_has_leader 0").await;
 }
+
+#[test]
+fn initial_cluster_after_the_first_start_causes_a_warning() {
+    let directory = tempfile::tempdir().unwrap();
+    let [a, b] = [(); 2].map(|()| format!("http://127.0.0.1:{}", free_port()));
+    for (members, warnings) in [(format!("a={a}"), 0), (format!("a={a},b={b}"), 1)] {
+        let flags = [
+            "--name=a",
+            "--listen-peer-urls",
+            &a,
+            "--initial-cluster",
+            &members,
+        ];
+        let mut server = Server::start(&Program::Kvtool, &directory.path().join("a"), &flags);
+        assert_eq!(server.logged("ignoring --initial-cluster"), warnings);
+        server.terminate();
+    }
+}

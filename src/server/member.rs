@@ -47,10 +47,17 @@ pub(super) async fn open(
         peer_view,
         initial_members,
     };
-    start(
+    let (raft, port) = start(
         path, identity, config, dialer, listeners, blocks, may_repair,
     )
-    .await
+    .await?;
+    if config.initial.len() > 1 && raft.members().borrow().members.keys().eq([&raft.id()]) {
+        tracing::warn!(
+            "ignoring --initial-cluster, because the data directory already has a single-member \
+             cluster: add the other members with `kvtool member add`"
+        );
+    }
+    Ok((raft, port))
 }
 
 /// What a member with an empty data directory starts with.
