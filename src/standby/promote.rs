@@ -3,16 +3,17 @@
 use super::link::Command;
 use super::{Follower, describe};
 use crate::client::ConnectError;
-use crate::client::endpoint::Endpoint;
+use crate::client::endpoint::{Endpoint, chain};
 use crate::client::errors::{error_message, is_tls_failure};
 use crate::error::Error;
 use crate::mvcc::instance::standby::Update;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::pb::kvtool::admin::v1::promote_request::Action;
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
-use crate::retry::is_transient;
+use crate::retry::{broken_connection, is_transient};
 use crate::upstream::Upstream;
 use anyhow::{Context, Result, bail, ensure};
+use futures_util::TryFutureExt;
 use futures_util::future::try_join_all;
 use tokio::sync::mpsc;
 use tonic::Code;
@@ -103,19 +104,28 @@ impl Follower<'_> {
                      clusters: promote without --force, or stop the source first",
                     endpoint.url()
                 ),
-                Err(error) if is_down(&error) => Ok(()),
-                Err(error) => Err(error.context("the source still responds, so stop it first")),
+                Err(error) if self.is_down(endpoint, &error).await => Ok(()),
+                Err(error) => Err(error.context(format!(
+                    "{} still responds, so first stop the source and any load balancer in front of it",
+                    endpoint.url()
+                ))),
             }
         };
         try_join_all(self.dialer.endpoints().iter().map(check))
             .await
             .map(drop)
     }
-}
 
-/// Returns whether `error` shows that a server is unreachable or has no quorum.
-fn is_down(error: &anyhow::Error) -> bool {
-    let is_unavailable =
-        error.is::<ConnectError>() || error.downcast_ref().is_some_and(is_transient);
-    is_unavailable && !is_tls_failure(&error_message(error))
+    /// Returns whether `error` shows that `endpoint` is unreachable or has no quorum.
+    async fn is_down(&self, endpoint: &Endpoint, error: &anyhow::Error) -> bool {
+        let status = error.downcast_ref();
+        if !error.is::<ConnectError>() && !status.is_some_and(broken_connection) {
+            return status.is_some_and(is_transient);
+        }
+        // With TLS 1.3, a server rejects a certificate after the client's part of the handshake, and
+        // its alert can be lost when it closes the connection. So only a failure to connect counts.
+        let opening = endpoint.stream().map_err(|error| chain(&error));
+        let opened = self.dialer.in_time(endpoint, opening).await;
+        opened.is_err_and(|error| !is_tls_failure(&error_message(&error)))
+    }
 }

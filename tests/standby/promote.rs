@@ -11,6 +11,7 @@ use crate::support::{kine, needs, repeat_on, skip};
 use kvtool::pb::etcdserverpb::WatchCreateRequest;
 use std::process::Command;
 use std::time::Duration;
+use tokio::net::TcpListener;
 use tokio::time::sleep;
 use tonic::Code;
 
@@ -258,4 +259,19 @@ async fn standby_over_its_quota_is_unhealthy_and_is_not_promoted() {
     eventually("the failure", async || !check().status.success()).await;
     assert!(standby.status()["errors"].to_string().contains("is full"));
     standby.refuses(&[], "is full");
+}
+
+/// A source that rejects the standby's certificate can close the connection without an alert.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn frozen_source_is_lost_but_one_that_closes_connections_is_not() {
+    let mut source = Node::start(Program::Kvtool, &[]).await;
+    let standby = Node::standby(&source.url(), &[]).await;
+    source.server.signal("STOP");
+    standby.promote(&["--force", "--dry-run"]);
+    source.server.kill();
+    let listener = TcpListener::bind(("127.0.0.1", source.server.port()))
+        .await
+        .unwrap();
+    tokio::spawn(async move { while listener.accept().await.is_ok() {} });
+    standby.refuses(&["--force"], "still responds");
 }
