@@ -8,7 +8,5 @@ userdel kvtool 2>/dev/null || true
 block Packages
 [ "$(/usr/local/bin/kvtool)" = "kvtool 0.0.0 (abc)" ]
 [ -e /usr/local/lib/systemd/system/kvtool.service ]
-# systemd creates this directory.
-install -d -o kvtool -g kvtool /var/lib/kvtool
 start_service
 ready 127.0.0.1:2379
