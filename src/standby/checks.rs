@@ -15,10 +15,11 @@ use crate::upstream::verify::first_difference;
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::{join_all, try_join_all};
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// The standby must reach the source's current revision within this time.
 const LAG_MAX: Duration = Duration::from_secs(3);
+const RECOVERY_POLL: Duration = Duration::from_millis(50);
 /// How often a comparison is repeated if a compaction overtakes it.
 const COMPARISON_RETRIES: usize = 3;
 const METRICS_TIMEOUT: Duration = Duration::from_secs(3);
@@ -84,7 +85,12 @@ impl Follower<'_> {
     }
 
     async fn check_lag(&self, source: &mut Upstream<'_>) -> Result<()> {
-        let caught_up = timeout(LAG_MAX, self.catch_up(source)).await;
+        let deadline = Instant::now() + LAG_MAX;
+        let caught_up = timeout_at(deadline, self.catch_up(source)).await;
+        // After an outage, each task reports its last error until its next attempt has succeeded.
+        while !self.link.errors.lock().is_empty() && Instant::now() < deadline {
+            sleep(RECOVERY_POLL).await;
+        }
         let status = self.instance.standby_status().await?;
         if let Some(error) = status.errors.first() {
             bail!("the standby {error}");
