@@ -136,6 +136,32 @@ impl Store {
         number.map(|number| encode(decode(&number)?)).transpose()
     }
 
+    /// Removes the instance `name` and gives its name to the instance `new`, in one step that takes
+    /// effect only while `guard` holds. Returns whether `name` now has the keys of `new`.
+    pub(crate) async fn replace_instance(
+        &self,
+        name: &str,
+        new: &str,
+        guard: &Guard,
+    ) -> Result<bool, StoreError> {
+        let Some(prefix) = self.find_instance(new).await? else {
+            return Ok(false);
+        };
+        for _ in 0..ATTEMPTS_MAX {
+            let may_have_replaced = match self {
+                Store::Fdb(store) => store.try_replace(name, new, guard).await?,
+                store => try_replace(store, name, new, guard).await?,
+            };
+            let is_replaced = self.find_instance(name).await?.as_ref() == Some(&prefix);
+            if is_replaced || !may_have_replaced {
+                return Ok(is_replaced);
+            }
+        }
+        Err(StoreError::Unavailable(
+            format!("instance {name} could not be replaced in {ATTEMPTS_MAX} attempts").into(),
+        ))
+    }
+
     /// Returns whether the store has never had an instance, or only the still empty instance
     /// `name`. Only then does that instance get the same prefix as in any other new store. This
     /// applies only to stores that number their instances.
@@ -178,14 +204,8 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
             key: entry.clone(),
             expected: Some(value.clone()),
         };
-        let ops = vec![
-            Op::Clear(entry.clone()),
-            Op::Set(
-                Bytes::from([PENDING_DELETION, &value].concat()),
-                Bytes::new(),
-            ),
-            Op::Clear(Bytes::from([&prefix, STATE_KEY].concat())),
-        ];
+        let mut ops = removal(&value)?;
+        ops.push(Op::Clear(entry.clone()));
         tracing::info!(name, ?prefix, "deleting instance");
         match apply(store, Some(guard), ops).await {
             Ok(()) => return Ok(true),
@@ -196,6 +216,38 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
     Err(StoreError::Unavailable(
         format!("instance {name} could not be deleted in {ATTEMPTS_MAX} attempts").into(),
     ))
+}
+
+/// Returns the operations that end the instance with this number, except for its name.
+fn removal(number: &Bytes) -> Result<Vec<Op>, StoreError> {
+    let prefix = encode(decode(number)?)?;
+    Ok(vec![
+        Op::Set([PENDING_DELETION, number].concat().into(), Bytes::new()),
+        Op::Clear([&prefix, STATE_KEY].concat().into()),
+    ])
+}
+
+/// Makes one attempt of [`Store::replace_instance`]. Returns `false` if no attempt can succeed.
+async fn try_replace(
+    store: &Store,
+    name: &str,
+    new: &str,
+    guard: &Guard,
+) -> Result<bool, StoreError> {
+    let [entry, new_entry] = [name, new].map(|it| Bytes::from([ENTRY, it.as_bytes()].concat()));
+    let view = store.view(Consistency::Linearizable).await?;
+    let Some((old, new)) = view.get(&entry).await?.zip(view.get(&new_entry).await?) else {
+        return Ok(false);
+    };
+    let mut ops = removal(&old)?;
+    // Without the guard's key, a delayed attempt has no effect.
+    ops.push(Op::Clear(guard.key.clone()));
+    ops.extend([Op::Set(entry, new), Op::Clear(new_entry)]);
+    match apply(store, Some(guard.clone()), ops).await {
+        Ok(()) | Err(ApplyError::Unknown) => Ok(true),
+        Err(ApplyError::Conflict) => Ok(false),
+        Err(error) => Err(to_store_error(error)),
+    }
 }
 
 /// Deletes the remaining keys of removed instances in bounded batches. If it is interrupted, the

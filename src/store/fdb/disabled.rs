@@ -118,6 +118,15 @@ impl Fdb {
         match self.0 {}
     }
 
+    pub(crate) async fn try_replace(
+        &self,
+        _: &str,
+        _: &str,
+        _: &super::Guard,
+    ) -> Result<bool, StoreError> {
+        match self.0 {}
+    }
+
     pub(crate) async fn remove_instance(&self, _: &str) -> Result<bool, StoreError> {
         match self.0 {}
     }

@@ -1,7 +1,7 @@
 //! Maps each instance to the directory `("kvtool", NAME)` in FoundationDB's directory layer.
 
 use super::{Fdb, Mode, Shared, errors};
-use crate::store::{Batch, Op, StoreError};
+use crate::store::{Batch, Guard, Op, StoreError};
 use bytes::Bytes;
 use foundationdb::directory::{Directory, DirectoryError, DirectoryLayer, DirectoryOutput};
 use foundationdb::options::ConflictRangeType;
@@ -127,6 +127,30 @@ impl Fdb {
         Err(StoreError::Unavailable(
             format!("cannot delete instance {name} after {ATTEMPTS} attempts").into(),
         ))
+    }
+
+    /// Makes one attempt to replace an instance's directory with that of `new`, if `guard` holds.
+    /// Returns `false` if no attempt can succeed.
+    pub(crate) async fn try_replace(
+        &self,
+        name: &str,
+        new: &str,
+        guard: &Guard,
+    ) -> Result<bool, StoreError> {
+        let transaction = self.0.transaction(Mode::Buffered)?;
+        let replaced = async {
+            if transaction.get(&guard.key, false).await?.as_deref() != guard.expected.as_deref() {
+                return Ok(false);
+            }
+            self.0.remove(&transaction, name).await?;
+            let (layer, from, to) = (DirectoryLayer::default(), path(new), path(name));
+            layer.move_to(&transaction, &from, &to).await.map(|_| true)
+        };
+        let replaced = replaced.await;
+        Ok(match self.0.finish(transaction, replaced).await? {
+            ControlFlow::Break(is_replaced) => is_replaced,
+            ControlFlow::Continue(_) => true,
+        })
     }
 }
 
