@@ -39,6 +39,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand backup 'Back up continuously, and restore any time or revision'
             cand migrate 'Copy a running etcd, kine or kvtool to another backend'
             cand promote 'Make a standby writable, and fence its source'
+            cand resync 'Replace a standby''s data with a new copy of its source'
             cand shard 'Shard keys across several kvtool or etcd clusters'
             cand bench 'Benchmark a server, alone or against others'
             cand completions 'Print a shell completion script'
@@ -1001,9 +1002,36 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --dry-run 'Run the checks, but do not switch'
             cand --abort 'Undo an unfinished switch, and remove its fence'
             cand --force 'Promote although the source is lost'
+            cand --end-quorum 'After the switch, leave the source without a quorum'
+            cand --yes 'Do not ask for confirmation of --end-quorum'
             cand --skip-hash-check 'Do not compare both sides'
             cand --allow-unfenced 'Switch from a source that cannot be fenced, such as kine'
             cand --allow-unhealthy 'Switch although a member of either side is unhealthy'
+            cand --allow-direct-clients 'Switch although clients renew leases on the source'
+            cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
+            cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'kvtool;resync'= {
+            cand -o 'Output format'
+            cand -w 'Output format'
+            cand --output 'Output format'
+            cand --endpoints 'Server endpoints, tried in order'
+            cand --cacert 'CA bundle for verifying the server certificate'
+            cand --cert 'Client certificate file'
+            cand --key 'Private key file for --cert'
+            cand --user 'User to authenticate as'
+            cand --password 'Password for --user [default: KVTOOL_PASSWORD]'
+            cand --dial-timeout 'Timeout for establishing a connection'
+            cand --command-timeout 'Timeout for short requests'
+            cand --keepalive-time 'Interval between keepalive pings'
+            cand --keepalive-timeout 'Timeout for the response to a keepalive ping'
+            cand --password-file 'File whose first line is the password for --user'
+            cand --dry-run 'Show both sides, but replace nothing'
+            cand --yes 'Do not ask for confirmation'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
             cand -h 'Print help (see more with ''--help'')'
@@ -2278,6 +2306,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand backup 'Back up continuously, and restore any time or revision'
             cand migrate 'Copy a running etcd, kine or kvtool to another backend'
             cand promote 'Make a standby writable, and fence its source'
+            cand resync 'Replace a standby''s data with a new copy of its source'
             cand shard 'Shard keys across several kvtool or etcd clusters'
             cand bench 'Benchmark a server, alone or against others'
             cand completions 'Print a shell completion script'
@@ -2367,6 +2396,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;help;migrate'= {
         }
         &'kvtool;help;promote'= {
+        }
+        &'kvtool;help;resync'= {
         }
         &'kvtool;help;shard'= {
             cand list 'List the partitions and groups'

@@ -20,6 +20,9 @@ pub(crate) const REQUEST_PAUSE: Duration = Duration::from_millis(if cfg!(test) {
 /// The pause of a command. It is long because each attempt opens a connection and logs in.
 pub(crate) const COMMAND_PAUSE: Duration = Duration::from_millis(500);
 
+/// The first pause of a standby. It is short because the writes of its clients may be waiting.
+const FIRST_STANDBY_PAUSE: Duration = Duration::from_millis(20);
+
 /// The pauses between the attempts of one operation. They double up to a maximum.
 pub(crate) struct Backoff {
     pauses: ExponentialBackoff,
@@ -66,6 +69,14 @@ impl Backoff {
     pub(crate) fn endless() -> Self {
         Self {
             pauses: doubling(COMMAND_PAUSE, 2 * COMMAND_PAUSE),
+            limit: Limit::Paused(Duration::MAX),
+        }
+    }
+
+    /// Returns the backoff of a standby's task, which never gives up.
+    pub(crate) fn for_standby() -> Self {
+        Self {
+            pauses: doubling(FIRST_STANDBY_PAUSE, 2 * COMMAND_PAUSE),
             limit: Limit::Paused(Duration::MAX),
         }
     }

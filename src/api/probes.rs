@@ -374,7 +374,11 @@ impl Subject {
                 _ => Vec::new(),
             },
         };
-        Ok(raised.iter().map(|member| member.alarm()).collect())
+        let is_source_full = matches!(self, Self::Serving(it) if it.is_source_full());
+        let own = raised.iter().map(|member| member.alarm());
+        Ok(own
+            .chain(is_source_full.then_some(AlarmType::Nospace))
+            .collect())
     }
 
     /// Reads one key, which need not exist.

@@ -53,6 +53,21 @@ pub struct Ports {
     pub web: Web,
 }
 
+impl Ports {
+    /// Returns further listeners on the same sockets.
+    pub(crate) fn again(&self) -> Option<Self> {
+        let again =
+            |listeners: &[Listener]| listeners.iter().map(Listener::again).collect::<Option<_>>();
+        Some(Self {
+            clients: again(&self.clients)?,
+            http: again(&self.http)?,
+            watched: again(&self.watched)?,
+            control: again(&self.control)?,
+            web: self.web.clone(),
+        })
+    }
+}
+
 /// Serves the instances of `tenancy` on `ports` until `shutdown` completes. `metrics` holds the
 /// counters and the etcd version to report.
 ///

@@ -35,6 +35,9 @@ pub(crate) struct Header {
     pub(super) fingerprint: Option<String>,
     /// Whether auth is enabled and its revision, as last stored.
     pub(super) auth: (bool, u64),
+    /// An index that the source's Raft log has reached, or 0. It goes back if the source is restored.
+    #[serde(default)]
+    pub(super) raft_index: u64,
     /// The size of the log's records so far, before compression.
     pub(super) logged_bytes: u64,
     /// Whether the backup had stopped or had lost its source.

@@ -1,13 +1,13 @@
 //! Client connection flags and the transport built from them.
 
 use super::host_url::HostUrl;
-use crate::api::tls::{Encryption, HTTP2, Identity, Trust, system_authorities};
+use super::tls_files::TlsFiles;
+use crate::api::tls::HTTP2;
 use crate::api::transport::dialer;
 use crate::api::transport::listener::ListenAddress;
 use crate::api::transport::progress::Meter;
 use crate::api::transport::watchdog::{NEVER, Watchdog};
 use crate::error::UsageError;
-use crate::pem::{self, Content};
 use crate::units::duration;
 use anyhow::{Context, Result};
 use clap::Args;
@@ -17,7 +17,8 @@ use hyper_util::rt::TokioIo;
 use std::error::Error;
 use std::ffi::OsStr;
 use std::io::IsTerminal;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 use std::{env, fmt, io};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -209,7 +210,7 @@ impl ClientArgs {
             ListenAddress::Tcp { .. } => url.parse()?,
             ListenAddress::Unix(_) => Uri::from_static(SOCKET_ORIGIN),
         };
-        let encryption = parsed.tls.then(|| self.encryption()).transpose()?;
+        let encryption = parsed.tls.then(|| TlsFiles::load(self)).transpose()?;
         // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
         let mut transport = Transport::from(plain(uri.clone())?)
             .origin(uri.clone())
@@ -225,27 +226,11 @@ impl ClientArgs {
             place: parsed.place,
             uri,
             transport,
-            encryption,
+            encryption: encryption.map(Arc::new),
+            reconnects: true,
             keepalive_time: self.keepalive_time,
             keepalive_timeout: self.keepalive_timeout,
         })
-    }
-
-    fn encryption(&self) -> Result<Encryption> {
-        let roots = match &self.cacert {
-            _ if self.insecure_skip_tls_verify => None,
-            Some(file) => Some(read("--cacert", file, Content::Certificates)?),
-            None => Some(system_bundle()?),
-        };
-        let trust = roots.map_or(Trust::Anyone, Trust::Authorities);
-        let identity = match (&self.cert, &self.key) {
-            (Some(cert), Some(key)) => Some(Identity {
-                certificate: read("--cert", cert, Content::Certificates)?,
-                key: read("--key", key, Content::PrivateKey)?,
-            }),
-            _ => None,
-        };
-        Ok(Encryption::new(trust, identity).map_err(|error| UsageError::new(chain(&error)))?)
     }
 
     /// Adds the parts of a URL that etcdctl lets users omit: the scheme, and the slashes before a
@@ -267,22 +252,6 @@ fn plain(uri: Uri) -> Result<Uri> {
     let mut parts = uri.into_parts();
     parts.scheme = Some(Scheme::HTTP);
     Ok(Uri::from_parts(parts)?)
-}
-
-fn system_bundle() -> Result<Vec<u8>> {
-    match system_authorities() {
-        Some(file) => read("system CA bundle", &file, Content::Certificates),
-        None => Err(UsageError::new(
-            "https needs a CA bundle and the system's was not found: use --cacert",
-        )
-        .into()),
-    }
-}
-
-fn read(what: &str, file: &Path, content: Content) -> Result<Vec<u8>> {
-    pem::read(file, content).map_err(|error| {
-        UsageError::new(format!("{what}: cannot read {}: {error}", file.display())).into()
-    })
 }
 
 /// Formats an error and its causes as one line, omitting causes that a wrapper already quotes.
@@ -308,7 +277,9 @@ pub struct Endpoint {
     uri: Uri,
     transport: Transport,
     /// The TLS configuration, if the URL scheme requires TLS.
-    encryption: Option<Encryption>,
+    encryption: Option<Arc<TlsFiles>>,
+    /// Whether a channel replaces its broken connection without telling the caller.
+    pub(super) reconnects: bool,
     /// The keepalive ping interval, for callers that use HTTP/2 without tonic's transport.
     pub(crate) keepalive_time: Duration,
     /// The timeout for the response to a keepalive ping.
@@ -324,10 +295,14 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 impl Endpoint {
     /// Opens a gRPC channel. The error is a message that describes the cause.
     pub(crate) async fn connect(&self) -> Result<Channel, String> {
-        let endpoint = self.clone();
+        let (endpoint, mut may_connect) = (self.clone(), true);
         let connector = tower::service_fn(move |_| {
             let endpoint = endpoint.clone();
+            let may_connect = std::mem::replace(&mut may_connect, endpoint.reconnects);
             async move {
+                if !may_connect {
+                    return Err(io::Error::other("the server has closed it"));
+                }
                 let (stream, meter) = endpoint.open(HTTP2).await?;
                 let timeout = match endpoint.keepalive_time.is_zero() {
                     true => NEVER,
@@ -373,7 +348,7 @@ impl Endpoint {
             }
         };
         if let Some(encryption) = &self.encryption {
-            stream = Box::new(encryption.wrap(name, protocol, stream).await?);
+            stream = Box::new(encryption.current().wrap(name, protocol, stream).await?);
         }
         Ok((stream, meter))
     }

@@ -23,7 +23,7 @@ pub(crate) fn error_message(error: &anyhow::Error) -> String {
 
 /// Returns whether a message says that one side has rejected the other's TLS handshake. The HTTP/2
 /// library keeps only the text of such an error.
-pub(crate) fn is_tls_failure(message: &str) -> bool {
+fn is_tls_failure(message: &str) -> bool {
     message.contains("fatal alert") || message.to_lowercase().contains("certificate")
 }
 

@@ -1,6 +1,7 @@
 //! gRPC clients: [`Client`] for kvtool and etcd servers, and [`sharded`] for the sharded service.
 
 // - `endpoint`: the connection flags and the transport built from them.
+// - `tls_files`: the certificates of a client.
 // - `host_url`: a URL that names a TCP address or a Unix socket.
 // - `errors`: describes request errors.
 // - `kine`: adapts requests to kine, and corrects its responses.
@@ -23,6 +24,7 @@ pub(crate) mod shard;
 pub mod sharded;
 #[cfg(test)]
 pub(crate) mod testing;
+mod tls_files;
 pub(crate) mod watch;
 
 use crate::error::Error;
@@ -48,13 +50,14 @@ use errors::error_message;
 use futures_util::future::ready;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
+use parking_lot::Mutex;
 use std::path::PathBuf;
 use std::time::Duration;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
-use tonic::{Request, Status};
+use tonic::{Code, Request, Status};
 
 /// The maximum size of a received message. It is gRPC's own limit, so only the server restricts
 /// response sizes.
@@ -139,17 +142,14 @@ impl Client {
         request
     }
 
-    /// Returns the lag and the errors of a standby, or `None` for any other server.
-    pub(crate) async fn standby_status(&self) -> Option<StandbyStatus> {
+    /// Returns what a server that is or was a standby reports, or `None` if the server is not
+    /// kvtool 0.2.0 or later.
+    pub(crate) async fn standby_status(&self) -> Result<Option<StandbyStatus>, Status> {
         let request = self.request(GetStandbyRequest {});
-        let status = self
-            .standby
-            .clone()
-            .get_standby(request)
-            .await
-            .ok()?
-            .into_inner();
-        (!status.record?.is_promoted()).then_some(status)
+        match self.standby.clone().get_standby(request).await {
+            Err(status) if status.code() == Code::Unimplemented => Ok(None),
+            response => Ok(Some(response?.into_inner())),
+        }
     }
 
     /// Returns the TTLs of a lease, and its keys if `keys` is set. A lease that does not exist has
@@ -169,6 +169,8 @@ impl Client {
 #[derive(Debug)]
 pub struct Dialer {
     endpoints: Vec<Endpoint>,
+    /// Further endpoints of the same cluster, which are tried after the given ones.
+    discovered: Mutex<Vec<Endpoint>>,
     credentials: Option<(String, String)>,
     /// A file that is read again at each login, so that the password can change.
     pub(crate) password_file: Option<PathBuf>,
@@ -185,6 +187,7 @@ impl Dialer {
     pub fn new(args: &ClientArgs) -> Result<Self> {
         Ok(Self {
             endpoints: args.endpoints()?,
+            discovered: Mutex::default(),
             credentials: args.credentials()?,
             password_file: None,
             dial_timeout: args.dial_timeout,
@@ -197,13 +200,36 @@ impl Dialer {
         &self.endpoints
     }
 
+    /// Returns the given endpoints, and then the discovered ones.
+    pub(crate) fn all_endpoints(&self) -> Vec<Endpoint> {
+        [&self.endpoints[..], &self.discovered.lock()].concat()
+    }
+
+    /// Replaces the discovered endpoints.
+    pub(crate) fn discover(&self, mut endpoints: Vec<Endpoint>) {
+        endpoints.retain(|new| self.endpoints.iter().all(|it| it.url() != new.url()));
+        for endpoint in &mut endpoints {
+            endpoint.reconnects = self.endpoints.iter().all(|it| it.reconnects);
+        }
+        *self.discovered.lock() = endpoints;
+    }
+
+    /// Makes every request of a client fail once its connection has broken. What the caller has
+    /// checked about the server then holds for as long as it uses that client.
+    pub(crate) fn without_silent_reconnects(mut self) -> Self {
+        for endpoint in &mut self.endpoints {
+            endpoint.reconnects = false;
+        }
+        self
+    }
+
     /// Connects to the first endpoint that can serve requests, or else to the first that responds.
     ///
     /// # Errors
     ///
     /// Fails if no endpoint is reachable or authentication fails.
     pub async fn connect(&self) -> Result<Client> {
-        self.connect_from(0).await
+        self.connect_to_one_of(&self.all_endpoints()).await
     }
 
     /// Like [`Dialer::connect`], but starts after the endpoint of the `failed` client.
@@ -213,17 +239,23 @@ impl Dialer {
     /// Fails if no endpoint is reachable or authentication fails.
     #[cfg_attr(doc, doc(hidden))]
     pub async fn connect_behind(&self, failed: &Client) -> Result<Client> {
-        let mut endpoints = self.endpoints.iter();
-        let index = endpoints.position(|endpoint| endpoint.url() == failed.url());
-        self.connect_from(index.map_or(0, |index| index + 1)).await
+        let mut lists = [self.endpoints.clone(), self.discovered.lock().clone()];
+        let mut last = Vec::new();
+        for list in &mut lists {
+            if let Some(index) = list.iter().position(|it| it.url() == failed.url()) {
+                last.push(list.remove(index));
+                list.rotate_left(index);
+            }
+        }
+        self.connect_to_one_of(&[lists.concat(), last].concat())
+            .await
     }
 
-    async fn connect_from(&self, first: usize) -> Result<Client> {
+    async fn connect_to_one_of(&self, endpoints: &[Endpoint]) -> Result<Client> {
         let mut failures = Vec::new();
         let mut fallback = None;
-        let mut left = self.endpoints.len();
-        let (before, after) = self.endpoints.split_at(first);
-        for endpoint in after.iter().chain(before) {
+        let mut left = endpoints.len();
+        for endpoint in endpoints {
             left -= 1;
             let tried = match left == 0 && fallback.is_none() {
                 // This is the only candidate left, so probing it is pointless.
@@ -441,6 +473,7 @@ pub fn is_too_many(status: &Status) -> bool {
 /// Returns whether the request was rejected because the member is a learner.
 #[cfg_attr(doc, doc(hidden))]
 pub fn is_learner(status: &Status) -> bool {
+    // The code differs between the versions of etcd.
     status.message().ends_with("not supported for learner")
 }
 

@@ -111,8 +111,16 @@ impl<'a> Scan<'a> {
     /// # Errors
     ///
     /// Fails if no endpoint is reachable or reports its revision.
-    pub async fn open(dialer: &'a Dialer, mut request: ScanRequest) -> Result<Scan<'a>> {
-        let mut client = dialer.connect().await?;
+    pub async fn open(dialer: &'a Dialer, request: ScanRequest) -> Result<Scan<'a>> {
+        Self::over(dialer, dialer.connect().await?, request).await
+    }
+
+    /// Like [`open`](Self::open), over a connection that `dialer` has opened.
+    pub(crate) async fn over(
+        dialer: &'a Dialer,
+        mut client: Client,
+        mut request: ScanRequest,
+    ) -> Result<Scan<'a>> {
         // With a given revision, the scan can wait for a leader as it does between two batches.
         let mut backoff = Backoff::for_command(match request.revision {
             0 => COMMAND_PAUSE * (dialer.endpoints().len() as u32 - 1),

@@ -361,7 +361,7 @@ pub enum Error {
     },
 }
 
-/// The errors without payload that a write can return. [`Error::relayed`] recognizes them by code
+/// The errors without payload that a write or a command can get. [`Error::relayed`] recognizes them by code
 /// and message when another server sends them, so their messages are part of the peer protocol.
 const NAMED: &[Error] = &[
     Error::EmptyKey,
@@ -407,6 +407,10 @@ const NAMED: &[Error] = &[
     Error::InvalidAuthMgmt,
     Error::AuthOldRevision,
     Error::VerifyOnly,
+    Error::NotLeader,
+    Error::NotStandby,
+    Error::UnhealthyCluster,
+    Error::MemberNotFound,
 ];
 
 impl From<ApplyError> for Error {

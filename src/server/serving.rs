@@ -53,31 +53,46 @@ impl Serving<'_> {
     pub(super) async fn run(
         &self,
         options: Options,
-        ports: Ports,
-        node: Option<shard::Node>,
+        mut ports: Ports,
+        mut node: Option<shard::Node>,
         mut stop: impl Future<Output = ()> + Unpin,
     ) -> Result<()> {
         let limits = self.settings.limits(raise_connection_limit(self.settings));
-        let starting = self.start(&options, &ports.watched, &limits, &mut stop);
-        let Some(instance) = starting.await? else {
-            return Ok(());
-        };
-        let following =
-            match standby::start(self.standby.as_ref(), &instance, options.scratch.clone()) {
+        loop {
+            let starting = self.start(&options, &ports.watched, &limits, &mut stop);
+            let Some(instance) = starting.await? else {
+                return Ok(());
+            };
+            let scratch = options.scratch.clone();
+            let following = match standby::start(self.standby.as_ref(), &instance, scratch).await {
                 Ok(following) => following,
                 Err(error) => {
                     instance.close().await;
                     return Err(error);
                 }
             };
-        // Requests in flight still need the source while the server shuts down.
-        tokio::select! {
-            served = self.serve(instance, options, limits, ports, node, stop) => served,
-            never = following => match never {},
+            let served = self.serve(
+                instance,
+                options.clone(),
+                limits,
+                ports,
+                node.take(),
+                &mut stop,
+            );
+            // Requests in flight still need the source while the server shuts down.
+            ports = tokio::select! {
+                served = served => match served? {
+                    Some(ports) => ports,
+                    None => return Ok(()),
+                },
+                never = following => match never {},
+            };
+            tracing::info!("opening the new copy of the source");
         }
     }
 
-    /// Serves an open keyspace, and closes it afterwards.
+    /// Serves an open keyspace, and closes it afterwards. If a new copy of the source has replaced
+    /// the keyspace, it returns the ports, which have stayed bound.
     async fn serve(
         &self,
         instance: Instance,
@@ -86,7 +101,14 @@ impl Serving<'_> {
         ports: Ports,
         node: Option<shard::Node>,
         mut stop: impl Future<Output = ()> + Unpin,
-    ) -> Result<()> {
+    ) -> Result<Option<Ports>> {
+        let (ports, mut bound) = match self.standby {
+            Some(_) => (
+                ports.again().context("cannot duplicate a listener")?,
+                Some(ports),
+            ),
+            None => (ports, None),
+        };
         if let Some(port) = &self.peer_port {
             port.accept_forwarded(&instance);
         }
@@ -101,6 +123,10 @@ impl Serving<'_> {
                 reason = self.store.failed() => failure = Some(reason),
                 () = &mut stop => {}
             }
+            if bound.is_some() && instance.is_replaced().await {
+                return;
+            }
+            bound = None;
             if let Some(port) = &self.peer_port {
                 port.refuse_forwarded();
             }
@@ -145,8 +171,12 @@ impl Serving<'_> {
             }
         }
         drop(node);
+        if bound.is_some() && failure.is_some() {
+            instance.close().await;
+            return Ok(bound);
+        }
         self.shut_down(&instance).await;
-        failure.map_or(Ok(()), |reason| Err(anyhow!("{reason}")))
+        failure.map_or(Ok(None), |reason| Err(anyhow!("{reason}")))
     }
 
     /// Opens the keyspace and runs the initial corruption check, while `probes` report the

@@ -1,19 +1,26 @@
 //! What `kvtool promote` checks before a switch.
 
+use super::comparison::is_overtaken;
+use super::fence::{self, Sides};
+use super::former_source::is_standby;
+use super::members::{Survey, members_of};
 use super::revisions::Keyspace;
 use super::{Follower, describe};
+use crate::api::limits::REQUEST_OVERHEAD_BYTES;
+use crate::client::Client;
 use crate::client::endpoint::Endpoint;
-use crate::client::is_compacted;
-use crate::client::kine::ONLY_SLASH_KEYS;
+use crate::client::kine::{HEALTH_KEY, ONLY_SLASH_KEYS};
 use crate::client::metrics::Metrics;
 use crate::client::scan::KeyRange;
 use crate::error::Error;
-use crate::pb::etcdserverpb::{HashKvRequest, MemberListRequest, StatusRequest};
+use crate::pb::etcdserverpb::request_op::Request;
+use crate::pb::etcdserverpb::{HashKvRequest, RangeRequest, RequestOp, TxnRequest};
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
 use crate::upstream::Upstream;
+use crate::upstream::continuity::check_not_fenced;
 use crate::upstream::verify::first_difference;
 use anyhow::{Context, Result, bail, ensure};
-use futures_util::future::{join_all, try_join_all};
+use futures_util::future::join_all;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -24,10 +31,13 @@ const RECOVERY_POLL: Duration = Duration::from_millis(50);
 const COMPARISON_RETRIES: usize = 3;
 const METRICS_TIMEOUT: Duration = Duration::from_secs(3);
 /// The streams of a proxy's keep-alives are short, so the lowest of several counts omits them.
-const STREAM_COUNTS: usize = 5;
+const STREAM_COUNTS: usize = 20;
 const COUNT_PAUSE: Duration = Duration::from_millis(50);
+/// A standby with limits above these is taken to accept whatever its source does.
+const PROBE_BYTES_MAX: usize = 64 << 20;
+const PROBE_OPS_MAX: usize = 100_000;
 
-impl Follower<'_> {
+impl<'a> Follower<'a> {
     /// Fails unless both sides are ready for the switch. It adds its findings to `response`.
     pub(super) async fn check(
         &self,
@@ -37,7 +47,7 @@ impl Follower<'_> {
         let source = self.connect_after(&mut None).await;
         let mut source = source.context("cannot reach the source (if it is lost, see --force)")?;
         ensure!(
-            source.client.standby_status().await.is_none(),
+            !is_standby(&source.client).await?,
             "the source is itself a standby, so a fence would not stop its writes: promote it first"
         );
         self.check_standby().await?;
@@ -49,19 +59,29 @@ impl Follower<'_> {
                 "kine cannot be fenced, so its direct clients could go on writing to it: stop \
                  them or move them to the proxy, and add --allow-unfenced"
             );
+            ensure!(
+                !request.end_quorum,
+                "kine has no quorum: stop it after the switch"
+            );
             warnings.push("kine stays writable: stop it after the switch".to_owned());
             if source.range == KeyRange::prefix(b"/") {
                 warnings.push(ONLY_SLASH_KEYS.to_owned());
             }
         } else {
-            for problem in self.problems_of(&mut source).await? {
+            let survey = self.survey().await;
+            let members = members_of(&source.client).await?;
+            let has_all = members.iter().all(|it| survey.reached.contains_key(&it.id));
+            self.check_fence(source.clone()).await?;
+            for problem in self.problems_of(&survey, has_all) {
                 ensure!(
                     request.allow_unhealthy,
                     "{problem}; to go on, add --allow-unhealthy"
                 );
                 warnings.push(problem);
             }
-            warnings.extend(self.direct_clients(&mut source).await?);
+            warnings.extend(check_direct_clients(&survey, has_all, request).await?);
+            warnings.extend(self.higher_limits(&source.client).await);
+            self.copy_leases(&mut source).await?;
         }
         if !request.skip_hash_check {
             response.comparison = self.compare(&source).await?.to_owned();
@@ -92,7 +112,12 @@ impl Follower<'_> {
             sleep(RECOVERY_POLL).await;
         }
         let status = self.instance.standby_status().await?;
-        if let Some(error) = status.errors.first() {
+        // A full source is one more reason to switch.
+        if let Some(error) = status
+            .errors
+            .first()
+            .filter(|_| !self.link.errors.lock().is_empty())
+        {
             bail!("the standby {error}");
         }
         let Ok(caught_up) = caught_up else {
@@ -103,67 +128,81 @@ impl Follower<'_> {
                 LAG_MAX.as_secs()
             );
         };
-        caught_up.map(drop)
+        caught_up
     }
 
-    /// Describes the source's unhealthy endpoints. Fails if the source has a CORRUPT alarm.
-    async fn problems_of(&self, source: &mut Upstream<'_>) -> Result<Vec<String>> {
-        self.remove_aborted_fences(source).await?;
-        self.check_no_other_fence(source).await?;
-        let health = async |endpoint: &Endpoint| {
-            let mut client = self.dialer.connect_to(endpoint).await?;
-            let request = client.request(StatusRequest {});
-            let errors = client
-                .maintenance
-                .status(request)
-                .await?
-                .into_inner()
-                .errors;
-            ensure!(errors.is_empty(), "{}", errors.join(", "));
-            Ok(())
-        };
-        let problems = self.dialer.endpoints().iter().map(async |endpoint| {
-            let error = describe(&health(endpoint).await.err()?);
-            Some(format!(
+    /// Fails if the source cannot be fenced, or already has the fence of another standby.
+    async fn check_fence(&self, source: Upstream<'a>) -> Result<()> {
+        let (mut sides, record) = (self.with(source), self.record());
+        fence::remove_aborted(&mut sides, record).await?;
+        let mut alarms = sides.alarms().await?;
+        alarms.retain(|alarm| !record.owns(alarm.member_id));
+        check_not_fenced(&alarms)?;
+        sides.fence().await.map(drop)
+    }
+
+    /// Describes the source's unhealthy members. Once it `has_all` of them, an endpoint that does not
+    /// respond belongs to none.
+    fn problems_of(&self, survey: &Survey, has_all: bool) -> Vec<String> {
+        let is_given = |url| self.dialer.endpoints().iter().any(|it| it.url() == url);
+        let failures = survey
+            .failures
+            .iter()
+            .filter(|(it, _)| !has_all && is_given(it.url()));
+        let failures = failures.map(|(endpoint, error)| (endpoint, describe(error)));
+        let errors = survey
+            .reached
+            .values()
+            .map(|it| (&it.endpoint, it.status.errors.join(", ")));
+        let problems = failures
+            .chain(errors)
+            .filter(|(_, error)| !error.is_empty());
+        Vec::from_iter(problems.map(|(endpoint, error)| {
+            format!(
                 "the source's member {} is unhealthy: {error}",
                 endpoint.url()
-            ))
-        });
-        Ok(join_all(problems).await.into_iter().flatten().collect())
+            )
+        }))
     }
 
-    /// Returns a warning if the source has, or may have, clients other than this standby.
-    async fn direct_clients(&self, source: &mut Upstream<'_>) -> Result<Option<String>> {
-        let unknown = |why| {
-            Some(format!(
-                "cannot tell whether the source has direct clients: {why}"
-            ))
+    /// Describes the limits on requests that are higher on the source. No RPC reports them, so it sends
+    /// reads that just exceed those of the standby.
+    async fn higher_limits(&self, source: &Client) -> Vec<String> {
+        let options = self.instance.options();
+        let read = |key| RangeRequest {
+            key,
+            serializable: true,
+            count_only: true,
+            ..RangeRequest::default()
         };
-        let (endpoints, mut others) = (self.dialer.endpoints(), u64::MAX);
-        for _ in 0..STREAM_COUNTS {
-            match try_join_all(endpoints.iter().map(open_streams)).await {
-                // One stream is this standby's watch.
-                Ok(counts) => others = others.min(counts.iter().sum::<u64>().saturating_sub(1)),
-                Err(error) => return Ok(unknown(describe(&error))),
-            }
-            if others == 0 {
-                let request = source.client.request(MemberListRequest::default());
-                let list = source
-                    .client
-                    .cluster
-                    .member_list(request)
-                    .await?
-                    .into_inner();
-                let why = "--follow does not name all of its members".to_owned();
-                return Ok(unknown(why).filter(|_| list.members.len() > endpoints.len()));
-            }
-            sleep(COUNT_PAUSE).await;
-        }
-        Ok(Some(format!(
-            "the source has direct clients, with {others} watch or keep-alive streams: after the \
-             switch they read stale data and lose their leases without an error, so move them to \
-             the standby"
-        )))
+        // Only the transport limits the size of a read.
+        let bytes = options
+            .max_request_bytes
+            .saturating_add(REQUEST_OVERHEAD_BYTES);
+        let large = async || {
+            let request = source.request(read(vec![b'x'; bytes].into()));
+            source.kv.clone().range(request).await.is_ok()
+        };
+        let long = async || {
+            let request = Some(Request::RequestRange(read(HEALTH_KEY)));
+            let request = source.request(TxnRequest {
+                failure: vec![RequestOp { request }; options.max_txn_ops + 1],
+                ..TxnRequest::default()
+            });
+            source.kv.clone().txn(request).await.is_ok()
+        };
+        let exceeded = [
+            (bytes <= PROBE_BYTES_MAX && large().await)
+                .then_some(("request-bytes", options.max_request_bytes)),
+            (options.max_txn_ops <= PROBE_OPS_MAX && long().await)
+                .then_some(("txn-ops", options.max_txn_ops)),
+        ];
+        Vec::from_iter(exceeded.into_iter().flatten().map(|(name, limit)| {
+            format!(
+                "the source has a higher --max-{name} than the standby's {limit}, so requests that \
+                 work today may be rejected: give the standby the same value"
+            )
+        }))
     }
 
     /// Fails if the copy differs from the source, and returns what was compared.
@@ -173,8 +212,7 @@ impl Follower<'_> {
         let mut source = self.connect_after(&mut Some(used)).await?;
         for _ in 0..COMPARISON_RETRIES {
             match self.compare_once(&mut source).await {
-                Err(error) if error.downcast_ref().is_some_and(is_compacted) => {}
-                Err(error) if error.downcast_ref() == Some(&Error::Compacted) => {}
+                Err(error) if is_overtaken(&error) => {}
                 compared => return compared,
             }
         }
@@ -204,7 +242,7 @@ impl Follower<'_> {
             Some(difference) => {
                 let message = format!(
                     "the standby differs from {} ({difference}): check the source's members, and \
-                     start the standby again with an empty keyspace",
+                     run `kvtool resync`",
                     source.client.url()
                 );
                 Err(Error::relayed(tonic::Code::DataLoss, &message).into())
@@ -213,17 +251,60 @@ impl Follower<'_> {
     }
 }
 
-/// Returns the number of watch and keep-alive streams on a member of the source.
-async fn open_streams(endpoint: &Endpoint) -> Result<u64> {
+/// Returns a warning if the source has, or may have, clients other than this standby. Fails if they
+/// renew leases, unless the request provides for that.
+async fn check_direct_clients(
+    survey: &Survey,
+    has_all: bool,
+    request: &PromoteRequest,
+) -> Result<Option<String>> {
+    let unknown = |why: &str| format!("cannot tell whether the source has direct clients: {why}");
+    let mut doubt = (!has_all).then(|| unknown("some of its members cannot be reached"));
+    let (mut watches, mut keep_alives) = (u64::MAX, u64::MAX);
+    for _ in 0..STREAM_COUNTS {
+        let mut counts = Vec::new();
+        for count in join_all(survey.reached.values().map(|it| open_streams(&it.endpoint))).await {
+            counts.extend(count.map_err(|error| doubt = Some(unknown(&describe(&error)))));
+        }
+        // One watch is this standby's.
+        watches = watches.min(counts.iter().map(|it| it.0).sum::<u64>().saturating_sub(1));
+        keep_alives = keep_alives.min(counts.iter().map(|it| it.1).sum());
+        if watches + keep_alives == 0 {
+            return Ok(doubt);
+        }
+        sleep(COUNT_PAUSE).await;
+    }
+    ensure!(
+        keep_alives == 0 || request.allow_direct_clients || request.end_quorum,
+        "the source has direct clients, with {keep_alives} keep-alive streams. A fenced source still \
+         renews their leases, so they would believe that they hold locks that others have taken: \
+         move them to the standby, or add --end-quorum or --allow-direct-clients"
+    );
+    let effect = match request.end_quorum {
+        true => "they lose their leases and get no more responses",
+        false => "they read stale data and lose their leases without an error",
+    };
+    Ok(Some(format!(
+        "the source has direct clients, with {watches} watch and {keep_alives} keep-alive streams: \
+         after the switch {effect}, so move them to the standby"
+    )))
+}
+
+/// Returns the numbers of watch and keep-alive streams on a member of the source.
+async fn open_streams(endpoint: &Endpoint) -> Result<(u64, u64)> {
     let fetch = async { timeout(METRICS_TIMEOUT, Metrics::fetch(endpoint)).await? };
     let metrics = fetch
         .await
         .with_context(|| format!("cannot fetch {}/metrics", endpoint.url()))?;
-    let count = |name| -> f64 {
-        let is_stream = |method: &String| method == "Watch" || method == "LeaseKeepAlive";
+    let count = |name, method: &str| -> f64 {
         let series = metrics.series(name);
-        let streams = series.filter(|(labels, _)| labels.get("grpc_method").is_some_and(is_stream));
-        streams.map(|(_, value)| value).sum()
+        let calls =
+            series.filter(|(labels, _)| labels.get("grpc_method").is_some_and(|it| it == method));
+        calls.map(|(_, value)| value).sum()
     };
-    Ok((count("grpc_server_started_total") - count("grpc_server_handled_total")) as u64)
+    let open = |method| {
+        (count("grpc_server_started_total", method) - count("grpc_server_handled_total", method))
+            as u64
+    };
+    Ok((open("Watch"), open("LeaseKeepAlive")))
 }

@@ -1,15 +1,20 @@
 //! Measures how far a member is behind the source, and keeps its link connected.
 
 use super::Follower;
+use super::revisions::Keyspace;
 use crate::client::Client;
 use crate::mvcc::keyspace::clock;
+use crate::pb::etcdserverpb::AlarmType;
 use crate::upstream::Upstream;
-use crate::upstream::feed::check_not_ahead;
-use anyhow::{Result, bail};
+use crate::upstream::changes::HistoryGone;
+use crate::upstream::continuity::{check_not_ahead, check_not_fenced};
+use crate::upstream::feed::Feed;
+use anyhow::{Result, bail, ensure};
 use std::collections::VecDeque;
 use std::convert::Infallible;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 pub(super) const TASK: &str = "follow the source";
 /// How often each member asks for the source's revision.
@@ -17,7 +22,10 @@ const POLL: Duration = Duration::from_millis(100);
 /// The time after which another member of the source is tried.
 const SLOW_POLL: Duration = Duration::from_secs(1);
 /// Listing the alarms is a Raft proposal in etcd, so it is done less often.
-const POLLS_PER_ALARM_CHECK: usize = 10;
+const POLLS_PER_CHECK: usize = 10;
+/// The time without any progress after which a proxy counts as cut off. It covers an election on
+/// each side.
+const STALL: Duration = Duration::from_secs(10);
 /// The number of polls that are kept until the copy reaches their revisions.
 const SAMPLES_MAX: usize = 4096;
 
@@ -50,7 +58,19 @@ impl Lag {
 impl Follower<'_> {
     /// Offers the connection to the clients' requests for as long as it works.
     pub(super) async fn measure_lag(&self, mut source: Upstream<'_>) -> Result<Infallible> {
-        self.check_no_other_fence(&mut source).await?;
+        let (instance, revision) = (&self.instance, self.instance.state().revision);
+        let keyspace = Keyspace { instance, revision };
+        let feed = Feed::open(&mut source, &keyspace).await;
+        if feed.as_ref().is_err_and(|error| error.is::<HistoryGone>()) {
+            self.sample(&mut source).await?;
+        }
+        let mut feed = feed?;
+        // A keyspace at its first revision has no history.
+        if revision > 1 {
+            feed.check(&source, &keyspace).await?;
+        }
+        drop(feed);
+        self.check_source(&mut source).await?;
         self.sample(&mut source).await?;
         self.succeeded(TASK);
         let client = source.client.clone();
@@ -59,22 +79,54 @@ impl Follower<'_> {
             .connect(client.clone(), self.dialer.anonymous(&client));
         let polling = async {
             loop {
-                for _ in 0..POLLS_PER_ALARM_CHECK {
+                let had = instance.state().revision;
+                for _ in 0..POLLS_PER_CHECK {
                     sleep(POLL).await;
                     self.unless_frozen(&client, self.sample(&mut source))
                         .await?;
                 }
-                // The source's revision means nothing once another standby has been promoted.
-                self.unless_frozen(&client, self.check_no_other_fence(&mut source))
-                    .await?;
+                let check = async {
+                    // A proxy must not accept writes that its copy will never get.
+                    let is_gone =
+                        source.has_compacted(had).await? && had == instance.state().revision;
+                    ensure!(!is_gone, HistoryGone(had));
+                    self.check_source(&mut source).await
+                };
+                self.unless_frozen(&client, check).await?;
             }
         };
-        let failure = tokio::select! {
+        tokio::select! {
             status = broken => Err(status.into()),
             failure = polling => failure,
-        };
-        self.link.disconnect();
-        failure
+        }
+    }
+
+    /// Fails if the source has been restored, or if another standby has fenced it.
+    async fn check_source(&self, source: &mut Upstream<'_>) -> Result<()> {
+        source.check_log().await?;
+        let mut alarms = source.alarms().await?;
+        alarms.retain(|alarm| !self.record().owns(alarm.member_id));
+        check_not_fenced(&alarms)?;
+        let is_full = alarms.iter().any(|it| it.alarm() == AlarmType::Nospace);
+        self.link.is_full.store(is_full, Ordering::Relaxed);
+        self.seen.set(self.seen.get().max(source.seen));
+        Ok(())
+    }
+
+    /// Tracks whether the copy still gets changes, or confirmations that there are none.
+    pub(super) async fn notice_stalls(&self) -> Infallible {
+        let (mut last, mut advanced_at) = ((0, 0), Instant::now());
+        loop {
+            sleep(SLOW_POLL).await;
+            let revision = self.instance.state().revision;
+            let now = (revision, self.link.lag.lock().at(revision).1);
+            if std::mem::replace(&mut last, now) != now {
+                advanced_at = Instant::now();
+            }
+            let is_stalled = advanced_at.elapsed() > STALL;
+            (self.link.is_stalled)
+                .send_if_modified(|it| std::mem::replace(it, is_stalled) != is_stalled);
+        }
     }
 
     /// Waits for a poll of `client`, unless it is slow and another member responds first. Waiting for
@@ -92,7 +144,7 @@ impl Follower<'_> {
         tokio::select! {
             biased;
             polled = poll => polled,
-            true = other_responds, if self.dialer.endpoints().len() > 1 => {
+            true = other_responds, if self.dialer.all_endpoints().len() > 1 => {
                 self.frozen.send_replace(client.url().to_owned());
                 bail!("{} does not respond", client.url())
             }
@@ -102,10 +154,7 @@ impl Follower<'_> {
     async fn sample(&self, source: &mut Upstream<'_>) -> Result<()> {
         let (has, asked_ms) = (self.instance.state().revision, clock::now_ms());
         let revision = source.revision().await?;
-        // A member can see new writes just before it learns of the promotion.
-        if has > revision && !self.instance.read_standby_record().await?.is_promoted() {
-            check_not_ahead(has, revision)?;
-        }
+        check_not_ahead(has, revision)?;
         let mut lag = self.link.lag.lock();
         lag.add(revision, asked_ms);
         lag.at(has);

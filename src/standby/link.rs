@@ -1,14 +1,18 @@
 //! A member's connection to the source, as its instance uses it.
 
 use super::lag::Lag;
+use super::problem::Problem;
 use super::requests;
 use crate::client::Client;
 use crate::error::{Error, Result};
 use crate::mvcc::instance::standby::{Access, Position, Source};
 use crate::mvcc::keyspace::clock;
+use crate::mvcc::keyspace::standby::Mismatch;
 use crate::mvcc::write::request::{Request, Response};
 use crate::pb::etcdserverpb::{LeaseStatus, LeaseTimeToLiveResponse};
-use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse, StandbyRecord, StandbyStatus};
+use crate::pb::kvtool::admin::v1::{
+    PromoteRequest, PromoteResponse, ResyncRequest, ResyncResponse, StandbyRecord, StandbyStatus,
+};
 use crate::retry::{broken_connection, is_transient, needs_reauthentication, timed_out};
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, pending};
@@ -16,6 +20,7 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::error::Error as _;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout_at};
@@ -25,11 +30,16 @@ use tonic::Status;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(7);
 /// A member with more lag reports an error, even if no task has failed.
 const HEALTHY_LAG_MS: i64 = 30_000;
-/// The number of requests of `kvtool promote` that may wait for an earlier one.
+/// The number of commands that may wait for an earlier one.
 const COMMANDS_MAX: usize = 16;
 
-/// A request of `kvtool promote`, and the channel for its response.
-pub(super) type Command = (PromoteRequest, oneshot::Sender<Result<PromoteResponse>>);
+/// A request of an operator, and the channel for its response.
+pub(super) enum Command {
+    Promote(PromoteRequest, Reply<PromoteResponse>),
+    Resync(ResyncRequest, Reply<ResyncResponse>),
+}
+
+pub(super) type Reply<T> = oneshot::Sender<Result<T>>;
 
 /// The source's last position, and when it was requested.
 type LastPosition = tokio::sync::Mutex<Option<(Instant, Result<Position>)>>;
@@ -43,7 +53,11 @@ pub(super) struct Link {
     commands: mpsc::Sender<Command>,
     pub(super) lag: Mutex<Lag>,
     /// The last error of each failing task.
-    pub(super) errors: Mutex<BTreeMap<&'static str, String>>,
+    pub(super) errors: Mutex<BTreeMap<&'static str, Problem>>,
+    /// Whether the source has a NOSPACE alarm that is not part of a fence.
+    pub(super) is_full: AtomicBool,
+    /// Whether the copy has not advanced for a long time.
+    pub(super) is_stalled: watch::Sender<bool>,
 }
 
 #[derive(Clone)]
@@ -71,6 +85,8 @@ impl Link {
             commands,
             lag: Mutex::default(),
             errors: Mutex::default(),
+            is_full: AtomicBool::new(false),
+            is_stalled: watch::Sender::new(false),
         };
         (Arc::new(link), receiver)
     }
@@ -106,6 +122,28 @@ impl Link {
 
     pub(super) fn close(&self) {
         self.state.send_replace(State::Closed);
+        self.is_stalled.send_replace(false);
+        self.errors.lock().clear();
+    }
+
+    /// Waits until there is a connection.
+    pub(super) async fn connected(&self) {
+        let is_connected = |state: &State| matches!(state, State::Connected(_));
+        // The sender lives as long as `self`.
+        let _ = self.state.subscribe().wait_for(is_connected).await;
+    }
+
+    /// Returns a future that completes when the current connection has ended.
+    pub(super) fn next_change(&self) -> impl Future<Output = ()> + use<> {
+        let mut states = self.state.subscribe();
+        async move { _ = states.changed().await }
+    }
+
+    async fn send<T>(&self, command: impl FnOnce(Reply<T>) -> Command) -> Result<T> {
+        let (reply, response) = oneshot::channel();
+        let queued = self.commands.try_send(command(reply));
+        queued.map_err(|_| Error::TooManyRequests)?;
+        response.await.unwrap_or(Err(Error::Stopped))
     }
 
     async fn connection(&self, deadline: Instant) -> Result<Arc<Connection>> {
@@ -229,35 +267,62 @@ impl Source for Link {
         Box::pin(self.call(Access::Own, true, |it| requests::leases(it).boxed()))
     }
 
-    fn status(&self, record: StandbyRecord, revision: i64) -> StandbyStatus {
-        let (lag_revisions, complete_ms) = self.lag.lock().at(revision);
-        let errors = self.errors.lock();
-        // Without a connection, all tasks fail for the same reason.
-        let is_cut_off = errors.contains_key(super::lag::TASK);
-        let shown = errors
-            .iter()
-            .filter(|(task, _)| !is_cut_off || **task == super::lag::TASK);
-        let mut errors =
-            Vec::from_iter(shown.map(|(task, error)| format!("cannot {task}: {error}")));
-        let lag_ms = (clock::now_ms() - complete_ms.max(record.complete_ms)).max(0);
-        if errors.is_empty() && lag_ms > HEALTHY_LAG_MS {
-            errors.push("has not caught up with the source".to_owned());
+    fn is_full(&self) -> bool {
+        self.is_full.load(Ordering::Relaxed)
+    }
+
+    fn stalled(&self) -> BoxFuture<'static, ()> {
+        let mut is_stalled = self.is_stalled.subscribe();
+        Box::pin(async move { _ = is_stalled.wait_for(|it| *it).await })
+    }
+
+    fn status(&self, record: Option<StandbyRecord>, revision: i64) -> StandbyStatus {
+        let problems = self.errors.lock();
+        let is_stopped = |it: &StandbyRecord| !it.is_promoted() && it.mismatch() != Mismatch::None;
+        let stored = record
+            .filter(is_stopped)
+            .map(|it| Problem::of(&it.mismatch().into()));
+        let cut_off = stored.as_ref().or(problems.get(super::lag::TASK));
+        // Without a connection, the other tasks fail for the same reason, except for a new copy.
+        let others = problems.iter().filter(|(_, problem)| {
+            cut_off.is_none_or(|it| it.reason == Some("compacted") && problem.reason.is_none())
+        });
+        let shown = cut_off
+            .map(|it| (&super::lag::TASK, it))
+            .into_iter()
+            .chain(others);
+        let mut reasons = shown.clone().map(|(_, it)| it.reason);
+        let mut status = StandbyStatus {
+            record,
+            errors: shown
+                .map(|(task, it)| format!("cannot {task}: {}", it.message))
+                .collect(),
+            stopped: reasons.find_map(|it| it).unwrap_or_default().to_owned(),
+            ..StandbyStatus::default()
+        };
+        if let Some(record) = record.filter(|it| !it.is_promoted()) {
+            let (lag_revisions, complete_ms) = self.lag.lock().at(revision);
+            (status.proxy, status.lag_revisions) = (self.is_proxy, lag_revisions);
+            status.lag_ms = (clock::now_ms() - complete_ms.max(record.complete_ms)).max(0);
+            if status.errors.is_empty() && status.lag_ms > HEALTHY_LAG_MS {
+                status
+                    .errors
+                    .push("has not caught up with the source".to_owned());
+            }
+            if self.is_proxy && self.is_full() {
+                let text = "cannot pass on puts, because the source has a NOSPACE alarm: free \
+                            space on the source and disarm the alarm there";
+                status.errors.push(text.to_owned());
+            }
         }
-        StandbyStatus {
-            record: Some(record),
-            proxy: self.is_proxy,
-            lag_revisions,
-            lag_ms,
-            errors,
-        }
+        status
     }
 
     fn promote(&self, request: PromoteRequest) -> BoxFuture<'_, Result<PromoteResponse>> {
-        Box::pin(async move {
-            let (reply, response) = oneshot::channel();
-            let queued = self.commands.try_send((request, reply));
-            queued.map_err(|_| Error::TooManyRequests)?;
-            response.await.unwrap_or(Err(Error::Stopped))
-        })
+        Box::pin(self.send(move |reply| Command::Promote(request, reply)))
+    }
+
+    fn resync(&self, request: ResyncRequest) -> BoxFuture<'_, Result<ResyncResponse>> {
+        Box::pin(self.send(move |reply| Command::Resync(request, reply)))
     }
 }

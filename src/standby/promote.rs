@@ -1,50 +1,74 @@
-//! Serves the requests of `kvtool promote` on the leader.
+//! Serves the operator's commands on the leader.
 
-use super::link::Command;
-use super::{Follower, describe};
+use super::link::{Command, Reply};
+use super::{Follower, describe, fence};
 use crate::client::ConnectError;
-use crate::client::endpoint::{Endpoint, chain};
-use crate::client::errors::{error_message, is_tls_failure};
+use crate::client::endpoint::Endpoint;
 use crate::error::Error;
-use crate::mvcc::instance::standby::Update;
+use crate::mvcc::keyspace::standby::Step;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::pb::kvtool::admin::v1::promote_request::Action;
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
 use crate::retry::{broken_connection, is_transient};
 use crate::upstream::Upstream;
 use anyhow::{Context, Result, bail, ensure};
-use futures_util::TryFutureExt;
+use futures_util::FutureExt;
 use futures_util::future::try_join_all;
+use std::io::ErrorKind;
 use tokio::sync::mpsc;
 use tonic::Code;
 
+/// Sends the result of `work`, which ends early if the client is gone.
+async fn respond<T>(mut reply: Reply<T>, work: impl Future<Output = Result<T>>) {
+    let response = tokio::select! {
+        biased;
+        () = reply.closed() => return,
+        response = work => response,
+    };
+    let _ = reply.send(
+        response.map_err(|error| match error.downcast_ref::<Error>() {
+            // The command can repeat its request after such an error.
+            Some(own) if error.chain().count() == 1 => own.clone(),
+            _ => Error::relayed(Code::FailedPrecondition, &describe(&error)),
+        }),
+    );
+}
+
 impl Follower<'_> {
-    /// Serves one request at a time. A request ends early if its client is gone.
+    /// Serves one request at a time.
     pub(super) async fn serve_commands(&self, mut commands: mpsc::Receiver<Command>) {
-        while let Some((request, mut reply)) = commands.recv().await {
-            let response = tokio::select! {
-                biased;
-                () = reply.closed() => continue,
-                response = self.promote(request) => response,
-            };
-            let _ = reply.send(response.map_err(|error| match error.downcast() {
-                Ok(own) => own,
-                Err(error) => Error::relayed(Code::FailedPrecondition, &describe(&error)),
-            }));
+        while let Some(command) = commands.recv().await {
+            match command {
+                Command::Promote(request, reply) => respond(reply, self.promote(request)).await,
+                Command::Resync(request, reply) => {
+                    respond(reply, self.resync(request)).await;
+                    // The keyspace that has just been replaced is still being served.
+                    if !self.instance.is_over() {
+                        self.discard_new_copies().await;
+                    }
+                }
+            }
         }
     }
 
     async fn promote(&self, request: PromoteRequest) -> Result<PromoteResponse> {
-        ensure!(!self.record().is_promoted(), Error::NotStandby);
+        let (action, record) = (Action::try_from(request.action)?, self.record());
+        ensure!(
+            action == Action::EndQuorum || !record.is_promoted(),
+            Error::NotStandby
+        );
         let mut response = PromoteResponse::default();
-        let update = match Action::try_from(request.action)? {
-            Action::Switch if self.record().is_switching() => None,
+        let step = match action {
+            Action::Switch if record.is_switching() && !record.is_expired() => None,
             Action::Switch => {
+                // The leader is about to abort an expired switch.
+                self.wait_for(|it| !it.is_switching()).await;
                 self.check(&request, &mut response).await?;
-                Some(Update::Switch)
+                Some(Step::Switch)
             }
-            Action::Abort if request.dry_run => bail!("an abort has no dry run"),
+            Action::Abort | Action::EndQuorum if request.dry_run => bail!("this has no dry run"),
             Action::Abort => self.abort().await.map(|()| None)?,
+            Action::EndQuorum => self.end_quorum().await.map(|()| None)?,
             Action::Force => {
                 let bump = request.bump_revision;
                 ensure!(
@@ -52,16 +76,13 @@ impl Follower<'_> {
                     "the bump must be 0 to {BUMP_MAX}"
                 );
                 self.check_source_is_lost().await?;
-                Some(Update::Force { bump })
+                Some(Step::Force { bump })
             }
         };
         response.status = Some(self.instance.standby_status().await?);
-        if let Some(update) = update.filter(|_| !request.dry_run) {
-            tracing::info!(
-                force = request.action() == Action::Force,
-                "starting the switch"
-            );
-            self.commit(update).await?;
+        if let Some(step) = step.filter(|_| !request.dry_run) {
+            tracing::info!(force = action == Action::Force, "starting the switch");
+            self.commit(step).await?;
         }
         Ok(response)
     }
@@ -70,15 +91,11 @@ impl Follower<'_> {
         let record = self.record();
         let fence = record.fence;
         let mut has_undone = record.is_switching();
-        if !self
-            .commit(Update::Abort { fence })
-            .await?
-            .aborted_fences()
-            .is_empty()
-        {
+        let record = self.commit(Step::Abort { fence }).await?;
+        if !record.aborted_fences().is_empty() {
             let removal = async {
-                let mut source = self.connect_after(&mut None).await?;
-                self.remove_aborted_fences(&mut source).await
+                let source = self.connect_after(&mut None).await?;
+                fence::remove_aborted(&mut self.with(source), record).await
             };
             has_undone |= removal.await.context(
                 "the switch is aborted, but the source may stay fenced until the standby reaches it",
@@ -91,7 +108,7 @@ impl Follower<'_> {
         Ok(())
     }
 
-    /// Fails if any endpoint of the source serves linearizable reads, or rejects the standby.
+    /// Fails if any member of the source serves linearizable reads, or rejects the standby.
     async fn check_source_is_lost(&self) -> Result<()> {
         let check = async |endpoint: &Endpoint| {
             let read = async {
@@ -111,7 +128,8 @@ impl Follower<'_> {
                 ))),
             }
         };
-        try_join_all(self.dialer.endpoints().iter().map(check))
+        self.load_members().await;
+        try_join_all(self.dialer.all_endpoints().iter().map(check))
             .await
             .map(drop)
     }
@@ -124,8 +142,14 @@ impl Follower<'_> {
         }
         // With TLS 1.3, a server rejects a certificate after the client's part of the handshake, and
         // its alert can be lost when it closes the connection. So only a failure to connect counts.
-        let opening = endpoint.stream().map_err(|error| chain(&error));
-        let opened = self.dialer.in_time(endpoint, opening).await;
-        opened.is_err_and(|error| !is_tls_failure(&error_message(&error)))
+        let is_tls_failure = |error: &std::io::Error| error.kind() == ErrorKind::InvalidData;
+        match self
+            .dialer
+            .in_time(endpoint, endpoint.stream().map(Ok))
+            .await
+        {
+            Ok(opened) => opened.is_err_and(|error| !is_tls_failure(&error)),
+            Err(_) => true,
+        }
     }
 }

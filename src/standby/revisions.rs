@@ -4,9 +4,11 @@ use super::Follower;
 use crate::error::Result;
 use crate::mvcc::Instance;
 use crate::mvcc::instance::standby::Update;
+use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::Lease;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::KeyValue;
+use crate::upstream::changes::HistoryGone;
 use crate::upstream::feed::Feed;
 use crate::upstream::replica::Replica;
 use crate::upstream::{Upstream, logged_in};
@@ -25,14 +27,20 @@ pub(super) struct Keyspace<'a> {
 }
 
 impl Follower<'_> {
-    pub(super) async fn copy_revisions(
-        &self,
-        mut source: Upstream<'_>,
-    ) -> anyhow::Result<Infallible> {
+    /// Copies revisions, and makes a new copy if the source has compacted the next one.
+    pub(super) async fn copy_or_heal(&self, source: Upstream<'_>) -> anyhow::Result<Infallible> {
+        let Err(error) = self.copy_revisions(source.clone()).await;
+        if error.is::<HistoryGone>() {
+            self.heal(source).await?;
+        }
+        Err(error)
+    }
+
+    async fn copy_revisions(&self, mut source: Upstream<'_>) -> anyhow::Result<Infallible> {
         let instance = &self.instance;
         let revision = instance.newest_state().await?.revision;
         let mut keyspace = Keyspace { instance, revision };
-        let mut feed = Feed::open(&mut source, revision).await?;
+        let mut feed = Feed::open(&mut source, &keyspace).await?;
         let mut wanted = revision;
         loop {
             let is_idle = !feed.step(&mut source, &mut keyspace, wanted).await?;
@@ -61,6 +69,10 @@ impl Keyspace<'_> {
 impl Replica for Keyspace<'_> {
     fn revision(&self) -> i64 {
         self.revision
+    }
+
+    fn auth(&self) -> AuthState {
+        self.instance.state().auth
     }
 
     async fn versions(&self, keys: &[Bytes]) -> Result<Vec<Option<KeyValue>>> {

@@ -1,12 +1,12 @@
 //! Makes the first copy of the source, before any server opens the keyspace.
 
+use super::problem::may_pass;
 use super::{Options, describe};
-use crate::client::ConnectError;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{Layout, clock, identity};
 use crate::mvcc::snapshot::{Bump, Mirror, has_copy, restore};
-use crate::retry::may_succeed_later;
+use crate::retry::Backoff;
 use crate::store::{Consistency, Store, StoreError};
 use crate::upstream::Upstream;
 use anyhow::{Result, anyhow, ensure};
@@ -15,7 +15,7 @@ use std::path::Path;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The pause between two attempts, and between two looks at the leader's progress.
+/// The pause between two looks at the progress of another server.
 const PAUSE: Duration = Duration::from_millis(250);
 /// A server that makes the copy writes at least once within this many pauses.
 const OTHER_WRITER_PAUSES: usize = 40;
@@ -31,6 +31,7 @@ pub(crate) async fn seed(
     scratch: &Path,
 ) -> Result<()> {
     let (mut logged, source) = (HashSet::new(), options.dialer.endpoints());
+    let mut backoff = Backoff::for_standby();
     loop {
         let attempt = async {
             let is_ready = match is_ready(store, name).await {
@@ -58,7 +59,7 @@ pub(crate) async fn seed(
         if logged.len() < REASONS_MAX && logged.insert(reason.clone()) {
             tracing::warn!(reason, ?source, "waiting for the standby's keyspace");
         }
-        sleep(PAUSE).await;
+        backoff.pause().await;
     }
 }
 
@@ -79,31 +80,35 @@ async fn is_ready(store: &Store, name: &str) -> Result<bool, Error> {
 /// Restores a snapshot of the source, unless a migration or a restore has left a copy.
 async fn copy(options: &Options, store: &Store, name: &str, scratch: &Path) -> Result<()> {
     let mut source = Upstream::connect(&options.dialer).await?;
-    // The age of an existing copy is unknown.
-    let mut complete_ms = 0;
-    if !has_copy(store, name).await? {
-        ensure!(
-            source.auth_status().await?.is_some() || source.is_kine(),
-            "a standby needs etcd 3.5 or later: upgrade the source, or use `kvtool migrate`"
-        );
-        tracing::info!(source = source.client.url(), "downloading the keyspace");
-        complete_ms = clock::now_ms();
-        let (database, bytes) = source.snapshot(scratch).await?;
-        tracing::info!(bytes, "restoring the keyspace");
-        restore(store, name, database, Bump::default()).await?;
-    }
+    let record = match has_copy(store, name).await? {
+        // The age of an existing copy is unknown.
+        true => StandbyRecord::new(source.cluster, 0),
+        false => download(&mut source, store, name, scratch).await?,
+    };
     let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
     let mirror = Mirror::open(store, &layout, source.cluster).await?;
-    let record = StandbyRecord::new(source.cluster, complete_ms);
     Ok(mirror.make_standby(record).await?)
 }
 
-/// Returns whether one of the two sides is only unavailable.
-fn may_pass(error: &anyhow::Error) -> bool {
-    let is_unavailable = |error: &Error| error.code() == tonic::Code::Unavailable;
-    error.is::<ConnectError>()
-        || error.downcast_ref().is_some_and(may_succeed_later)
-        || error.downcast_ref().is_some_and(is_unavailable)
+/// Restores a snapshot of the source as the instance `name`, and returns its standby record.
+pub(super) async fn download(
+    source: &mut Upstream<'_>,
+    store: &Store,
+    name: &str,
+    scratch: &Path,
+) -> Result<StandbyRecord> {
+    ensure!(
+        source.auth_state().await?.is_some() || source.is_kine(),
+        "a standby needs etcd 3.5 or later: upgrade the source, or use `kvtool migrate`"
+    );
+    tracing::info!(source = source.client.url(), "downloading the keyspace");
+    let mut record = StandbyRecord::new(source.cluster, clock::now_ms());
+    source.check_log().await?;
+    (record.raft_index, record.raft_revision) = (source.seen.raft_index, source.seen.revision);
+    let (database, bytes) = source.snapshot(scratch).await?;
+    tracing::info!(bytes, "restoring the keyspace");
+    restore(store, name, database, Bump::default()).await?;
+    Ok(record)
 }
 
 /// Returns whether `error` may come from another server that is making the copy.
@@ -134,8 +139,9 @@ async fn has_other_writer(store: &Store, name: &str, error: &anyhow::Error) -> b
 
 pub(super) fn has_own_data() -> UsageError {
     UsageError::new(
-        "--follow needs a new keyspace, but a server has run on this one without that flag: start \
-         all members with --follow and empty data directories, or with another --instance",
+        "--follow needs a new keyspace, but a server has run on this one without that flag, and \
+         --follow does not reach a standby of it that has been promoted: start all members with \
+         --follow and empty data directories, or with another --instance",
     )
 }
 

@@ -2,13 +2,14 @@
 
 use super::Follower;
 use super::revisions::lease_updates;
-use crate::client::is_compacted;
+use crate::mvcc::auth::Rules;
 use crate::mvcc::instance::standby::Update;
 use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::read_rules;
 use crate::upstream::Upstream;
-use anyhow::{Context, Result};
-use std::collections::HashSet;
+use crate::upstream::continuity::check_not_ahead;
+use crate::upstream::unversioned::Users;
+use anyhow::{Context, Result, bail};
 use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -20,20 +21,13 @@ const POLL: Duration = Duration::from_millis(500);
 /// The pause after a slow poll is this many times its duration, up to [`POLL_MAX`].
 const IDLE_FACTOR: u32 = 10;
 const POLL_MAX: Duration = Duration::from_secs(10);
-/// How often the leader stores how recent the copy is, for members that restart without the source.
-const STORE_LAG_MS: i64 = 10_000;
 
-impl Follower<'_> {
-    pub(super) async fn poll_leases(&self, mut source: Upstream<'_>) -> Result<Infallible> {
+impl<'a> Follower<'a> {
+    pub(super) async fn poll_leases(&self, mut source: Upstream<'a>) -> Result<Infallible> {
+        self.await_check(LEASES, &mut source).await?;
         loop {
             let begun = Instant::now();
             self.copy_leases(&mut source).await?;
-            let (_, complete_ms) = self.link.lag.lock().at(self.instance.state().revision);
-            if complete_ms - self.record().complete_ms > STORE_LAG_MS {
-                self.instance
-                    .update(vec![Update::CompleteAt(complete_ms)])
-                    .await?;
-            }
             self.succeeded(LEASES);
             sleep((IDLE_FACTOR * begun.elapsed()).clamp(POLL, POLL_MAX)).await;
         }
@@ -44,30 +38,17 @@ impl Follower<'_> {
         if source.is_kine() {
             return Ok(());
         }
-        // The source's list must be the newer one, or a new lease would seem to have ended. etcd
-        // lists its leases serializably, so a linearizable read comes first.
+        // The source's list must be the newer one, or a new lease would seem to have ended.
         let copied = self.instance.copied_leases().await?;
-        source.revision().await?;
-        let listed = source
-            .lease_ids()
-            .await?
-            .context("the source cannot list its leases")?;
-        let mut wanted: HashSet<_> = listed.iter().map(|lease| lease.id).collect();
-        let mut updates = Vec::new();
-        for (id, has_ttl) in copied {
-            if !wanted.contains(&id) {
-                updates.push(Update::EndLease(id));
-            } else if has_ttl {
-                wanted.remove(&id);
-            }
-        }
-        updates.extend(lease_updates(
-            source.live_leases(&Vec::from_iter(wanted)).await?,
-        ));
+        let changes = source.lease_changes(&copied).await?;
+        let changes = changes.context("the source cannot list its leases")?;
+        let mut updates = lease_updates(changes.granted);
+        updates.extend(changes.ended.into_iter().map(Update::EndLease));
         Ok(self.instance.update(updates).await?)
     }
 
-    pub(super) async fn poll_compactions(&self, source: Upstream<'_>) -> Result<Infallible> {
+    pub(super) async fn poll_compactions(&self, mut source: Upstream<'a>) -> Result<Infallible> {
+        self.await_check(COMPACTIONS, &mut source).await?;
         loop {
             self.copy_compaction(&source).await?;
             self.succeeded(COMPACTIONS);
@@ -78,10 +59,7 @@ impl Follower<'_> {
     /// Compacts the copy as far as the source. No cheap request reports the compacted revision, so
     /// it is found by bisection.
     pub(super) async fn copy_compaction(&self, source: &Upstream<'_>) -> Result<()> {
-        let is_gone = async |revision| match source.read_at(revision).await {
-            Err(status) if is_compacted(&status) => Ok(true),
-            read => read.map(|()| false),
-        };
+        let is_gone = async |revision| source.has_compacted(revision).await;
         let state = self.instance.state();
         let (mut gone, mut kept) = (state.compacted.max(1), state.revision);
         // A copy that has fallen behind a compaction keeps its history, which no one else has.
@@ -98,44 +76,43 @@ impl Follower<'_> {
         Ok(self.instance.update(vec![Update::Compact(kept)]).await?)
     }
 
-    pub(super) async fn poll_users(&self, mut source: Upstream<'_>) -> Result<Infallible> {
+    pub(super) async fn poll_users(&self, mut source: Upstream<'a>) -> Result<Infallible> {
+        self.await_check(USERS, &mut source).await?;
         loop {
-            if auth_state(&mut source)
-                .await?
-                .is_after(self.instance.state().auth)
-            {
-                // Only a snapshot has the hashes of the passwords.
-                let snapshot = source.download(&self.scratch).await?;
-                let (database, _) = snapshot.context("the source offers no snapshots")?;
-                let rules = read_rules(&database, self.instance.store().limits().value_bytes);
-                let rules = Box::new(rules.await?);
-                self.instance.update(vec![Update::Rules(rules)]).await?;
+            let known = Some(self.instance.state().auth);
+            if let Some(rules) = self.rules_of(&mut source, known).await? {
+                self.instance
+                    .update(vec![Update::Rules(Box::new(rules))])
+                    .await?;
             }
             self.succeeded(USERS);
             sleep(POLL).await;
         }
     }
 
+    /// Returns the source's users and roles, unless they have the `known` state.
+    pub(super) async fn rules_of(
+        &self,
+        source: &mut Upstream<'_>,
+        known: Option<AuthState>,
+    ) -> Result<Option<Rules>> {
+        let value_bytes_max = self.instance.store().limits().value_bytes;
+        match source.users(known, &self.scratch).await? {
+            Users::Unchanged => Ok(None),
+            Users::Changed(database) => Ok(Some(read_rules(&database, value_bytes_max).await?)),
+            Users::Unavailable => bail!("the source offers no snapshots"),
+        }
+    }
+
     /// Waits until the copy has the source's current revision, users and roles.
-    pub(super) async fn catch_up(&self, source: &mut Upstream<'_>) -> Result<i64> {
-        let (revision, auth) = (source.revision().await?, auth_state(source).await?);
+    pub(super) async fn catch_up(&self, source: &mut Upstream<'_>) -> Result<()> {
+        let had = self.instance.state();
+        let revision = source.revision().await?;
+        check_not_ahead(had.revision, revision)?;
+        let auth = source.auth_state_after(had.auth).await?.unwrap_or_default();
         let copied =
             (self.instance).wait_for_state(|it| it.revision >= revision && !auth.is_after(it.auth));
         copied.await;
-        Ok(revision)
+        Ok(())
     }
-}
-
-async fn auth_state(source: &mut Upstream<'_>) -> Result<AuthState> {
-    if source.is_kine() {
-        return Ok(AuthState::default());
-    }
-    let status = source
-        .auth_status()
-        .await?
-        .context("the source is older than etcd 3.5")?;
-    Ok(AuthState {
-        enabled: status.enabled,
-        revision: status.auth_revision,
-    })
 }

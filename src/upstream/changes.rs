@@ -1,11 +1,12 @@
 //! Reads whole revisions from the source. A deletion is a key with the version 0.
 
 use super::Upstream;
+use crate::client::kine;
 use crate::client::watch::{RangeWatch, Step};
-use crate::client::{is_compacted, kine};
+use crate::mvcc::keyspace::AuthState;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use futures_util::FutureExt;
 use futures_util::stream::{self, LocalBoxStream, StreamExt};
 use std::collections::VecDeque;
@@ -39,16 +40,27 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// Watches from the copy's last `revision`, not the next one: a compaction at the next one may
-    /// have dropped its deletions.
-    pub async fn after(source: &Upstream<'_>, revision: i64) -> Result<Self> {
-        let range = source.range.clone();
-        let watch = RangeWatch::open_unfragmented(&source.client, range, revision, false).await?;
-        // kine's watches do not report a compaction.
-        match source.read_at(revision).await {
-            Err(status) if is_compacted(&status) => bail!(HistoryGone(revision)),
-            read => read?,
+    /// Checks the source against a copy that has `revision` and `auth`, and watches from `overlap`
+    /// revisions before that. Even an overlap of 0 repeats the copy's last revision, because a
+    /// compaction at the next one may have dropped its deletions.
+    pub async fn after(
+        source: &mut Upstream<'_>,
+        revision: i64,
+        auth: AuthState,
+        overlap: i64,
+    ) -> Result<Self> {
+        source.check_continues(revision, auth).await?;
+        let mut start = (revision - overlap).max(1);
+        if start < revision && (source.is_kine() || source.has_compacted(start).await?) {
+            start = revision;
         }
+        let range = source.range.clone();
+        let watch = RangeWatch::open_unfragmented(&source.client, range, start, false).await?;
+        // kine's watches do not report a compaction.
+        ensure!(
+            !source.has_compacted(revision).await?,
+            HistoryGone(revision)
+        );
         let steps = stream::unfold(watch, |mut watch| async move {
             let step = watch.next().await;
             Some(((step, watch.is_fragment), watch))
@@ -63,10 +75,10 @@ impl Changes {
         })
     }
 
-    /// Waits for the first events, and returns those of the revision that the copy already has. They
-    /// show whether the source still has the same history.
+    /// Waits for the events of the revisions that the copy already has, and returns them. They show
+    /// whether the source still has the same history.
     pub async fn repeated(&mut self) -> Result<Vec<KeyValue>> {
-        self.receive().await?;
+        self.receive(self.revision).await?;
         let count = (self.received).partition_point(|kv| kv.mod_revision <= self.revision);
         Ok(self.received.drain(..count).collect())
     }
@@ -95,7 +107,7 @@ impl Changes {
 
     /// Moves one revision to `batch` unless the caller has it, and returns its size in memory.
     async fn take_revision(&mut self, batch: &mut Vec<KeyValue>) -> Result<usize> {
-        let revision = self.receive().await?;
+        let revision = self.receive(0).await?;
         // An old etcd can skip changes during a compaction.
         if revision > self.revision + 1 && !self.is_kine {
             bail!(HistoryGone(self.revision));
@@ -110,10 +122,11 @@ impl Changes {
         Ok(bytes)
     }
 
-    /// Waits until the first received revision is whole, and returns it.
-    async fn receive(&mut self) -> Result<i64> {
+    /// Waits until the first received revision from `least` on is whole, and returns it.
+    async fn receive(&mut self, least: i64) -> Result<i64> {
         loop {
-            if let Some((first, last)) = self.received.front().zip(self.received.back())
+            let first = self.received.partition_point(|kv| kv.mod_revision < least);
+            if let Some((first, last)) = self.received.get(first).zip(self.received.back())
                 && (first.mod_revision != last.mod_revision || !self.is_fragment)
             {
                 return Ok(first.mod_revision);
@@ -126,6 +139,8 @@ impl Changes {
                     self.is_fragment = is_fragment;
                 }
                 Step::Reached(_) => {}
+                // A compaction has only shortened the overlap.
+                Step::StartsAt(start) if start <= self.revision => self.received.clear(),
                 Step::StartsAt(_) => bail!(HistoryGone(self.revision)),
             }
         }

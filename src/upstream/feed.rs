@@ -16,6 +16,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(300);
 /// The silence after which the missing revisions of a kine source probably have no events. kine
 /// polls its database once per second.
 const KINE_SILENCE: Duration = Duration::from_millis(1500);
+/// The number of revisions before the copy's last one that are compared with the source's.
+const OVERLAP: i64 = 16;
 /// How long one step waits for events.
 const WAIT: Duration = Duration::from_millis(500);
 
@@ -29,27 +31,27 @@ pub struct Feed {
     kine_silence: Duration,
 }
 
-/// Fails if the copy, at revision `has`, is ahead of a source at revision `wanted`.
-pub fn check_not_ahead(has: i64, wanted: i64) -> Result<()> {
-    if has > wanted {
-        bail!(
-            "the copy is at revision {has} but the server is at {wanted}: is it a different \
-             server, or was it restored from a backup?"
-        );
-    }
-    Ok(())
-}
-
 impl Feed {
-    /// Continues a copy that is at `revision`.
-    pub async fn open(source: &mut Upstream<'_>, revision: i64) -> Result<Self> {
-        check_not_ahead(revision, source.revision().await?)?;
+    /// Continues a copy. Fails if the source is behind the copy or has compacted its revision.
+    pub async fn open(source: &mut Upstream<'_>, replica: &impl Replica) -> Result<Self> {
+        let revision = replica.revision();
         Ok(Self {
-            changes: Changes::after(source, revision).await?,
+            changes: Changes::after(source, revision, replica.auth(), OVERLAP).await?,
             unchecked: Some(revision),
             silence: Duration::ZERO,
             kine_silence: KINE_SILENCE,
         })
+    }
+
+    /// Compares the source's last changes with the copy, or returns `false` if they do not arrive
+    /// soon.
+    pub async fn check(&mut self, source: &Upstream<'_>, replica: &impl Replica) -> Result<bool> {
+        let Ok(repeated) = timeout(WAIT, self.changes.repeated()).await else {
+            return Ok(false);
+        };
+        check(source, replica, repeated?).await?;
+        self.unchecked = None;
+        Ok(true)
     }
 
     /// Copies the next changes, or returns `false` if none arrive soon. The source is known to have
@@ -62,9 +64,7 @@ impl Feed {
     ) -> Result<bool> {
         let has = replica.revision();
         if self.unchecked == Some(has) {
-            if let Ok(repeated) = timeout(WAIT, self.changes.repeated()).await {
-                check(source, replica, repeated?).await?;
-                self.unchecked = None;
+            if self.check(source, replica).await? {
                 return Ok(true);
             }
         } else if let Ok(changes) = timeout(WAIT, self.changes.next()).await {
@@ -105,7 +105,7 @@ impl Feed {
     }
 }
 
-/// Checks that the source's changes at the copy's last revision match the copy.
+/// Checks that the source's changes up to the copy's revision match the copy.
 async fn check(
     source: &Upstream<'_>,
     replica: &impl Replica,

@@ -2,33 +2,34 @@
 //!
 //! - `snapshot` downloads the base of a copy, and `changes` reads the revisions after it.
 //! - `feed` applies those to a `replica`, with the help of `kine`.
-//! - `verify` compares the keys of both sides.
+//! - `unversioned` reads leases, users and roles.
+//! - `continuity` checks that the source is still the same, and `verify` compares the keys.
 
 pub(crate) mod changes;
+pub(crate) mod continuity;
 pub(crate) mod feed;
 mod kine;
 pub(crate) mod replica;
 pub(crate) mod snapshot;
+pub(crate) mod unversioned;
 pub(crate) mod verify;
 
 use crate::bolt::Database;
-use crate::client::kine::{HEALTH_KEY, Kine, least_version, ttl_of};
+use crate::client::kine::{HEALTH_KEY, Kine, least_version};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
-use crate::client::{Client, Dialer, LEASES_AT_ONCE, header, is_too_many};
-use crate::mvcc::snapshot::{Lease, Listing, UNKNOWN_LEASE_SECONDS};
+use crate::client::{Client, Dialer, header, is_compacted};
+use crate::mvcc::snapshot::Listing;
 use crate::output::progress;
-use crate::pb::etcdserverpb::{
-    AlarmMember, AlarmRequest, AuthStatusRequest, AuthStatusResponse, LeaseLeasesRequest,
-    LeaseStatus, RangeRequest, ResponseHeader,
-};
+use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, RangeRequest, ResponseHeader};
 use crate::pb::mvccpb::KeyValue;
-use crate::retry::{Backoff, needs_reauthentication};
-use anyhow::{Context, Result, bail};
-use futures_util::{StreamExt, TryStreamExt, stream};
+use crate::retry::needs_reauthentication;
+use anyhow::{Context, Result};
+use continuity::{Checkpoint, Mismatch};
 use indicatif::ProgressBar;
 use snapshot::{database, download};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Instant;
 use tonic::{Code, Response, Status};
 
 /// A snapshot in an unnamed temporary file, and its size.
@@ -44,6 +45,10 @@ pub struct Upstream<'a> {
     pub cluster: u64,
     /// The keys to copy.
     pub range: KeyRange,
+    /// How far the source is known to have come.
+    pub seen: Checkpoint,
+    /// When the TTLs of all leases were last read.
+    pub ttls_read_at: Option<Instant>,
 }
 
 impl<'a> Upstream<'a> {
@@ -59,6 +64,8 @@ impl<'a> Upstream<'a> {
             cluster: newest(&mut client).await?.cluster_id,
             client,
             range: KeyRange::prefix(b""),
+            seen: Checkpoint::default(),
+            ttls_read_at: None,
         };
         if let Some(kine) = Kine::detect(&mut source.client).await? {
             source.range = kine.widest;
@@ -87,22 +94,27 @@ impl<'a> Upstream<'a> {
     pub async fn revision(&mut self) -> Result<i64> {
         let header = newest(&mut self.client).await?;
         if header.cluster_id != self.cluster {
-            let url = self.client.url();
-            bail!(
-                "{url} belongs to another cluster than the one being copied: check the endpoints"
-            );
+            return Err(Mismatch::Cluster).context(self.client.url().to_owned());
         }
         Ok(header.revision)
     }
 
     /// Reads one key at `revision`, which fails if the source has compacted that revision.
-    pub async fn read_at(&self, revision: i64) -> Result<(), Status> {
+    async fn read_at(&self, revision: i64) -> Result<(), Status> {
         let request = self.client.request(RangeRequest {
             key: HEALTH_KEY,
             revision,
             ..RangeRequest::default()
         });
         self.client.kv.clone().range(request).await.map(drop)
+    }
+
+    /// Returns whether the source has compacted `revision`.
+    pub async fn has_compacted(&self, revision: i64) -> Result<bool> {
+        match self.read_at(revision).await {
+            Err(status) if is_compacted(&status) => Ok(true),
+            read => Ok(read.map(|()| false)?),
+        }
     }
 
     /// Starts to read the keys at `revision`.
@@ -114,7 +126,8 @@ impl<'a> Upstream<'a> {
             limit: 0,
             page_keys: PAGE_KEYS_MAX as usize,
         };
-        Scan::open(self.dialer, request).await
+        let client = self.dialer.connect_again(&self.client).await?;
+        Scan::over(self.dialer, client, request).await
     }
 
     /// Returns the next keys of `scan`, and advances `bar`.
@@ -170,76 +183,11 @@ impl<'a> Upstream<'a> {
         Ok((Arc::new(database), bytes))
     }
 
-    /// Returns the function that gives the TTL of a lease without asking the source.
-    fn assumed_ttl(&self) -> fn(i64) -> i64 {
-        match self.is_kine() {
-            true => ttl_of,
-            false => |_| UNKNOWN_LEASE_SECONDS,
-        }
-    }
-
-    /// Returns the auth status, or `None` if the source cannot report it, like etcd before 3.5.
-    pub async fn auth_status(&mut self) -> Result<Option<AuthStatusResponse>> {
-        let request = self.client.request(AuthStatusRequest {});
-        if_supported(self.client.auth.auth_status(request).await)
-    }
-
     /// Returns the active alarms.
     pub async fn alarms(&mut self) -> Result<Vec<AlarmMember>> {
         let request = self.client.request(AlarmRequest::default());
         let listed = if_supported(self.client.maintenance.alarm(request).await)?;
         Ok(listed.unwrap_or_default().alarms)
-    }
-
-    /// Returns the lease IDs, or `None` if the source cannot list them.
-    pub async fn lease_ids(&mut self) -> Result<Option<Vec<LeaseStatus>>> {
-        let request = self.client.request(LeaseLeasesRequest {});
-        let listed = if_supported(self.client.lease.lease_leases(request).await)?;
-        Ok(listed.map(|listed| listed.leases))
-    }
-
-    /// Returns the TTLs of leases. A lease that expires during the call has no time left.
-    pub async fn leases(&self, ids: Vec<LeaseStatus>) -> Result<Vec<Lease>> {
-        let asked = stream::iter(ids).map(async |LeaseStatus { id }| {
-            let mut backoff = Backoff::endless();
-            let lease = loop {
-                match self.client.look_up_lease(id, false).await {
-                    // A tenant may have more leases than its rate limit allows requests per second.
-                    Err(status) if is_too_many(&status) => backoff.pause().await,
-                    lease => break lease?,
-                }
-            };
-            anyhow::Ok(Lease {
-                id,
-                ttl_seconds: lease.granted_ttl,
-                left_seconds: lease.ttl.max(0),
-            })
-        });
-        asked.buffer_unordered(LEASES_AT_ONCE).try_collect().await
-    }
-
-    /// Returns those leases that still exist, as far as the source can tell.
-    pub async fn live_leases(&mut self, ids: &[i64]) -> Result<Vec<Lease>> {
-        if self.is_kine() || ids.is_empty() {
-            return Ok(ids.iter().map(|id| self.assumed_lease(*id)).collect());
-        }
-        let ids = || ids.iter().map(|&id| LeaseStatus { id }).collect();
-        let mut leases = match logged_in(self, async |it| it.leases(ids()).await).await {
-            Err(error) if error.downcast_ref().is_some_and(is_unsupported) => Vec::new(),
-            leases => leases?,
-        };
-        leases.retain(|lease| lease.ttl_seconds > 0);
-        Ok(leases)
-    }
-
-    /// Returns a lease without asking the source.
-    pub fn assumed_lease(&self, id: i64) -> Lease {
-        let ttl_seconds = self.assumed_ttl()(id);
-        Lease {
-            id,
-            ttl_seconds,
-            left_seconds: ttl_seconds,
-        }
     }
 }
 
@@ -273,7 +221,7 @@ pub fn is_unsupported(status: &Status) -> bool {
 }
 
 /// Returns the message of a response, or `None` if the source lacks the method.
-fn if_supported<T>(response: Result<Response<T>, Status>) -> Result<Option<T>> {
+pub fn if_supported<T>(response: Result<Response<T>, Status>) -> Result<Option<T>> {
     match response {
         Ok(response) => Ok(Some(response.into_inner())),
         Err(status) if is_unsupported(&status) => Ok(None),

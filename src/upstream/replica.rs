@@ -1,6 +1,7 @@
 //! The keyspaces into which the source's changes can be copied.
 
 use crate::error::Result;
+use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::{Lease, Mirror};
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
@@ -10,6 +11,8 @@ use bytes::Bytes;
 pub trait Replica {
     /// Returns the last copied revision, at which the other methods read.
     fn revision(&self) -> i64;
+    /// Returns the state of the copied users and roles.
+    fn auth(&self) -> AuthState;
     /// Returns the live version of each key.
     async fn versions(&self, keys: &[Bytes]) -> Result<Vec<Option<KeyValue>>>;
     /// Returns the number of live keys.
@@ -26,6 +29,10 @@ pub trait Replica {
 impl Replica for Mirror<'_> {
     fn revision(&self) -> i64 {
         Mirror::revision(self)
+    }
+
+    fn auth(&self) -> AuthState {
+        Mirror::auth(self)
     }
 
     async fn versions(&self, keys: &[Bytes]) -> Result<Vec<Option<KeyValue>>> {

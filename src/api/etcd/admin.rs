@@ -7,7 +7,7 @@ use crate::pb::kvtool::admin::v1::clients_server::{self, ClientsServer};
 use crate::pb::kvtool::admin::v1::standby_server::{self, StandbyServer};
 use crate::pb::kvtool::admin::v1::{
     GetStandbyRequest, ListClientsRequest, ListClientsResponse, PromoteRequest, PromoteResponse,
-    StandbyStatus,
+    ResyncRequest, ResyncResponse, StandbyStatus,
 };
 use std::sync::Arc;
 use tonic::{Request, Response, Status, async_trait};
@@ -40,7 +40,7 @@ impl clients_server::Clients for Clients {
     }
 }
 
-/// The service that shows and promotes a standby.
+/// The service that shows, promotes and replaces a standby.
 pub(crate) struct Standby(Authenticator);
 
 pub(crate) fn standby(instance: &Instance) -> StandbyServer<Standby> {
@@ -63,5 +63,13 @@ impl standby_server::Standby for Standby {
     ) -> Result<Response<PromoteResponse>, Status> {
         let instance = self.0.open(&request).await?;
         Ok(Response::new(instance.promote(request.into_inner()).await?))
+    }
+
+    async fn resync(
+        &self,
+        request: Request<ResyncRequest>,
+    ) -> Result<Response<ResyncResponse>, Status> {
+        let instance = self.0.open(&request).await?;
+        Ok(Response::new(instance.resync(request.into_inner()).await?))
     }
 }

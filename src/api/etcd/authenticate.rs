@@ -112,6 +112,11 @@ impl Authenticator {
         self.instance.leadership()
     }
 
+    /// Returns a future that completes when this server is a proxy that has lost its source.
+    pub(crate) fn cut_off(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.instance.cut_off()
+    }
+
     /// Serves one watch stream for a client with these credentials. Its watchers count against
     /// `account`.
     pub(crate) fn watch(

@@ -104,12 +104,13 @@ fn termination(
 ) -> impl Future<Output = Error> + Send + use<> {
     let (mut lost, receiver) = oneshot::channel();
     if requires_leader(metadata.as_ref()) {
-        let leadership = authenticator.leadership();
+        let (leadership, cut_off) = (authenticator.leadership(), authenticator.cut_off());
         // Use a separate task, because the returned future is polled for every response of the
         // stream.
         tokio::spawn(async move {
             tokio::select! {
                 () = leaderless(leadership) => {}
+                () = cut_off => {}
                 () = lost.closed() => return,
             }
             // Sending fails if the stream has just ended.

@@ -40,6 +40,8 @@ pub struct ForwardReceiver {
     /// The instances by the ID of their open, which is also the token in their server record.
     instances: Arc<RwLock<HashMap<u128, Instance>>>,
     own: Arc<OnceLock<Instance>>,
+    /// The own instance as it was last opened. A standby opens it again after making a new copy.
+    newest_own: Arc<RwLock<Option<Instance>>>,
     /// Each connection holds a receiver, so that shutdown can wait for them.
     connections: watch::Sender<()>,
 }
@@ -64,7 +66,15 @@ impl ForwardReceiver {
     pub fn begin_own(&self, instance: &Instance) {
         // A server has only one own instance.
         let _ = self.own.set(instance.clone());
+        if let Some(replaced) = self.newest_own.write().replace(instance.clone()) {
+            self.end(&replaced);
+        }
         self.begin(instance);
+    }
+
+    /// Like [`own`](Self::own), but follows a replacement of the keyspace.
+    pub(crate) fn newest_own(&self) -> Option<Instance> {
+        self.newest_own.read().clone()
     }
 
     /// Returns the server's own instance, once it is open.

@@ -3,6 +3,16 @@
 use super::text::Page;
 use crate::pb::kvtool::admin::v1::StandbyStatus;
 
+/// The values of `StandbyStatus::stopped`.
+const REASONS: [&str; 6] = [
+    "cluster",
+    "compacted",
+    "fenced",
+    "history",
+    "restored",
+    "users",
+];
+
 pub(super) fn write(page: &mut Page, status: Option<StandbyStatus>) {
     let status = status.unwrap_or_default();
     page.gauge(
@@ -20,4 +30,19 @@ pub(super) fn write(page: &mut Page, status: Option<StandbyStatus>) {
         "Age of the oldest write that the standby may lack.",
         status.lag_ms as f64 / 1e3,
     );
+    page.gauge(
+        "kvtool_standby_errors",
+        "Number of errors that `kvtool status` shows for the standby or its former source.",
+        status.errors.len(),
+    );
+    let name = "kvtool_standby_stopped";
+    let help = "Whether the standby copies nothing from a source that responds, for this reason.";
+    page.family(name, "gauge", help);
+    for reason in REASONS {
+        page.sample(
+            name,
+            &[("reason", reason)],
+            u8::from(status.stopped == reason),
+        );
+    }
 }

@@ -88,8 +88,8 @@ impl Service {
         Err(Status::failed_precondition(refusal))
     }
 
-    fn instance(&self) -> Result<&Instance, Status> {
-        let instance = self.receiver.own();
+    fn instance(&self) -> Result<Instance, Status> {
+        let instance = self.receiver.newest_own();
         instance.ok_or_else(|| Status::unavailable("the keyspace is not open"))
     }
 

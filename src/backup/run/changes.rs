@@ -3,9 +3,11 @@
 use crate::backup::encryption::Recipients;
 use crate::backup::segment::{Cause, Header, hex};
 use crate::client::kine;
+use crate::mvcc::keyspace::AuthState;
 use crate::pb::mvccpb::KeyValue;
 use crate::upstream::Upstream;
 use crate::upstream::changes::{self, HistoryGone};
+use crate::upstream::continuity::Mismatch;
 use anyhow::{Result, bail};
 use aws_lc_rs::hmac;
 use std::time::Duration;
@@ -27,10 +29,9 @@ impl Changes {
         source: &mut Upstream<'_>,
         recipients: &Recipients,
     ) -> Result<Self> {
-        if source.revision().await? < last.revision {
-            bail!(Cause::OtherHistory);
-        }
-        let watch = changes::Changes::after(source, last.revision).await;
+        let (enabled, revision) = last.auth;
+        let auth = AuthState { enabled, revision };
+        let watch = changes::Changes::after(source, last.revision, auth, 0).await;
         let mut watch = watch.map_err(as_cause)?;
         if last.fingerprint.is_some() {
             // An old etcd drops the deletions of the revision at which it compacts.
@@ -58,10 +59,13 @@ impl Changes {
     }
 }
 
-fn as_cause(error: anyhow::Error) -> anyhow::Error {
-    match error.is::<HistoryGone>() {
-        true => Cause::Compacted.into(),
-        false => error,
+/// Replaces an error that ends the timeline with its [`Cause`].
+pub(super) fn as_cause(error: anyhow::Error) -> anyhow::Error {
+    match Mismatch::of(&error) {
+        Some(Mismatch::Cluster) => Cause::OtherCluster.into(),
+        Some(_) => Cause::OtherHistory.into(),
+        None if error.is::<HistoryGone>() => Cause::Compacted.into(),
+        None => error,
     }
 }
 

@@ -180,6 +180,7 @@ impl Backup {
         }
         // The server behind the endpoint may have been replaced since the connection was made.
         *source = Upstream::connect(&self.dialer).await?;
+        source.check_log().await?;
         let revision = source.revision().await?;
         let (base, contents) = snapshots::store(self, source, revision, last).await?;
         let mut header = Header {
@@ -196,6 +197,7 @@ impl Backup {
             time: base.time,
             fingerprint: contents.fingerprint,
             auth: contents.auth,
+            raft_index: source.seen.raft_index,
             logged_bytes: base.logged_bytes,
             base: Some(base.clone()),
             ..Header::default()

@@ -16,6 +16,7 @@ pub(super) struct Pending {
     pub(super) revision: i64,
     pub(super) fingerprint: Option<String>,
     pub(super) auth: (bool, u64),
+    pub(super) raft_index: u64,
     /// These wait until the log has their revisions.
     pub(super) base: Option<Base>,
     marks: Vec<Mark>,
@@ -28,6 +29,7 @@ impl Pending {
             revision: last.revision,
             fingerprint: last.fingerprint.clone(),
             auth: last.auth,
+            raft_index: last.raft_index,
             base: None,
             marks: Vec::new(),
         }
@@ -78,6 +80,7 @@ impl Pending {
             time,
             fingerprint: self.fingerprint.clone(),
             auth: self.auth,
+            raft_index: self.raft_index,
             logged_bytes: last.logged_bytes + self.records.len() as u64,
             marks,
             base: self

@@ -1,6 +1,6 @@
 //! Continues a timeline. Several loops read the source, and one writes what they have read.
 
-use super::changes::{Changes, fingerprint};
+use super::changes::{Changes, as_cause, fingerprint};
 use super::pending::Pending;
 use super::{Backup, IDLE_INTERVAL, Overtaken, snapshots, unversioned};
 use crate::backup::Time;
@@ -9,6 +9,7 @@ use crate::backup::prune::prune;
 use crate::backup::segment::{Base, Header, Record};
 use crate::output::progress;
 use crate::retry::Backoff;
+use crate::upstream::continuity::{HEALTH_INTERVAL, Mismatch};
 use crate::upstream::{Upstream, logged_in};
 use anyhow::{Result, bail, ensure};
 use std::cell::{Cell, RefCell};
@@ -66,8 +67,10 @@ impl<'a> Recorder<'a> {
     /// Runs until the backup is stopped or the source fails, and then stores all that it has read.
     pub(super) async fn run(&self) -> Result<()> {
         let last = self.stored.borrow().clone();
-        let changes =
-            Changes::after(&last, &mut self.source.clone(), &self.backup.recipients).await?;
+        let mut source = self.source.clone();
+        source.seen.raft_index = last.raft_index;
+        let changes = Changes::after(&last, &mut source, &self.backup.recipients).await?;
+        source.check_health(last.revision).await.map_err(as_cause)?;
         self.backup.status.record(&last, Some(&self.base.borrow()));
         self.backup.status.set_active(true);
         progress::note(format_args!(
@@ -84,11 +87,12 @@ impl<'a> Recorder<'a> {
             let result = tokio::select! {
                 result = self.read_changes(changes) => result,
                 result = polls => result.map(drop),
+                result = self.check_source(source) => result,
                 result = self.check_archive() => result,
                 never = self.store_bases() => never,
             };
             self.has_ended.set(true);
-            Ok(result)
+            Ok(result.map_err(as_cause))
         };
         tokio::try_join!(read, self.write_segments())?.0
     }
@@ -117,7 +121,7 @@ impl<'a> Recorder<'a> {
             }
             let ids = changes.iter().map(|kv| kv.lease);
             let ids = Vec::from_iter(ids.filter(|id| *id != 0 && leases.insert(*id)));
-            let ttls = unversioned::ttls(&mut source, &ids).await?;
+            let ttls = unversioned::ttls(&source.live_leases(&ids).await?);
             self.add(&Record {
                 changes,
                 ttls,
@@ -202,7 +206,7 @@ impl<'a> Recorder<'a> {
             match result {
                 Ok(Some(record)) => self.add(&record).await,
                 Ok(None) => {}
-                Err(error) if is_last => return Err(error),
+                Err(error) if is_last || Mismatch::of(&error).is_some() => return Err(error),
                 Err(error) => {
                     self.backup.status.report(&error);
                     pause = SNAPSHOT_PAUSE;
@@ -214,6 +218,16 @@ impl<'a> Recorder<'a> {
             let _ = tokio::time::timeout(pause, self.backup.stop.wait()).await;
         }
         Ok(())
+    }
+
+    /// Fails once the source has been restored or fenced.
+    async fn check_source(&self, mut source: Upstream<'_>) -> Result<()> {
+        loop {
+            self.pending.borrow_mut().raft_index = source.seen.raft_index;
+            sleep(HEALTH_INTERVAL).await;
+            let revision = self.pending.borrow().revision;
+            source.check_health(revision).await?;
+        }
     }
 
     /// Fails once the latest state can no longer be restored, because objects were deleted.

@@ -1,62 +1,55 @@
-//! Polls what watch events do not carry: leases, users and roles.
+//! Turns changes of the source's leases, users and roles into records.
 
 use crate::backup::Time;
 use crate::backup::segment::Record;
+use crate::mvcc::keyspace::AuthState;
+use crate::mvcc::snapshot::Lease;
 use crate::mvcc::snapshot::extension::Auth;
+use crate::upstream::unversioned::{LeaseChanges, Users};
 use crate::upstream::{Upstream, logged_in};
 use anyhow::Result;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 
-/// Returns the granted TTLs of those leases that still exist.
-pub(super) async fn ttls(source: &mut Upstream<'_>, ids: &[i64]) -> Result<BTreeMap<i64, i64>> {
-    let leases = source.live_leases(ids).await?.into_iter();
-    Ok(leases.map(|lease| (lease.id, lease.ttl_seconds)).collect())
+/// Returns the granted TTLs of leases.
+pub(super) fn ttls(leases: &[Lease]) -> BTreeMap<i64, i64> {
+    leases.iter().map(|it| (it.id, it.ttl_seconds)).collect()
 }
 
 /// Returns how the source's leases differ from the `known` ones, and updates those.
 pub(super) async fn lease_changes(
     source: &mut Upstream<'_>,
-    known: &mut Option<HashSet<i64>>,
+    known: &mut Option<HashMap<i64, i64>>,
 ) -> Result<Option<Record>> {
-    let Some(listed) = logged_in(source, async |it| it.lease_ids().await).await? else {
+    let (has_all_leases, none) = (known.is_none(), HashMap::new());
+    let changes = source
+        .lease_changes(known.as_ref().unwrap_or(&none))
+        .await?;
+    let is_news = |it: &LeaseChanges| has_all_leases || it.granted.len() + it.ended.len() > 0;
+    let Some(LeaseChanges { granted, ended }) = changes.filter(is_news) else {
         return Ok(None);
     };
-    let mut listed = HashSet::from_iter(listed.iter().map(|lease| lease.id));
-    if known.as_ref() == Some(&listed) {
-        return Ok(None);
-    }
-    let is_known = |id: &i64| known.as_ref().is_some_and(|known| known.contains(id));
-    let new = Vec::from_iter(listed.iter().copied().filter(|id| !is_known(id)));
-    let ttls = ttls(source, &new).await?;
-    listed.retain(|id| is_known(id) || ttls.contains_key(id));
     let record = Record {
-        has_all_leases: known.is_none(),
-        granted: ttls.keys().copied().collect(),
-        ended: known
-            .iter()
-            .flat_map(|known| known.difference(&listed))
-            .copied()
-            .collect(),
-        ttls,
+        has_all_leases,
+        granted: granted.iter().map(|lease| lease.id).collect(),
+        ended,
+        ttls: ttls(&granted),
         ..observation(source).await?
     };
-    *known = Some(listed);
+    let known = known.get_or_insert_default();
+    known.extend(&record.ttls);
+    for id in &record.ended {
+        known.remove(id);
+    }
     Ok(Some(record))
 }
 
-/// Returns the source's users and roles, unless its auth status is the `known` one. Only a
-/// snapshot has the hashes of the passwords.
+/// Returns the source's users and roles, unless its auth state is the `known` one.
 pub(super) async fn auth_changes(
     source: &mut Upstream<'_>,
-    known: (bool, u64),
+    (enabled, revision): (bool, u64),
 ) -> Result<Option<Record>> {
-    let status = logged_in(source, async |it| it.auth_status().await).await?;
-    if status.is_none_or(|status| (status.enabled, status.auth_revision) == known) {
-        return Ok(None);
-    }
-    // A download on the watch's connection would delay the events.
-    source.reconnect().await?;
-    let Some((database, _)) = source.download(&std::env::temp_dir()).await? else {
+    let known = Some(AuthState { enabled, revision });
+    let Users::Changed(database) = source.users(known, &std::env::temp_dir()).await? else {
         return Ok(None);
     };
     Ok(Some(Record {

@@ -1,5 +1,6 @@
 //! `kvtool instance`: manages the instances of a multi-tenant server.
 
+use super::confirm::confirm;
 use crate::client::ConnectError;
 use crate::client::endpoint::chain;
 use crate::error::UsageError;
@@ -16,7 +17,6 @@ use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use serde::Serialize;
 use std::error::Error as _;
-use std::io::{self, BufRead, IsTerminal, Write};
 use std::time::Duration;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Response, Status};
@@ -214,7 +214,11 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
         }
         Action::Delete { name, yes, common } => {
             if !yes {
-                confirm(&name)?;
+                confirm(
+                    &format!("delete {name} and all its data"),
+                    "its name",
+                    &name,
+                )?;
             }
             let mut client = common.connect().await?;
             let request = DeleteRequest { name: name.clone() };
@@ -236,28 +240,6 @@ fn unwrap_response<T>(response: Result<Response<T>, Status>, undone: &str) -> Re
         _ => undone,
     };
     Ok(response.context(message.to_owned())?.into_inner())
-}
-
-/// Asks the user to confirm a deletion by typing the instance name.
-fn confirm(name: &str) -> Result<()> {
-    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
-        return Err(UsageError::new(format!(
-            "this would delete {name} and all its data: confirm with --yes"
-        ))
-        .into());
-    }
-    let mut errors = io::stderr().lock();
-    write!(
-        errors,
-        "This will delete {name} and all its data. Type its name to confirm: "
-    )?;
-    errors.flush()?;
-    let mut typed = String::new();
-    io::stdin().lock().read_line(&mut typed)?;
-    match typed.trim() == name {
-        true => Ok(()),
-        false => Err(UsageError::new("the name does not match: nothing was deleted").into()),
-    }
 }
 
 /// Extends `parse` to accept `default`.

@@ -1,28 +1,25 @@
 //! `kvtool promote`: makes a standby writable. The standby's leader does the work.
 
-use crate::client::endpoint::{ClientArgs, Endpoint};
-use crate::client::errors::error_message;
-use crate::client::{Client, ConnectError, Dialer};
+use super::confirm::confirm;
+use super::standby_members::{Members, record_of};
+use crate::client::endpoint::ClientArgs;
+use crate::client::{ConnectError, Dialer};
 use crate::error::Error;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::output::{OutputArgs, progress};
-use crate::pb::etcdserverpb::{MemberListRequest, StatusRequest};
 use crate::pb::kvtool::admin::v1::promote_request::Action;
 use crate::pb::kvtool::admin::v1::{
-    GetStandbyRequest, PromoteRequest, PromoteResponse, StandbyRecord, StandbyStatus,
+    FormerSource, GetStandbyRequest, PromoteRequest, PromoteResponse, StandbyRecord,
 };
-use crate::retry::{Backoff, may_succeed_later};
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use futures_util::future::join_all;
 use serde::Serialize;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
-use tonic::{Code, Status};
+use tonic::Status;
 
-/// How long the command waits for the standby to have a leader.
-const ELECTION_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long it waits for the end of a switch. A leader aborts a switch much sooner.
+/// How long the command waits for the end of a switch. A leader aborts a switch much sooner.
 const SWITCH_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(50);
 
@@ -34,13 +31,15 @@ const POLL: Duration = Duration::from_millis(50);
 /// go on.
 ///
 /// --endpoints names the standby. Once the switch has begun, the standby completes it even if this
-/// command or its leader is killed, or undoes it after 20 seconds. The command is safe to repeat.
-/// A fenced source still serves stale reads, so stop it afterwards.
+/// command or its leader is killed. A switch that is 20 seconds old is undone instead. The command is
+/// safe to repeat. A fenced source still serves stale reads and renews leases, so stop it afterwards,
+/// or use --end-quorum.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool promote --endpoints http://10.0.0.5:2479 --dry-run
   kvtool promote --endpoints http://10.0.0.5:2479
+  kvtool promote --endpoints http://10.0.0.5:2479 --end-quorum
   kvtool promote --endpoints http://10.0.0.5:2479 --force --bump-revision 1000000000
 
 To make a Raft learner a voting member, use `kvtool member promote`.
@@ -48,7 +47,7 @@ To make a Raft learner a voting member, use `kvtool member promote`.
 JSON and YAML fields:
   outcome (ready, promoted, already_promoted or aborted), revision (the last one from the source;
   null before the promotion), fence (the member ID of the alarm, or null), comparison (hashes, keys
-  or null), lag_revisions and lag_seconds (before the promotion), warnings")]
+  or null), lag_revisions and lag_seconds (before the promotion), quorum_ended, warnings")]
 pub struct PromoteArgs {
     /// Run the checks, but do not switch
     #[arg(long)]
@@ -58,8 +57,9 @@ pub struct PromoteArgs {
     abort: bool,
     /// Promote although the source is lost
     ///
-    /// Writes that the standby has not copied are lost. The source is not fenced, so it must never
-    /// serve clients again. The command refuses if the standby can still read from the source.
+    /// Writes that the standby has not copied are lost. The command refuses if any member of the
+    /// source still serves reads. The promoted standby fences the source as soon as it reaches it, for as
+    /// long as it runs with --follow.
     #[arg(long)]
     force: bool,
     /// With --force, increase the revision by this amount
@@ -67,6 +67,17 @@ pub struct PromoteArgs {
     /// All earlier revisions are marked as compacted, which makes Kubernetes reload its caches.
     #[arg(long, value_name = "REVISIONS", requires = "force", value_parser = clap::value_parser!(i64).range(1..=BUMP_MAX))]
     bump_revision: Option<i64>,
+    /// After the switch, leave the source without a quorum
+    ///
+    /// The standby removes all members of the source but one, and adds a voter that cannot be reached.
+    /// The source's remaining clients then lose their leases and locks. Only a restore or
+    /// --force-new-cluster brings the source back. This also works on a standby that is already
+    /// promoted.
+    #[arg(long, conflicts_with_all = ["abort", "force"])]
+    end_quorum: bool,
+    /// Do not ask for confirmation of --end-quorum
+    #[arg(long, requires = "end_quorum")]
+    yes: bool,
     /// Do not compare both sides
     ///
     /// The comparison reads all data, and one etcd member applies no writes during that time.
@@ -78,6 +89,11 @@ pub struct PromoteArgs {
     /// Switch although a member of either side is unhealthy
     #[arg(long)]
     allow_unhealthy: bool,
+    /// Switch although clients renew leases on the source
+    ///
+    /// Until the source is stopped, they believe that they hold locks that others can take.
+    #[arg(long)]
+    allow_direct_clients: bool,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -101,37 +117,24 @@ struct Report {
     comparison: Option<String>,
     lag_revisions: i64,
     lag_seconds: f64,
+    quorum_ended: bool,
     warnings: Vec<String>,
-}
-
-/// A member of the standby that has responded.
-struct Member {
-    client: Client,
-    id: u64,
-    cluster: u64,
-    is_leader: bool,
-    status: StandbyStatus,
-}
-
-/// The members of the standby, and what is wrong with them.
-struct Members {
-    reached: Vec<Member>,
-    problems: Vec<String>,
 }
 
 pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
-    let line = progress::status().with_message("checking both sides");
-    let mut backoff = Backoff::for_command(ELECTION_TIMEOUT);
     let mut members = Members::find(&dialer, &args.client).await?;
+    let is_standby = members.reached.iter().all(|it| it.status.record.is_some());
+    ensure!(is_standby, Error::NotStandby);
+    let ends_quorum = args.end_quorum && !args.dry_run;
+    if ends_quorum && !args.yes {
+        let action = "remove all members of the source but one, and leave it without a quorum";
+        confirm(action, "yes", "yes")?;
+    }
+    let line = progress::status().with_message("checking both sides");
     let was_promoted = members.record().is_promoted();
-    let response = loop {
-        match request(&args, &members).await {
-            Err(error) if may_pass(&error) && backoff.may_retry() => backoff.pause().await,
-            response => break response?,
-        }
-        members = Members::find(&dialer, &args.client).await?;
-    };
+    let asked = members.retry(&dialer, &args.client, async |it| request(&args, it).await);
+    let response = asked.await?;
     let mut record = (response.status.as_ref()).map_or(members.record(), record_of);
     let outcome = match (args.abort, args.dry_run) {
         _ if was_promoted => Outcome::AlreadyPromoted,
@@ -139,13 +142,36 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
         (_, true) => Outcome::Ready,
         _ => {
             line.set_message("switching");
-            record = members.await_promotion(&dialer, record.fence).await?;
+            record = await_promotion(&mut members, &dialer, record.fence).await?;
             Outcome::Promoted
         }
     };
+    if ends_quorum && record.former_source() != FormerSource::WithoutQuorum {
+        line.set_message("ending the source's quorum");
+        let ended = members.retry(&dialer, &args.client, end_quorum).await;
+        record = ended.context(
+            "the standby is promoted, but its source may still renew leases: stop the source, or \
+             run this command again",
+        )?;
+    }
     line.finish_and_clear();
     args.output
         .print(&report(&args, outcome, record, response), draw)
+}
+
+async fn end_quorum(members: &Members) -> Result<StandbyRecord> {
+    let request = PromoteRequest {
+        action: Action::EndQuorum.into(),
+        ..PromoteRequest::default()
+    };
+    let response = members
+        .leader()?
+        .client
+        .standby
+        .clone()
+        .promote(request)
+        .await?;
+    Ok(record_of(&response.into_inner().status.unwrap_or_default()))
 }
 
 /// Sends the request to the leader, unless the standby has been promoted.
@@ -166,12 +192,7 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
         (_, true) => Action::Force,
         _ => Action::Switch,
     };
-    let Some(leader) = members.reached.iter().find(|it| it.is_leader) else {
-        bail!(Status::unavailable(
-            "cannot find the standby's leader: check that the standby has a quorum, and name all \
-             of its members in --endpoints"
-        ));
-    };
+    let leader = members.leader()?;
     let problems = match action == Action::Switch && !record.is_switching() {
         true => &members.problems[..],
         false => &[],
@@ -189,6 +210,8 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
         allow_unfenced: args.allow_unfenced,
         allow_unhealthy: args.allow_unhealthy,
         bump_revision: args.bump_revision.unwrap_or_default(),
+        allow_direct_clients: args.allow_direct_clients,
+        end_quorum: args.end_quorum,
     };
     // The request has no timeout, because both sides read all their data.
     let mut response = leader
@@ -202,133 +225,45 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
     Ok(response)
 }
 
-/// Returns whether the leader has changed, or another command has just promoted the standby.
-fn may_pass(error: &anyhow::Error) -> bool {
-    error.downcast_ref().is_some_and(|status: &Status| {
-        let is = |error: Error| status.message() == error.to_string();
-        may_succeed_later(status) || is(Error::NotLeader) || is(Error::NotStandby)
-    })
-}
-
-fn record_of(status: &StandbyStatus) -> StandbyRecord {
-    status.record.unwrap_or_default()
-}
-
-impl Member {
-    async fn ask(dialer: &Dialer, endpoint: &Endpoint) -> Result<Self> {
-        let mut client = dialer.connect_to(endpoint).await?;
-        let request = client.request(StatusRequest {});
-        let own = client.maintenance.status(request).await?.into_inner();
-        let header = own.header.unwrap_or_default();
-        let request = client.request(GetStandbyRequest {});
-        let status = match client.standby.get_standby(request).await {
-            Err(status) if status.code() == Code::Unimplemented => StandbyStatus::default(),
-            status => status?.into_inner(),
-        };
-        ensure!(status.record.is_some(), Error::NotStandby);
-        Ok(Self {
-            client,
-            id: header.member_id,
-            cluster: header.cluster_id,
-            is_leader: own.leader == header.member_id,
-            status,
-        })
-    }
-}
-
-impl Members {
-    /// Asks the given endpoints, and the other members at their client URLs.
-    async fn find(dialer: &Dialer, args: &ClientArgs) -> Result<Self> {
-        let asked = dialer.endpoints().iter().map(|it| Member::ask(dialer, it));
-        let (mut reached, mut failures) = (Vec::new(), Vec::new());
-        for (member, endpoint) in join_all(asked).await.into_iter().zip(dialer.endpoints()) {
-            match member {
-                Ok(member) => reached.push(member),
-                Err(error)
-                    if error.is::<ConnectError>()
-                        || error.downcast_ref().is_some_and(may_succeed_later) =>
-                {
-                    failures.push(error_message(&error));
+/// Waits for the end of the switch with `fence`, and fails unless it is the promotion.
+async fn await_promotion(
+    members: &mut Members,
+    dialer: &Dialer,
+    fence: u64,
+) -> Result<StandbyRecord> {
+    let polling = async {
+        while !members.record().is_promoted() && members.record().fence <= fence {
+            sleep(POLL).await;
+            join_all(members.reached.iter_mut().map(async |member| {
+                let request = member.client.request(GetStandbyRequest {});
+                if let Ok(status) = member.client.standby.get_standby(request).await {
+                    member.status = status.into_inner();
+                } else if let Ok(client) = dialer.connect_again(&member.client).await {
+                    member.client = client;
                 }
-                Err(error) => return Err(error.context(endpoint.url().to_owned())),
-            }
+            }))
+            .await;
         }
-        let first = reached
-            .first()
-            .ok_or(ConnectError::new(failures.join("; ")))?;
-        let (mut client, cluster) = (first.client.clone(), first.cluster);
-        let is_one = reached.iter().all(|it| it.cluster == cluster);
-        ensure!(
-            is_one,
-            Status::invalid_argument("--endpoints names more than one standby")
-        );
-        let request = client.request(MemberListRequest::default());
-        let mut problems = Vec::new();
-        for listed in client
-            .cluster
-            .member_list(request)
-            .await?
-            .into_inner()
-            .members
-        {
-            for endpoint in listed
-                .client_ur_ls
-                .iter()
-                .flat_map(|url| args.endpoint(url))
-            {
-                if reached.iter().all(|it| it.id != listed.id) {
-                    let member = Member::ask(dialer, &endpoint).await.ok();
-                    reached.extend(member.filter(|it| (it.cluster, it.id) == (cluster, listed.id)));
-                }
-            }
-            let problem = match reached.iter().find(|it| it.id == listed.id) {
-                Some(member) => member.status.errors.first().map(String::as_str),
-                None => Some("does not respond"),
-            };
-            problems
-                .extend(problem.map(|it| format!("the standby's member {:?} {it}", listed.name)));
-        }
-        Ok(Self { reached, problems })
-    }
-
-    /// Returns the newest record that a member has.
-    fn record(&self) -> StandbyRecord {
-        let records = self.reached.iter().map(|it| record_of(&it.status));
-        let newest = records.reduce(|one, other| if other.is_after(&one) { other } else { one });
-        newest.unwrap_or_default()
-    }
-
-    /// Waits for the end of the switch with `fence`, and fails unless it is the promotion.
-    async fn await_promotion(&mut self, dialer: &Dialer, fence: u64) -> Result<StandbyRecord> {
-        let polling = async {
-            while !self.record().is_promoted() && self.record().fence <= fence {
-                sleep(POLL).await;
-                join_all(self.reached.iter_mut().map(async |member| {
-                    let request = member.client.request(GetStandbyRequest {});
-                    if let Ok(status) = member.client.standby.get_standby(request).await {
-                        member.status = status.into_inner();
-                    } else if let Ok(client) = dialer.connect_again(&member.client).await {
-                        member.client = client;
-                    }
-                }))
-                .await;
-            }
-        };
-        timeout(SWITCH_TIMEOUT, polling).await.map_err(|_| ConnectError::new(
+    };
+    timeout(SWITCH_TIMEOUT, polling).await.map_err(|_| {
+        ConnectError::new(
             "the switch has not ended, and the source may be fenced: restore the standby's quorum, \
              and run the command again",
-        ))?;
-        let error = self.reached.iter().find_map(|it| it.status.errors.first());
-        ensure!(
-            self.record().is_promoted(),
-            "the switch was aborted, and the standby still follows its source: {}",
-            error.map_or(
-                "--abort was used, the switch took too long, or another standby was being promoted",
-                String::as_str
-            )
-        );
-        Ok(self.record())
-    }
+        )
+    })?;
+    let error = members
+        .reached
+        .iter()
+        .find_map(|it| it.status.errors.first());
+    ensure!(
+        members.record().is_promoted(),
+        "the switch was aborted, and the standby still follows its source: {}",
+        error.map_or(
+            "--abort was used, the switch took too long, or another standby was being promoted",
+            String::as_str
+        )
+    );
+    Ok(members.record())
 }
 
 fn report(
@@ -351,13 +286,23 @@ fn report(
             warnings.push(text.to_owned());
         }
     }
-    if record.forced {
-        warnings.push("the source is not fenced: never let it serve clients again".to_owned());
-    }
+    let is_fenced = match record.former_source() {
+        FormerSource::Fenced | FormerSource::WithoutQuorum => true,
+        FormerSource::Unfenced => {
+            let text = "the source is not fenced yet: keep it down, and keep --follow on the standby, \
+                        which fences the source if it comes back";
+            warnings.push(text.to_owned());
+            false
+        }
+        FormerSource::Ignored if record.forced && outcome == Outcome::Promoted => {
+            warnings.push("the source is not fenced: never let it serve clients again".to_owned());
+            false
+        }
+        FormerSource::Ignored => record.is_promoted() && record.can_fence() && !record.forced,
+    };
     if record.is_switching() && args.dry_run {
         warnings.push("a switch is already in progress".to_owned());
     }
-    let is_fenced = record.is_promoted() && record.can_fence() && !record.forced;
     Report {
         outcome,
         revision: record.is_promoted().then_some(record.last_revision),
@@ -365,6 +310,7 @@ fn report(
         comparison: Some(response.comparison).filter(|it| !it.is_empty()),
         lag_revisions: status.lag_revisions,
         lag_seconds,
+        quorum_ended: record.former_source() == FormerSource::WithoutQuorum,
         warnings,
     }
 }
@@ -385,10 +331,12 @@ fn draw(report: &Report) -> String {
     if let Some(comparison) = &report.comparison {
         text += &format!("\nthe {comparison} of both sides match");
     }
-    if let Some(fence) = &report.fence {
+    if report.quorum_ended {
+        text += "\nthe source has no quorum any more, and can be stopped";
+    } else if let Some(fence) = &report.fence {
         text += &format!(
-            "\nthe source was fenced with a CORRUPT alarm for member {fence}: stop the source, and \
-             do not disarm the alarm"
+            "\nthe source was fenced with a CORRUPT alarm for member {fence}: do not disarm the \
+             alarm\nthe source still renews leases: stop it, or run `kvtool promote --end-quorum`"
         );
     }
     for warning in &report.warnings {

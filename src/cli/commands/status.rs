@@ -30,7 +30,8 @@ JSON and YAML fields:
   endpoint, error (null on success), and on success: member_id and
   cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
   learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
-  Only for a standby: standby, with lag_revisions, lag_seconds, proxy and switching")]
+  Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped
+  (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)")]
 pub struct StatusArgs {
     /// Exit with code 3 if an endpoint is unhealthy
     ///
@@ -82,6 +83,7 @@ struct Standby {
     lag_seconds: f64,
     proxy: bool,
     switching: bool,
+    stopped: Option<String>,
 }
 
 pub(crate) async fn run(args: StatusArgs) -> Result<()> {
@@ -173,14 +175,17 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
             }
         }
     };
-    let standby = client.standby_status().await.map(|standby| {
+    let standby = client.standby_status().await.ok().flatten();
+    let standby = standby.and_then(|standby| {
         status.errors.extend(standby.errors);
-        Standby {
+        let record = standby.record.filter(|it| !it.is_promoted())?;
+        Some(Standby {
+            stopped: Some(standby.stopped).filter(|it| !it.is_empty()),
             lag_revisions: standby.lag_revisions,
             lag_seconds: standby.lag_ms as f64 / 1e3,
             proxy: standby.proxy,
-            switching: standby.record.is_some_and(|it| it.is_switching()),
-        }
+            switching: record.is_switching(),
+        })
     });
     Ok(EndpointStatus {
         standby,

@@ -45,7 +45,7 @@ use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, Leadership, Store, View};
 use futures_util::future::ready;
 use futures_util::{FutureExt, Stream, StreamExt};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::{Semaphore, broadcast, watch as state_watch};
 use tokio::task::JoinHandle;
@@ -87,6 +87,8 @@ struct Inner {
     registration: Registration,
     sequencer: Handle,
     standby: Option<standby::Standby>,
+    /// The connection to the cluster that `--follow` names.
+    source: OnceLock<Arc<dyn standby::Source>>,
     quota: Option<Quota>,
     limits: state_watch::Receiver<TenantLimits>,
     rates: Rates,
@@ -108,7 +110,7 @@ struct Inner {
     /// This instance's snapshot permits. A snapshot also needs one of the server's.
     snapshots: Arc<Semaphore>,
     deletion: state_watch::Receiver<Deletion>,
-    failed: state_watch::Receiver<Option<Error>>,
+    failed: state_watch::Sender<Option<Error>>,
     closing: state_watch::Sender<bool>,
     /// The background tasks. The first is the sequencer.
     tasks: parking_lot::Mutex<Vec<JoinHandle<()>>>,
@@ -267,6 +269,10 @@ impl Instance {
         &self.inner.store
     }
 
+    pub(crate) fn options(&self) -> &Options {
+        &self.inner.options
+    }
+
     /// Returns the resources that this instance shares with the server's others.
     pub(crate) fn resources(&self) -> &Resources {
         &self.inner.resources
@@ -343,15 +349,13 @@ impl Instance {
     /// Waits until the instance fails permanently, for example by a disk failure or deletion, and
     /// returns the reason.
     pub async fn failed(&self) -> Arc<str> {
-        let mut failed = self.inner.failed.clone();
+        let mut failed = self.inner.failed.subscribe();
         loop {
             if let Some(reason) = failed.borrow_and_update().as_ref() {
                 return reason.to_string().into();
             }
-            if failed.changed().await.is_err() {
-                // The sequencer shut down cleanly, so it can no longer fail.
-                std::future::pending::<()>().await;
-            }
+            // The sender lives as long as `self`.
+            let _ = failed.changed().await;
         }
     }
 

@@ -191,6 +191,7 @@ impl Inner {
             member_id: identity.member_id,
             sequencer: sequencer.waiting_for(publisher.last_step.clone()),
             standby: loaded.standby.map(Standby::new),
+            source: Default::default(),
             hub: loaded.hub,
             read_index: ReadIndex::new(publisher.clone(), tailer.clone(), stats.clone()),
             tailer,
@@ -201,7 +202,7 @@ impl Inner {
             hashes: Default::default(),
             snapshots: Arc::new(Semaphore::new(OWN_SNAPSHOTS_MAX)),
             deletion: channels.deletion.subscribe(),
-            failed: channels.failed.subscribe(),
+            failed: channels.failed.clone(),
             closing: watch::Sender::new(false),
             tasks: Default::default(),
         };

@@ -5,15 +5,35 @@ use crate::error::{Error, Result};
 use crate::store::View;
 use bytes::Bytes;
 use prost::Message;
+use std::time::Duration;
 
-pub(crate) use crate::pb::kvtool::admin::v1::{Phase, StandbyRecord};
+pub(crate) use crate::pb::kvtool::admin::v1::{FormerSource, Mismatch, Phase, StandbyRecord};
 
 /// The name of the record.
 pub(crate) const META: &str = "standby";
+/// The name of the record that lists the client URLs of the source's members.
+pub(crate) const META_MEMBERS: &str = "source members";
+/// The name of the record that identifies the only new copy that may replace the keyspace.
+pub(crate) const META_NEW_COPY: &str = "new copy";
+/// The time after which an unfinished switch is aborted.
+pub(crate) const SWITCH_TIMEOUT: Duration = Duration::from_secs(20);
 /// The format of such a keyspace. An older server would accept writes, and expire the leases.
 pub(crate) const FORMAT: u32 = 5;
 /// The bits of a fence that count the aborted switches.
 const ABORT_BITS: u32 = 32;
+
+/// A change of the phase. Each one has no effect unless it still applies.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Step {
+    /// Starts the switch.
+    Switch,
+    /// Ends the switch that has this fence, which can then never lead to a promotion.
+    Abort { fence: u64 },
+    /// Completes the switch that has this fence.
+    Promote { fence: u64 },
+    /// Promotes the standby in any phase, and adds `bump` to its revision.
+    Force { bump: i64 },
+}
 
 impl State {
     /// Returns whether the keyspace's format allows a standby record.
@@ -54,6 +74,53 @@ impl StandbyRecord {
         self.phase() == Phase::Promoted
     }
 
+    /// Returns whether the switch is too old to be completed. A clock that was set back must not
+    /// prolong it, so the sign of its age is ignored.
+    pub(crate) fn is_expired(&self) -> bool {
+        Duration::from_millis(clock::now_ms().abs_diff(self.switch_ms)) >= SWITCH_TIMEOUT
+    }
+
+    /// Takes a step in a keyspace that is at `revision` and has not been promoted.
+    pub(crate) fn take(&mut self, step: Step, revision: i64) {
+        let is_current = |fence| self.is_switching() && fence == self.fence;
+        let is_intact = self.mismatch() == Mismatch::None;
+        match step {
+            Step::Switch if !self.is_switching() => {
+                self.set_phase(Phase::Switching);
+                self.switch_ms = clock::now_ms();
+            }
+            Step::Promote { fence } if is_current(fence) && is_intact && !self.is_expired() => {
+                self.promote(revision, FormerSource::Fenced);
+            }
+            Step::Abort { fence } | Step::Promote { fence } if is_current(fence) => {
+                self.set_phase(Phase::Following);
+                self.fence += 1;
+            }
+            Step::Force { bump } => {
+                self.promote(revision, FormerSource::Unfenced);
+                (self.forced, self.bump) = (true, bump);
+            }
+            // Another step came first.
+            Step::Switch | Step::Abort { .. } | Step::Promote { .. } => {}
+        }
+    }
+
+    fn promote(&mut self, revision: i64, source: FormerSource) {
+        self.set_phase(Phase::Promoted);
+        self.last_revision = revision;
+        if self.can_fence() {
+            self.set_former_source(source);
+        }
+    }
+
+    /// Returns whether the former source must be kept fenced.
+    pub(crate) fn guards_source(&self) -> bool {
+        matches!(
+            self.former_source(),
+            FormerSource::Unfenced | FormerSource::Fenced
+        )
+    }
+
     /// Returns whether the source has alarms, which kine has not.
     pub(crate) fn can_fence(&self) -> bool {
         self.source != 0
@@ -64,6 +131,11 @@ impl StandbyRecord {
         fence >> ABORT_BITS == self.fence >> ABORT_BITS
     }
 
+    /// Returns whether any switch has begun.
+    pub(crate) fn may_have_fenced(&self) -> bool {
+        self.phase() != Phase::Following || !self.aborted_fences().is_empty()
+    }
+
     /// Returns the fences of the aborted switches.
     pub(crate) fn aborted_fences(&self) -> std::ops::Range<u64> {
         (self.fence >> ABORT_BITS << ABORT_BITS)..self.fence
@@ -71,7 +143,16 @@ impl StandbyRecord {
 
     /// Returns whether this record was written after `other`.
     pub(crate) fn is_after(&self, other: &Self) -> bool {
-        let order = |it: &Self| (it.fence, it.phase, it.leases_started, it.complete_ms);
+        // The version alone is not enough, because a leader that runs 0.2.0 drops it.
+        let order = |it: &Self| {
+            (
+                it.fence,
+                it.phase,
+                it.leases_started,
+                it.complete_ms,
+                it.version,
+            )
+        };
         order(self) > order(other)
     }
 }

@@ -12,7 +12,7 @@ use super::restore::{check_key, check_roles, rules};
 use crate::bolt::Database;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::standby::{self, StandbyRecord};
-use crate::mvcc::keyspace::{Current, Layout, Revision, State, identity, lookup};
+use crate::mvcc::keyspace::{AuthState, Current, Layout, Revision, State, identity, lookup};
 use crate::mvcc::lease::{self, UNKNOWN_LEASE_SECONDS};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::tenant::limits::Overrides;
@@ -158,6 +158,10 @@ impl<'a> Mirror<'a> {
         self.loader.changes
     }
 
+    pub(crate) fn auth(&self) -> AuthState {
+        self.state.auth
+    }
+
     /// Returns whether the copy has this auth state.
     pub fn has_rules(&self, enabled: bool, revision: u64) -> bool {
         let auth = self.state.auth;
@@ -263,8 +267,8 @@ impl<'a> Mirror<'a> {
         Ok(())
     }
 
-    /// Replaces all leases and alarms, which watch events do not carry. A CORRUPT alarm is left
-    /// out, because it describes a member of the source.
+    /// Replaces all leases and alarms, which watch events do not carry. The alarms of a member
+    /// with a CORRUPT alarm are left out, because they describe that member or are a fence.
     ///
     /// # Errors
     ///
@@ -289,8 +293,16 @@ impl<'a> Mirror<'a> {
 
     /// Replaces the alarms, and commits the pending operations.
     async fn set_alarms(&mut self, alarms: &[AlarmMember]) -> Result<()> {
-        let mut alarms = alarms.to_vec();
-        alarms.retain(|alarm| alarm.alarm() != AlarmType::Corrupt);
+        let is_corrupt = |id| {
+            let mut own = alarms.iter().filter(|it| it.member_id == id);
+            own.any(|it| it.alarm() == AlarmType::Corrupt)
+        };
+        let alarms = Vec::from_iter(
+            alarms
+                .iter()
+                .filter(|it| !is_corrupt(it.member_id))
+                .copied(),
+        );
         let key = self.layout.meta(alarm::META);
         self.loader.set(key, alarm::encode(&alarms)).await?;
         alarm::set_flags(&mut self.state, &alarms);
@@ -403,6 +415,7 @@ mod tests {
     use super::super::{Bump, bucket, restore};
     use super::*;
     use crate::bolt::Writer;
+    use crate::mvcc::keyspace::standby::Step;
     use crate::mvcc::tenant::catalog;
     use crate::mvcc::write::apply::standby::Update;
     use crate::mvcc::{Instance, Options};
@@ -508,26 +521,26 @@ mod tests {
         let fence = record.fence;
         let restart = vec![
             revision(2),
-            Update::Switch,
-            Update::Abort { fence },
-            Update::Switch,
+            Update::Step(Step::Switch),
+            Update::Step(Step::Abort { fence }),
+            Update::Step(Step::Switch),
         ];
         leader.update(restart).await.unwrap();
         let late = vec![
             revision(2),
             Update::EndLease(LEASE),
-            Update::Promote { fence },
+            Update::Step(Step::Promote { fence }),
         ];
         former.update(late).await.unwrap();
         assert!(leader.read_standby_record().await.unwrap().is_switching());
-        assert_eq!(leader.copied_leases().await, Ok(vec![(LEASE, false)]));
+        assert_eq!(leader.copied_leases().await, Ok([(LEASE, 0)].into()));
 
         let fence = fence + 1;
         leader
-            .update(vec![Update::Promote { fence }])
+            .update(vec![Update::Step(Step::Promote { fence })])
             .await
             .unwrap();
-        for late in [revision(3), Update::Abort { fence }] {
+        for late in [revision(3), Update::Step(Step::Abort { fence })] {
             assert_eq!(former.update(vec![late]).await, Err(Error::NotStandby));
         }
         assert_eq!(versions(&former).await, [1]);

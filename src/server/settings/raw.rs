@@ -329,7 +329,9 @@ pub struct RawSettings {
     ///
     /// The server copies the source with its revisions, leases, users and roles. It serves reads and
     /// watches, and refuses writes until `kvtool promote`. Every member needs this setting from its
-    /// first start. After the promotion it has no effect.
+    /// first start. The standby finds the source's other members by itself. After the promotion, the
+    /// setting keeps the former source fenced. On a fenced server, it names the source for `kvtool
+    /// resync`.
     #[arg(long, value_name = "URL,...", help_heading = "Standby")]
     follow: Option<String>,
     /// Send writes to the source instead of refusing them [default: false]

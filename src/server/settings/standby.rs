@@ -46,7 +46,8 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
     let mut dialer = Dialer::new(&args).map_err(|error| follow.refuse(describe(&error)))?;
     dialer.password_file = path("follow-password-file");
     Ok(Some(Options {
-        dialer,
+        dialer: dialer.without_silent_reconnects(),
+        args,
         is_proxy: parse(layers.get("follow-proxy"), str::parse)?,
     }))
 }

@@ -1,11 +1,12 @@
 //! Brings the copy up to a revision of the source.
 
 use crate::cli::commands::restore_target::Target;
-use crate::error::Error;
+use crate::client::errors::error_message;
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
 use crate::upstream::Upstream;
 use crate::upstream::changes::HistoryGone;
+use crate::upstream::continuity::{Fenced, Mismatch};
 use crate::upstream::feed::Feed;
 use anyhow::{Result, anyhow};
 
@@ -21,7 +22,7 @@ pub async fn catch_up(
     }
     let bar = progress::counted("catching up", "revisions");
     let show = |at: i64| progress::advance(&bar, at.abs_diff(first), wanted.abs_diff(first));
-    let mut feed = Feed::open(source, first).await?;
+    let mut feed = Feed::open(source, mirror).await?;
     advance(&mut feed, source, target, mirror, wanted, show).await
 }
 
@@ -49,8 +50,14 @@ pub fn with_remedy(error: anyhow::Error) -> anyhow::Error {
         anyhow!(
             "{error}: rerun with --anew, and with --follow to stay ahead of the next compaction"
         )
-    } else if error.downcast_ref() == Some(&Error::Diverged) {
-        anyhow!("{error}: start again with a new data directory or another --instance")
+    } else if error.is::<Fenced>() {
+        anyhow!("{error}: to complete this copy anyway, run the command without --follow")
+    } else if let Some(mismatch) = Mismatch::of(&error) {
+        let remedy = match mismatch {
+            Mismatch::Cluster => "check the endpoints",
+            _ => "start again with a new data directory or another --instance",
+        };
+        anyhow!("{}: {remedy}", error_message(&error))
     } else {
         error
     }

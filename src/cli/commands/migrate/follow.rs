@@ -12,7 +12,8 @@ use crate::retry::{Backoff, may_succeed_later};
 use crate::server::signals::{Signals, hangup};
 use crate::upstream::Upstream;
 use crate::upstream::changes::WatchFailed;
-use crate::upstream::feed::{Feed, check_not_ahead};
+use crate::upstream::continuity::{HEALTH_INTERVAL, check_not_ahead};
+use crate::upstream::feed::Feed;
 use anyhow::Result;
 use futures_util::future::OptionFuture;
 use indicatif::ProgressBar;
@@ -119,16 +120,21 @@ async fn stay_caught_up(
     cut_over: &CutOver,
     lag: &mut LagLine,
 ) -> Result<()> {
-    let mut feed = Feed::open(source, mirror.revision()).await?;
+    let mut feed = Feed::open(source, mirror).await?;
     let (mut newest, mut written_at) = (0, Instant::now());
     let (mut leases_at, mut users_at) = (Instant::now(), Instant::now());
+    let mut checked_at = Instant::now();
     while !cut_over.is_signalled() {
+        if checked_at.elapsed() > HEALTH_INTERVAL {
+            source.check_health(mirror.revision()).await?;
+            checked_at = Instant::now();
+        }
         if leases_at.elapsed() > LEASE_INTERVAL {
             copy_leases(source, mirror).await?;
             leases_at = Instant::now();
         }
         if users_at.elapsed() > USER_INTERVAL {
-            copy_users(source, target, mirror, true).await?;
+            copy_users(source, target, mirror, false).await?;
             users_at = Instant::now();
         }
         let asked_at = Instant::now();

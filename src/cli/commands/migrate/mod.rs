@@ -73,7 +73,8 @@ pub struct MigrateArgs {
     ///
     /// The source may go on compacting, and may restart. While the command is following, SIGINT or
     /// SIGTERM starts the cut-over: it copies the last changes, compares both sides and exits. The
-    /// exit code is 0 only if the source had no further writes. A second signal interrupts it.
+    /// exit code is 0 only if the source had no further writes. A second signal interrupts it. The
+    /// command fails if the source is restored, or fenced by `kvtool promote`.
     #[arg(long)]
     follow: bool,
     /// Cut over when the source has had no writes for this long
@@ -226,12 +227,22 @@ impl Migration<'_> {
         self.source.reconnect().await?;
         let (target, layout) = (self.target, layout_of(self.target).await?);
         let mut mirror = Mirror::open(&target.store, &layout, self.source.cluster).await?;
+        if restored.is_none() && mirror.auth().enabled {
+            // A source that was restored since the last run can have other users at the same auth
+            // revision.
+            self.source
+                .check_continues(mirror.revision(), mirror.auth())
+                .await?;
+            copy_users(&mut self.source, target, &mut mirror, true).await?;
+        }
         let Some(cut_over) = self.cut_over else {
             return self.finish(&mut mirror, restored).await;
         };
         loop {
             follow(&mut self.source, target, &mut mirror, cut_over).await?;
             let report = self.finish(&mut mirror, restored).await?;
+            // A fenced source is quiet only because its writes go elsewhere.
+            self.source.check_health(report.revision).await?;
             // Without a signal, a write during the last steps means that the source is not quiet.
             if cut_over.is_signalled() || report.source_revision == report.revision {
                 return Ok(report);
@@ -245,7 +256,9 @@ impl Migration<'_> {
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;
         let is_fresh = restored.is_some() && self.cut_over.is_none();
-        let has_users = copy_users(source, target, mirror, is_fresh).await?;
+        // etcd before 3.5 cannot report whether its users or roles have changed.
+        let may_be_stale = !is_fresh && source.auth_state().await?.is_none();
+        let has_users = copy_users(source, target, mirror, may_be_stale).await?;
         let leases = copy_leases(source, mirror).await?;
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;

@@ -1,16 +1,15 @@
 //! `migrate --dry-run`: checks both sides and describes what a run would copy.
 
 use crate::cli::commands::restore_target::Target;
-use crate::client::{is_compacted, kine};
 use crate::mvcc::snapshot::copied_revision;
 use crate::output::{bytes, or_dash, table};
-use crate::pb::etcdserverpb::{RangeRequest, StatusRequest};
+use crate::pb::etcdserverpb::StatusRequest;
 use crate::server::settings::Backend;
 use crate::store::disk::{check_room, spare_bytes};
 use crate::store::local::FORMAT;
 use crate::upstream::Upstream;
 use crate::upstream::changes::HistoryGone;
-use crate::upstream::feed::check_not_ahead;
+use crate::upstream::continuity::check_not_ahead;
 use anyhow::{Context, Result};
 use rustix::fs::statvfs;
 use serde::Serialize;
@@ -55,10 +54,10 @@ pub async fn make(
         None => first_method,
         Some(has) => {
             check_not_ahead(has, source_revision)?;
-            match has_history(source, has).await? {
-                true => Method::Changes,
-                false if anew => first_method,
-                false => return Err(HistoryGone(has).into()),
+            match source.has_compacted(has).await? {
+                false => Method::Changes,
+                true if anew => first_method,
+                true => return Err(HistoryGone(has).into()),
             }
         }
     };
@@ -101,20 +100,6 @@ async fn existing_copy(
     let closed = target.close(true).await;
     let revision = revision?;
     closed.map(|()| revision)
-}
-
-/// Returns whether the source can still read at `revision`.
-async fn has_history(source: &mut Upstream<'_>, revision: i64) -> Result<bool> {
-    let request = source.client.request(RangeRequest {
-        key: kine::HEALTH_KEY,
-        revision,
-        ..RangeRequest::default()
-    });
-    match source.client.kv.range(request).await {
-        Ok(_) => Ok(true),
-        Err(status) if is_compacted(&status) => Ok(false),
-        Err(status) => Err(status.into()),
-    }
 }
 
 /// Formats a plan for people.

@@ -2,9 +2,11 @@
 
 use crate::cli::commands::restore_target::Target;
 use crate::mvcc::snapshot::Mirror;
-use crate::pb::etcdserverpb::AlarmType;
 use crate::upstream::Upstream;
+use crate::upstream::continuity::check_not_fenced;
+use crate::upstream::unversioned::Users;
 use anyhow::Result;
+use std::collections::HashMap;
 
 /// The number of leases in the copy.
 pub struct Leases {
@@ -19,45 +21,39 @@ pub struct Leases {
 /// Replaces the copy's leases and alarms. The caller must catch up afterwards, to copy the
 /// deletions caused by leases that have expired in the meantime.
 pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> Result<Leases> {
-    let ids = source.lease_ids().await?;
-    let is_listed = ids.is_some();
+    // All leases count as unknown, because the copy keeps the time that each has left.
+    let changes = source.lease_changes(&HashMap::new()).await?;
+    let is_listed = changes.is_some();
     let assumed = |id| source.assumed_lease(id);
-    let leases = match ids {
-        Some(ids) => source.leases(ids).await?,
+    let leases = match changes {
+        Some(changes) => changes.granted,
         None => mirror.lease_ids().map(assumed).collect(),
     };
     let alarms = source.alarms().await?;
     mirror.set_present(&leases, &alarms).await?;
     Ok(Leases {
-        is_corrupt: alarms.iter().any(|it| it.alarm() == AlarmType::Corrupt),
+        is_corrupt: check_not_fenced(&alarms).is_err(),
         count: leases.len(),
         are_guessed: !is_listed && !source.is_kine() && !leases.is_empty(),
     })
 }
 
-/// Brings the copy's users and roles up to date. Returns `false` if the source requires
-/// authentication but offers no snapshots, which alone contain the password hashes.
-///
-/// etcd before 3.5 cannot report whether they have changed, so they are assumed stale unless the
-/// copy `is_fresh` from a snapshot.
+/// Brings the copy's users and roles up to date, even if their auth revision is unchanged when they
+/// `may_be_stale`. Returns `false` if the source requires authentication but offers no snapshots.
 pub async fn copy_users(
     source: &mut Upstream<'_>,
     target: &Target,
     mirror: &mut Mirror<'_>,
-    is_fresh: bool,
+    may_be_stale: bool,
 ) -> Result<bool> {
-    let status = source.auth_status().await?;
-    let is_current = match &status {
-        Some(status) => mirror.has_rules(status.enabled, status.auth_revision),
-        None => is_fresh,
-    };
-    if is_current {
-        return Ok(true);
+    let known = (!may_be_stale).then(|| mirror.auth());
+    match source.users(known, &target.temp_dir).await? {
+        Users::Unchanged => {}
+        Users::Changed(database) => {
+            mirror.set_rules(&database).await?;
+            source.reconnect().await?;
+        }
+        Users::Unavailable => return Ok(!source.auth_state().await?.is_some_and(|it| it.enabled)),
     }
-    let Some((database, _)) = source.download(&target.temp_dir).await? else {
-        return Ok(!status.is_some_and(|status| status.enabled));
-    };
-    mirror.set_rules(&database).await?;
-    source.reconnect().await?;
     Ok(true)
 }

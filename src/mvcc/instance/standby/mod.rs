@@ -1,25 +1,32 @@
 //! An instance that copies another cluster, its source, until it is promoted (ADR 62).
 //!
 //! This file tracks the phase and admits the copied changes. `proxy` serves the requests of clients
-//! that need the source. The connections to the source belong to `crate::standby`.
+//! that need the source, and `replace` puts a new copy in the place of the keyspace. The connections
+//! to the source belong to `crate::standby`.
 
 mod proxy;
+mod replace;
 
 use super::maintenance::InstanceStatus;
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::standby::{META, StandbyRecord};
+use crate::mvcc::auth::Rules;
+use crate::mvcc::keyspace::standby::{META, META_MEMBERS, StandbyRecord};
 use crate::mvcc::keyspace::{AuthState, LeaseRecord, State};
 use crate::mvcc::lease;
 use crate::mvcc::snapshot::check_key;
 use crate::mvcc::write::request::{Request, Response};
 use crate::pb::etcdserverpb::{LeaseStatus, LeaseTimeToLiveResponse};
-use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse, StandbyStatus};
+use crate::pb::kvtool::admin::v1::{
+    PromoteRequest, PromoteResponse, ResyncRequest, ResyncResponse, StandbyStatus,
+};
 use crate::store::Consistency;
+use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -30,6 +37,8 @@ pub(crate) use crate::mvcc::write::apply::standby::Update;
 const READ_PAUSE: Duration = Duration::from_millis(20);
 /// The pause between two reads while nothing is written, and after an error.
 const IDLE_PAUSE: Duration = Duration::from_millis(500);
+/// The pause between two reads after the promotion.
+const PROMOTED_PAUSE: Duration = Duration::from_secs(2);
 /// The number of updates that are queued at a time.
 const UPDATES_AT_ONCE: usize = 1024;
 
@@ -60,9 +69,14 @@ pub(crate) trait Source: Send + Sync {
     fn write(&self, request: Request, access: Access) -> BoxFuture<'_, Result<Response>>;
     fn lease(&self, id: i64) -> BoxFuture<'_, Result<LeaseTimeToLiveResponse>>;
     fn leases(&self) -> BoxFuture<'_, Result<Vec<LeaseStatus>>>;
+    /// Returns whether the source has a NOSPACE alarm that is not part of a fence.
+    fn is_full(&self) -> bool;
+    /// Completes once the copy has not advanced for so long that watchers should go elsewhere.
+    fn stalled(&self) -> BoxFuture<'static, ()>;
     /// Returns the status of a member that has `record` and `revision`.
-    fn status(&self, record: StandbyRecord, revision: i64) -> StandbyStatus;
+    fn status(&self, record: Option<StandbyRecord>, revision: i64) -> StandbyStatus;
     fn promote(&self, request: PromoteRequest) -> BoxFuture<'_, Result<PromoteResponse>>;
+    fn resync(&self, request: ResyncRequest) -> BoxFuture<'_, Result<ResyncResponse>>;
 }
 
 /// What one server knows about a keyspace that is or was a standby.
@@ -72,7 +86,6 @@ pub(super) struct Standby {
     is_promoted: AtomicBool,
     /// When the last successful read of the record began.
     read_at: Mutex<Instant>,
-    source: OnceLock<Arc<dyn Source>>,
     /// The newest revision that this server has passed from the source to a client.
     shown: AtomicI64,
 }
@@ -83,7 +96,6 @@ impl Standby {
             is_promoted: record.is_promoted().into(),
             record: watch::Sender::new(record),
             read_at: Mutex::new(Instant::now()),
-            source: OnceLock::new(),
             shown: AtomicI64::new(0),
         }
     }
@@ -102,10 +114,6 @@ impl Standby {
         let mut record = self.record.subscribe();
         async move { _ = record.wait_for(StandbyRecord::is_promoted).await }
     }
-
-    fn source(&self) -> Result<&Arc<dyn Source>> {
-        self.source.get().ok_or(Error::Standby)
-    }
 }
 
 impl Instance {
@@ -120,24 +128,25 @@ impl Instance {
         Some(self.inner.standby.as_ref()?.record.subscribe())
     }
 
-    /// Connects a standby to its source.
+    /// Connects the instance to the cluster that `--follow` names.
     pub(crate) fn follow(&self, source: Arc<dyn Source>) {
-        if let Some(standby) = self.standby() {
-            standby.source.get_or_init(|| source);
-        }
+        self.inner.source.get_or_init(|| source);
+    }
+
+    fn source(&self) -> Result<&Arc<dyn Source>> {
+        self.inner.source.get().ok_or(Error::Standby)
     }
 
     /// Returns the phase and the lag.
     pub(crate) async fn standby_status(&self) -> Result<StandbyStatus> {
-        let Some(standby) = &self.inner.standby else {
-            return Ok(StandbyStatus::default());
-        };
-        self.check_known().await?;
-        let record = standby.record();
-        Ok(match standby.source.get() {
-            Some(source) if !record.is_promoted() => source.status(record, self.state().revision),
-            _ => StandbyStatus {
-                record: Some(record),
+        let record = self.inner.standby.as_ref().map(Standby::record);
+        if record.is_some() || self.source().is_ok() {
+            self.check_known().await?;
+        }
+        Ok(match self.source() {
+            Ok(source) => source.status(record, self.state().revision),
+            Err(_) => StandbyStatus {
+                record,
                 ..StandbyStatus::default()
             },
         })
@@ -155,11 +164,21 @@ impl Instance {
     pub(crate) async fn promote(&self, request: PromoteRequest) -> Result<PromoteResponse> {
         self.check_operator().await?;
         self.read_standby_record().await?;
-        let source = self.standby().ok_or(Error::NotStandby)?.source()?;
-        if !self.inner.leadership.borrow().leads() {
-            return Err(Error::NotLeader);
-        }
-        source.promote(request).await
+        self.source_of_leader()?.promote(request).await
+    }
+
+    /// Serves a request of `kvtool resync`.
+    pub(crate) async fn resync(&self, request: ResyncRequest) -> Result<ResyncResponse> {
+        self.check_operator().await?;
+        self.source_of_leader()?.resync(request).await
+    }
+
+    fn source_of_leader(&self) -> Result<&Arc<dyn Source>> {
+        let text = "this server has no source: start all members with --follow";
+        let no_source = |_| Error::relayed(tonic::Code::FailedPrecondition, text);
+        let source = self.source().map_err(no_source)?;
+        let leads = self.inner.leadership.borrow().leads();
+        leads.then_some(source).ok_or(Error::NotLeader)
     }
 
     /// Reads the record linearizably.
@@ -214,12 +233,28 @@ impl Instance {
         self.inner.read_index.newest().await
     }
 
-    /// Returns the leases of the keyspace itself, and whether the TTL of each is known.
-    pub(crate) async fn copied_leases(&self) -> Result<Vec<(i64, bool)>> {
+    /// Returns the stored client URLs of the source's members, one per line.
+    pub(crate) async fn source_members(&self) -> Result<Bytes> {
+        let (view, _) = self.view(true).await?;
+        let stored = view.get(&self.inner.layout.meta(META_MEMBERS)).await?;
+        Ok(stored.unwrap_or_default())
+    }
+
+    /// Returns the users and roles of the keyspace itself.
+    pub(crate) async fn copied_rules(&self) -> Result<Arc<Rules>> {
+        let (view, state) = self.view(false).await?;
+        let rules = &self.inner.publisher.rules;
+        rules.load(state.auth, &view, &self.inner.layout).await
+    }
+
+    /// Returns the granted TTL of each lease of the keyspace itself, or 0 if it is not known.
+    pub(crate) async fn copied_leases(&self) -> Result<HashMap<i64, i64>> {
+        let ttl = |lease: LeaseRecord| match lease == lease::placeholder() {
+            true => 0,
+            false => lease.ttl_seconds,
+        };
         let leases = self.lease_records().await?.into_iter();
-        Ok(Vec::from_iter(
-            leases.map(|(id, it)| (id, it != lease::placeholder())),
-        ))
+        Ok(leases.map(|(id, lease)| (id, ttl(lease))).collect())
     }
 
     async fn lease_records(&self) -> Result<Vec<(i64, LeaseRecord)>> {
@@ -241,7 +276,12 @@ impl Instance {
         loop {
             states.mark_unchanged();
             let result = match self.read_standby_record().await {
-                Ok(record) if record.leases_started => return,
+                Ok(record) if record.leases_started && !record.guards_source() => return,
+                // The record changes rarely from now on, and no write waits for it.
+                Ok(record) if record.leases_started => {
+                    sleep(PROMOTED_PAUSE).await;
+                    continue;
+                }
                 Ok(record) if record.is_promoted() && self.inner.registration.job.leads() => {
                     self.start_leases().await
                 }

@@ -11,7 +11,7 @@ use crate::mvcc::overlay::base::Base;
 use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Call, Request, Response};
 use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, pending};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -70,7 +70,21 @@ impl Instance {
 
     /// Returns the source, if this server is a proxy for it.
     pub(in super::super) fn proxy(&self) -> Option<&Arc<dyn Source>> {
-        self.standby()?.source.get().filter(|it| it.is_proxy())
+        self.standby()
+            .and(self.source().ok())
+            .filter(|it| it.is_proxy())
+    }
+
+    /// Returns whether this server is a proxy whose source rejects puts for lack of space.
+    pub(crate) fn is_source_full(&self) -> bool {
+        self.proxy().is_some_and(|source| source.is_full())
+    }
+
+    /// Returns a future that completes when this server is a proxy that receives nothing from its
+    /// source, which is like a member without a leader.
+    pub(crate) fn cut_off(&self) -> BoxFuture<'static, ()> {
+        self.proxy()
+            .map_or_else(|| pending().boxed(), |source| source.stalled())
     }
 
     /// Has the source execute a write. Returns `None` if this server must execute it instead.
@@ -120,10 +134,17 @@ impl Instance {
             if self.standby().is_none() {
                 return Ok(None);
             }
-            match standby.source()?.write(call.request.clone(), access).await {
+            let response = self.source()?.write(call.request.clone(), access).await;
+            let is_fenced = match response {
+                Err(Error::Corrupt) => true,
+                // The fence of etcd 3.5 begins with a NOSPACE alarm.
+                Err(Error::NoSpace) => self.newest_record().await.may_have_fenced(),
+                _ => false,
+            };
+            match response {
                 Err(Error::InvalidAuthToken) if access == Access::Anonymous => access = Access::Own,
-                Err(Error::Corrupt)
-                    if rejected_at.get_or_insert_with(Instant::now).elapsed() < ALARM_TIMEOUT => {}
+                _ if is_fenced
+                    && rejected_at.get_or_insert_with(Instant::now).elapsed() < ALARM_TIMEOUT => {}
                 Err(Error::SourceUnreachable) if self.standby().is_none() => return Ok(None),
                 response => return self.confirm(standby, call, response?).await,
             }
@@ -177,7 +198,7 @@ impl Instance {
 
     /// Waits until the copy has the source's current revision and rules, or has been promoted.
     async fn synchronize(&self, standby: &Standby, access: Access) -> Result<()> {
-        let source = standby.source()?;
+        let source = self.source()?;
         let asked = async {
             match source.clone().position(access).await {
                 Err(Error::InvalidAuthToken) => source.clone().position(Access::Own).await,

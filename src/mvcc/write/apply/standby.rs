@@ -5,7 +5,9 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Rules, new_secret};
-use crate::mvcc::keyspace::standby::{META, Phase, StandbyRecord};
+use crate::mvcc::keyspace::standby::{
+    FormerSource, META, META_MEMBERS, META_NEW_COPY, Mismatch, StandbyRecord, Step,
+};
 use crate::mvcc::lease;
 use crate::mvcc::overlay::Overlay;
 use crate::pb::mvccpb::KeyValue;
@@ -30,16 +32,21 @@ pub(crate) enum Update {
     EndLease(i64),
     /// Replaces the users and roles, unless they are newer.
     Rules(Box<Rules>),
-    /// Records the time before which the keyspace has all writes.
-    CompleteAt(i64),
-    /// Starts the switch.
-    Switch,
-    /// Ends the switch that has this fence, which can then never lead to a promotion.
-    Abort { fence: u64 },
-    /// Completes the switch that has this fence.
-    Promote { fence: u64 },
-    /// Promotes the standby in any phase, and adds `bump` to its revision.
-    Force { bump: i64 },
+    /// Records the time before which the keyspace has all writes, and how far the source's Raft
+    /// log was at that time.
+    Checkpoint {
+        complete_ms: i64,
+        raft_index: u64,
+        revision: i64,
+    },
+    /// Records the client URLs of the source's members, one per line.
+    Members(Bytes),
+    /// Stops the copying for good.
+    Mismatch(Mismatch),
+    /// Changes the phase.
+    Step(Step),
+    /// Records what has become of the source after the promotion.
+    FormerSource(FormerSource),
     /// Starts the TTL of a copied lease after the promotion.
     StartLease(i64),
     /// Records that all copied leases have been started.
@@ -67,8 +74,16 @@ impl Update {
             Some(record) => record,
             None => StandbyRecord::parse(overlay.meta(META).await?.ok_or(Error::NotStandby)?)?,
         };
-        if before.is_promoted() != matches!(self, Self::StartLease(_) | Self::LeasesStarted) {
+        let needs_promotion = matches!(
+            self,
+            Self::StartLease(_) | Self::LeasesStarted | Self::FormerSource(_)
+        );
+        if before.is_promoted() != needs_promotion {
             return Err(Error::NotStandby);
+        }
+        if before.mismatch() != Mismatch::None && !needs_promotion && !matches!(self, Self::Step(_))
+        {
+            return Err(Error::Diverged);
         }
         let (mut record, revision) = (before, overlay.state.revision);
         match *self {
@@ -86,26 +101,32 @@ impl Update {
                 }
             }
             Self::Rules(ref rules) => copy_rules(overlay, rules).await?,
-            Self::CompleteAt(ms) => record.complete_ms = record.complete_ms.max(ms),
-            Self::Switch => record.set_phase(Phase::Switching),
-            Self::Abort { fence } if record.is_switching() && fence == record.fence => {
-                record.set_phase(Phase::Following);
-                record.fence += 1;
+            Self::Checkpoint {
+                complete_ms,
+                raft_index,
+                revision,
+            } if complete_ms > record.complete_ms => {
+                record.complete_ms = complete_ms;
+                (record.raft_index, record.raft_revision) = (raft_index, revision);
             }
-            Self::Promote { fence } if record.is_switching() && fence == record.fence => {
-                promote(overlay, &mut record).await?;
+            Self::Members(ref urls) => overlay.set_meta(META_MEMBERS, urls.clone()),
+            Self::Mismatch(mismatch) => record.set_mismatch(mismatch),
+            Self::Step(step) => {
+                record.take(step, revision);
+                if record.is_promoted() {
+                    promote(overlay, &record).await?;
+                }
             }
-            Self::Force { bump } => {
-                promote(overlay, &mut record).await?;
-                (record.forced, record.bump) = (true, bump);
-                skip_to(overlay, overlay.state.revision.saturating_add(bump));
+            Self::FormerSource(source) if record.guards_source() => {
+                record.set_former_source(source);
             }
             Self::StartLease(id) => lease::start(overlay, id).await?,
             Self::LeasesStarted => record.leases_started = true,
             // Another update came first.
-            Self::Skip { .. } | Self::Abort { .. } | Self::Promote { .. } => {}
+            Self::Skip { .. } | Self::Checkpoint { .. } | Self::FormerSource(_) => {}
         }
         if record != before {
+            record.version += 1;
             overlay.set_meta(META, record.encode_to_vec().into());
         }
         overlay.standby = Some(record);
@@ -113,14 +134,15 @@ impl Update {
     }
 }
 
-async fn promote(overlay: &mut Overlay, record: &mut StandbyRecord) -> Result<()> {
-    record.set_phase(Phase::Promoted);
-    record.last_revision = overlay.state.revision;
+async fn promote(overlay: &mut Overlay, record: &StandbyRecord) -> Result<()> {
+    // No copy that is being made may replace a keyspace that accepts writes.
+    overlay.set_meta(META_NEW_COPY, Bytes::new());
     // A copy of kine lacks this key, and a kube-apiserver that has seen it panics if it is missing.
     if !record.can_fence() {
         overlay.put("compact_rev_key".into(), "0".into(), 0).await?;
         overlay.end_transaction();
     }
+    skip_to(overlay, overlay.state.revision.saturating_add(record.bump));
     Ok(())
 }
 

@@ -1,0 +1,100 @@
+//! The TLS files of a client, which are read again once they have changed.
+
+use super::endpoint::{ClientArgs, chain};
+use crate::api::tls::{Encryption, Identity, TlsError, Trust, system_authorities};
+use crate::error::UsageError;
+use crate::pem::{self, Content};
+use parking_lot::Mutex;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+/// The inode, size and change time of each regular file. A pipe can be read only once.
+type Versions = Vec<(u64, u64, i64, i64)>;
+
+/// The TLS configuration of an endpoint.
+pub(super) struct TlsFiles {
+    paths: Paths,
+    loaded: Mutex<(Versions, Encryption)>,
+}
+
+struct Paths {
+    /// The CA bundle and its name in errors, unless any server is trusted.
+    authorities: Option<(&'static str, PathBuf)>,
+    /// The certificate and its key.
+    identity: Option<(PathBuf, PathBuf)>,
+}
+
+impl TlsFiles {
+    /// Reads the files that the flags name. An error names the unusable file.
+    pub(super) fn load(args: &ClientArgs) -> Result<Self, UsageError> {
+        let no_bundle = "https needs a CA bundle and the system's was not found: use --cacert";
+        let paths = Paths {
+            authorities: match &args.cacert {
+                _ if args.insecure_skip_tls_verify => None,
+                Some(file) => Some(("--cacert", file.clone())),
+                None => {
+                    let file = system_authorities().ok_or(UsageError::new(no_bundle))?;
+                    Some(("system CA bundle", file))
+                }
+            },
+            identity: args.cert.clone().zip(args.key.clone()),
+        };
+        let loaded = Mutex::new((paths.versions(), paths.read()?));
+        Ok(Self { paths, loaded })
+    }
+
+    /// Returns the configuration for a new connection. The previous one stays in use while the files
+    /// are unusable, as they are between the renewal of a certificate and that of its key.
+    pub(super) fn current(&self) -> Encryption {
+        let (versions, mut loaded) = (self.paths.versions(), self.loaded.lock());
+        if versions != loaded.0 {
+            loaded.0 = versions;
+            match self.paths.read() {
+                Ok(encryption) => loaded.1 = encryption,
+                Err(error) => tracing::warn!(%error, "keeping the previous TLS files"),
+            }
+        }
+        loaded.1.clone()
+    }
+}
+
+impl Paths {
+    fn versions(&self) -> Versions {
+        let identity = self.identity.iter().flat_map(|(cert, key)| [cert, key]);
+        let paths = identity.chain(self.authorities.iter().map(|(_, path)| path));
+        let files = paths.filter_map(|path| path.metadata().ok().filter(|it| it.is_file()));
+        Vec::from_iter(files.map(|it| (it.ino(), it.len(), it.ctime(), it.ctime_nsec())))
+    }
+
+    fn read(&self) -> Result<Encryption, UsageError> {
+        let trust = match &self.authorities {
+            Some((what, file)) => Trust::Authorities(read(what, file, Content::Certificates)?),
+            None => Trust::Anyone,
+        };
+        let identity = match &self.identity {
+            Some((cert, key)) => Some(Identity {
+                certificate: read("--cert", cert, Content::Certificates)?,
+                key: read("--key", key, Content::PrivateKey)?,
+            }),
+            None => None,
+        };
+        Encryption::new(trust, identity).map_err(|error| {
+            let files = match (&error, &self.authorities, &self.identity) {
+                (TlsError::Authority(_), Some((what, file)), _) => {
+                    format!("{what} {}: ", file.display())
+                }
+                (_, _, Some((cert, key))) => {
+                    format!("--cert {} and --key {}: ", cert.display(), key.display())
+                }
+                _ => String::new(),
+            };
+            UsageError::new(files + &chain(&error))
+        })
+    }
+}
+
+fn read(what: &str, file: &Path, content: Content) -> Result<Vec<u8>, UsageError> {
+    pem::read(file, content).map_err(|error| {
+        UsageError::new(format!("{what}: cannot read {}: {error}", file.display()))
+    })
+}

@@ -1,0 +1,168 @@
+//! Follows the source's membership and the growth of its Raft log, and stores both for the members
+//! that start without the source.
+
+use super::Follower;
+use crate::api::transport::listener::ListenAddress;
+use crate::client::Client;
+use crate::client::endpoint::Endpoint;
+use crate::client::host_url::HostUrl;
+use crate::mvcc::instance::standby::Update;
+use crate::pb::etcdserverpb::{Member, MemberListRequest, StatusRequest, StatusResponse};
+use crate::upstream::{Upstream, if_supported};
+use anyhow::Result;
+use futures_util::FutureExt;
+use futures_util::future::join_all;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::time::Duration;
+use tokio::time::sleep;
+
+pub(super) const TASK: &str = "list the source's members";
+const POLL: Duration = Duration::from_millis(500);
+/// How often the checkpoint is stored.
+const CHECKPOINT_MS: i64 = 10_000;
+/// The number of client URLs that are stored. A cluster has at most a few members.
+const URLS_MAX: usize = 64;
+
+/// A member of the source that has responded.
+pub(super) struct Reached {
+    pub(super) endpoint: Endpoint,
+    pub(super) client: Client,
+    pub(super) status: StatusResponse,
+}
+
+/// What all known endpoints of the source have responded.
+#[derive(Default)]
+pub(super) struct Survey {
+    /// The members by their IDs.
+    pub(super) reached: BTreeMap<u64, Reached>,
+    pub(super) failures: Vec<(Endpoint, anyhow::Error)>,
+}
+
+impl<'a> Follower<'a> {
+    pub(super) async fn poll_members(&self, mut source: Upstream<'a>) -> Result<Infallible> {
+        self.await_check(TASK, &mut source).await?;
+        loop {
+            let mut updates = Vec::new();
+            if !source.is_kine() {
+                let urls = self.urls_of(&members_of(&source.client).await?, source.client.url());
+                if urls != self.instance.source_members().await? {
+                    tracing::info!(urls, "the source's members have changed");
+                    updates.push(Update::Members(urls.into()));
+                }
+            }
+            let (_, complete_ms) = self.link.lag.lock().at(self.instance.state().revision);
+            if complete_ms - self.record().complete_ms > CHECKPOINT_MS {
+                let seen = self.checkpoint();
+                updates.push(Update::Checkpoint {
+                    complete_ms,
+                    raft_index: seen.raft_index,
+                    revision: seen.revision,
+                });
+            }
+            self.instance.update(updates).await?;
+            self.succeeded(TASK);
+            sleep(POLL).await;
+        }
+    }
+
+    /// Returns those client URLs of the members that may stand in for the `used` one.
+    fn urls_of(&self, members: &[Member], used: &str) -> String {
+        // `--follow` may name a tunnel to a single member, whose own URL then leads elsewhere.
+        if members.len() == 1 && self.dialer.endpoints().iter().any(|it| it.url() == used) {
+            return String::new();
+        }
+        let urls = members.iter().flat_map(|member| &member.client_ur_ls);
+        let urls = urls.filter(|url| may_stand_in(url, used)).take(URLS_MAX);
+        let mut urls = Vec::from_iter(urls.map(String::as_str));
+        urls.sort_unstable();
+        urls.join("\n")
+    }
+
+    /// Passes the stored URLs to the dialer. It keeps the previous ones while the store is
+    /// unavailable.
+    pub(super) async fn load_members(&self) {
+        if let Ok(urls) = self.instance.source_members().await
+            && urls != *self.members.borrow()
+        {
+            let text = String::from_utf8_lossy(&urls);
+            let endpoints = text.lines().flat_map(|url| self.args.endpoint(url));
+            self.dialer.discover(endpoints.collect());
+            self.members.replace(urls);
+        }
+    }
+
+    /// Asks every known endpoint for its status.
+    pub(super) async fn survey(&self) -> Survey {
+        self.load_members().await;
+        let ask = async |endpoint: &Endpoint| {
+            let mut client = self.dialer.connect_to(endpoint).await?;
+            let request = client.request(StatusRequest {});
+            let asked = client.maintenance.status(request).map(Ok);
+            let status = self.dialer.in_time(endpoint, asked).await??.into_inner();
+            let header = status.header.unwrap_or_default();
+            self.check_identity(&client, header.cluster_id).await?;
+            anyhow::Ok((header.member_id, client, status))
+        };
+        let (endpoints, mut survey) = (self.dialer.all_endpoints(), Survey::default());
+        let responses = join_all(endpoints.iter().map(ask)).await;
+        for (endpoint, response) in endpoints.into_iter().zip(responses) {
+            match response {
+                Ok((id, client, status)) => {
+                    let reached = Reached {
+                        endpoint,
+                        client,
+                        status,
+                    };
+                    survey.reached.entry(id).or_insert(reached);
+                }
+                Err(error) => survey.failures.push((endpoint, error)),
+            }
+        }
+        survey
+    }
+}
+
+/// Lists the members as the server of `client` knows them, which works without a quorum.
+pub(super) async fn members_of(client: &Client) -> Result<Vec<Member>> {
+    let request = client.request(MemberListRequest::default());
+    let listed = if_supported(client.cluster.clone().member_list(request).await)?;
+    Ok(listed.unwrap_or_default().members)
+}
+
+/// Returns whether an advertised URL is as safe as the `used` one, and means the same server here as
+/// on the source's machine.
+fn may_stand_in(url: &str, used: &str) -> bool {
+    let (Ok(url), Ok(used)) = (url.parse::<HostUrl>(), used.parse::<HostUrl>()) else {
+        return false;
+    };
+    let is_local = |it: &HostUrl| match &it.place {
+        ListenAddress::Tcp { host, .. } => {
+            let address = host.parse::<IpAddr>();
+            host == "localhost" || address.is_ok_and(|it| it.is_loopback() || it.is_unspecified())
+        }
+        ListenAddress::Unix(_) => true,
+    };
+    (url.tls || !used.tls) && (!is_local(&url) || is_local(&used))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn advertised_url_must_not_drop_tls_or_lead_to_this_machine() {
+        let used = "https://a.example:2379";
+        assert!(may_stand_in("https://b.example:2379", used));
+        for url in [
+            "http://b.example:2379",
+            "https://localhost:2379",
+            "https://0.0.0.0:2379",
+            "b",
+        ] {
+            assert!(!may_stand_in(url, used), "{url}");
+        }
+        assert!(may_stand_in("http://127.0.0.1:2", "http://127.0.0.1:1"));
+    }
+}

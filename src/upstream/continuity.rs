@@ -1,0 +1,143 @@
+//! Checks that the source is still the one that a copy was made from.
+//!
+//! A restored etcd keeps its cluster ID and may pass the copy's revision again, but its Raft log
+//! starts anew. `changes` and `verify` compare the history and the keys in addition.
+
+use super::{Upstream, if_supported, logged_in, newest};
+use crate::error::Error;
+use crate::mvcc::keyspace::AuthState;
+use crate::pb::etcdserverpb::{AlarmMember, AlarmType, StatusRequest};
+use anyhow::{Context, Result, bail};
+use std::fmt;
+use std::time::Duration;
+
+pub(crate) use crate::mvcc::keyspace::standby::Mismatch;
+
+/// How often a backup or a migration calls [`Upstream::check_health`].
+pub(crate) const HEALTH_INTERVAL: Duration = Duration::from_secs(5);
+
+/// An index that the source's Raft log has reached, and a revision that the source had afterwards.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Checkpoint {
+    pub(crate) raft_index: u64,
+    pub(crate) revision: i64,
+}
+
+/// The source has a CORRUPT alarm for this member.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "the source has a CORRUPT alarm for member {0:x} and accepts no writes: another standby has \
+     been promoted and is the source now, or the source's data is corrupt"
+)]
+pub(crate) struct Fenced(u64);
+
+impl fmt::Display for Mismatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::None => "the source matches the copy",
+            Self::Restored => "the source was restored from a backup, or is a different server",
+            Self::History => "the copy's history differs from the source's",
+            Self::Users => "the source's users and roles do not continue those of the copy",
+            Self::Cluster => "the endpoint belongs to another cluster than the one being copied",
+        })
+    }
+}
+
+impl std::error::Error for Mismatch {}
+
+impl Mismatch {
+    /// Returns the mismatch that `error` reports, if any.
+    pub(crate) fn of(error: &anyhow::Error) -> Option<Self> {
+        let has_diverged = error.downcast_ref() == Some(&Error::Diverged);
+        let own = error.downcast_ref().copied();
+        own.or(has_diverged.then_some(Self::History))
+    }
+}
+
+/// Fails if the copy, at revision `has`, is ahead of a source at revision `wanted`.
+pub(crate) fn check_not_ahead(has: i64, wanted: i64) -> Result<()> {
+    if has > wanted {
+        let text = format!("the copy is at revision {has} but the server is at {wanted}");
+        return Err(Mismatch::Restored).context(text);
+    }
+    Ok(())
+}
+
+/// Fails if one of the alarms is a CORRUPT alarm.
+pub(crate) fn check_not_fenced(alarms: &[AlarmMember]) -> Result<()> {
+    match alarms.iter().find(|it| it.alarm() == AlarmType::Corrupt) {
+        Some(alarm) => bail!(Fenced(alarm.member_id)),
+        None => Ok(()),
+    }
+}
+
+impl Upstream<'_> {
+    /// Fails if the source's Raft log is shorter than it was, and advances [`seen`](Self::seen).
+    pub(crate) async fn check_log(&mut self) -> Result<()> {
+        if self.is_kine() {
+            return Ok(());
+        }
+        // After a linearizable read, the member knows of every entry that was committed before.
+        let member = newest(&mut self.client).await?.member_id;
+        let request = self.client.request(StatusRequest {});
+        let status =
+            if_supported(self.client.maintenance.status(request).await)?.unwrap_or_default();
+        let revision = self.revision().await?;
+        // A gRPC proxy can send each request to another member.
+        if status.header.is_some_and(|it| it.member_id == member) {
+            let (raft_index, seen) = (status.raft_index, self.seen.raft_index);
+            if raft_index < seen {
+                let text = format!("the Raft index has gone back from {seen} to {raft_index}");
+                return Err(Mismatch::Restored).context(text);
+            }
+            self.seen = Checkpoint {
+                raft_index,
+                revision,
+            };
+        }
+        Ok(())
+    }
+
+    /// Fails if the source is behind its last checkpoint, or behind a copy that has `revision` and
+    /// `auth`.
+    pub(crate) async fn check_continues(&mut self, revision: i64, auth: AuthState) -> Result<()> {
+        check_not_ahead(revision, self.revision().await?)?;
+        self.check_log().await?;
+        self.auth_state_after(auth).await.map(drop)
+    }
+
+    /// Fails if the source has gained more revisions since `earlier` than its Raft log can explain.
+    /// That tells a restore with a revision bump from a compaction.
+    pub(crate) async fn check_not_bumped(&mut self, earlier: Checkpoint) -> Result<()> {
+        /// kvtool puts a batch of writes in one entry, whereas an entry of etcd has one write.
+        const KVTOOL_REVISIONS_PER_ENTRY: u64 = 1 << 16;
+        let revision = self.revision().await?;
+        self.check_log().await?;
+        let is_kvtool = self.client.standby_status().await?.is_some();
+        let per_entry = if is_kvtool {
+            KVTOOL_REVISIONS_PER_ENTRY
+        } else {
+            1
+        };
+        let entries = self.seen.raft_index.saturating_sub(earlier.raft_index);
+        let gained = revision.abs_diff(earlier.revision);
+        if !self.is_kine() && gained > entries.saturating_mul(per_entry) {
+            let text = format!("{gained} revisions have taken only {entries} Raft entries");
+            return Err(Mismatch::Restored).context(text);
+        }
+        Ok(())
+    }
+
+    /// Fails if the source has been restored, or if it is fenced and a copy at `revision` has all
+    /// that it will ever get.
+    pub(crate) async fn check_health(&mut self, revision: i64) -> Result<()> {
+        logged_in(self, async |it| {
+            it.check_log().await?;
+            match it.is_kine() || it.revision().await? > revision {
+                true => Ok(()),
+                false => check_not_fenced(&it.alarms().await?),
+            }
+        })
+        .await
+    }
+}
