@@ -1,7 +1,7 @@
 //! Tests `kvtool migrate`: the destination matches the source at every revision, including writes
 //! made during the copy.
 
-mod follow;
+pub mod follow;
 mod front;
 pub mod listing;
 

@@ -1,7 +1,7 @@
 //! What a standby copies, and when it stops copying.
 
 use super::relay::Relay;
-use super::{Node, eventually, grant, put, put_of, ttl};
+use super::{Node, compact, eventually, grant, put, put_of, ttl};
 use crate::support::client::{Client, get};
 use crate::support::keyspace::{everything, history, revision};
 use crate::support::repeat_on;
@@ -9,14 +9,6 @@ use crate::support::server::{Program, Server, free_port, test_store};
 use kvtool::pb::etcdserverpb::request_op::Request;
 use kvtool::pb::etcdserverpb::*;
 use tonic::Code;
-
-async fn compact(client: &Client, revision: i64) {
-    let request = CompactionRequest {
-        revision,
-        physical: true,
-    };
-    client.kv.clone().compact(request).await.unwrap();
-}
 
 async fn read(client: &Client, revision: i64, serializable: bool) -> Result<i64, Code> {
     let request = RangeRequest {
@@ -143,46 +135,6 @@ async fn large_deletion_is_copied_as_one_revision() {
         standby.server.logged("large transaction") > 0,
         test_store() == "fdb"
     );
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn standby_behind_a_compaction_keeps_its_copy_and_is_not_promoted() {
-    let source = Node::source().await;
-    put(&source.client, "a", 0).await.unwrap();
-    let mut standby = Node::standby(&source.url(), &[]).await;
-    standby.server.terminate();
-    for _ in 0..3 {
-        compact(&source.client, put(&source.client, "b", 0).await.unwrap()).await;
-    }
-    standby.restart().await;
-    standby.refuses(&[], "compacted its history beyond revision 2");
-    assert_eq!(standby.status()["standby"]["lag_revisions"], 3);
-    assert_eq!(read(&standby.client, 0, true).await, Ok(1));
-    put(&source.client, "b", 0).await.unwrap();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn source_with_another_history_is_not_followed() {
-    let mut source = Node::start(Program::Kvtool, &[]).await;
-    source.server.terminate();
-    let backup = tempfile::tempdir().unwrap();
-    let mut copy = std::process::Command::new("cp");
-    copy.arg("-a")
-        .arg(source.directory.path().join("data"))
-        .arg(backup.path());
-    assert!(copy.status().unwrap().success());
-    source.restart().await;
-    put(&source.client, "a", 0).await.unwrap();
-    let mut standby = Node::standby(&source.url(), &[]).await;
-    standby.server.terminate();
-    source.server.terminate();
-    source.directory = backup;
-    source.restart().await;
-    put(&source.client, "b", 0).await.unwrap();
-    put(&source.client, "c", 0).await.unwrap();
-    standby.restart().await;
-    standby.refuses(&[], "history differs");
-    assert_eq!(standby.status()["revision"], 2);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

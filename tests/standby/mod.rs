@@ -4,18 +4,25 @@
 mod auth;
 mod copy;
 mod drill;
+mod fence;
 mod promote;
+mod proxy;
 mod relay;
+mod resync;
 pub mod site;
+mod source;
 
-use crate::support::client::Client;
+use crate::support::client::{Client, get};
+use crate::support::keyspace::everything;
 use crate::support::server::{Etcd, Program, Server};
-use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest, PutRequest};
+use kvtool::pb::etcdserverpb::*;
+use relay::Relay;
 use serde_json::Value;
+use site::EtcdCluster;
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// A server of one member, with a client.
 struct Node {
@@ -39,6 +46,17 @@ impl Node {
         }
     }
 
+    /// Starts a proxy that is told of only the first member of `etcd`.
+    async fn proxy_of_first(etcd: &EtcdCluster) -> Self {
+        let mut flags = etcd.follow_flags();
+        flags[0] = format!("--follow={}", etcd.url(0));
+        Self::start(
+            Program::Kvtool,
+            &Vec::from_iter(flags.iter().map(String::as_str)),
+        )
+        .await
+    }
+
     /// Starts an etcd, or a kvtool if no etcd is installed.
     async fn source() -> Self {
         let etcd = Etcd::reference("a standby of etcd");
@@ -57,6 +75,56 @@ impl Node {
         self.client = Client::connect(&self.url()).await.unwrap();
     }
 
+    /// Starts a standby of `source` through a relay.
+    async fn behind_relay(source: &Self, flags: &[&str]) -> (Self, Relay) {
+        let relay = Relay::to(source.server.port()).await;
+        (
+            Self::standby(&format!("127.0.0.1:{}", relay.port), flags).await,
+            relay,
+        )
+    }
+
+    /// Restarts the server, and returns a copy of its directory from in between.
+    async fn back_up(&mut self) -> TempDir {
+        self.server.terminate();
+        let backup = tempfile::tempdir().unwrap();
+        let mut copy = Command::new("cp");
+        copy.arg("-a")
+            .arg(self.directory.path().join("data"))
+            .arg(backup.path());
+        assert!(copy.status().unwrap().success());
+        self.restart().await;
+        backup
+    }
+
+    async fn roll_back(&mut self, backup: TempDir) {
+        self.server.terminate();
+        self.directory = backup;
+        self.restart().await;
+    }
+
+    /// Waits until the standby has stopped copying for `reason`.
+    async fn stops(&self, reason: &str) {
+        let metric = format!("\nkvtool_standby_stopped{{reason=\"{reason}\"}} 1\n");
+        let is_shown = async || get(self.server.port(), "/metrics").await.contains(&metric);
+        eventually(reason, is_shown).await;
+    }
+
+    /// Waits until the server has the keys of `source`.
+    async fn matches(&self, source: &Self) {
+        let wanted = everything(&source.client, 0).await;
+        let all = RangeRequest {
+            key: "\0".into(),
+            range_end: "\0".into(),
+            ..RangeRequest::default()
+        };
+        let is_same = async || {
+            let found = self.client.kv.clone().range(all.clone()).await;
+            found.is_ok_and(|it| it.get_ref().kvs == wanted)
+        };
+        eventually("the source's keys", is_same).await;
+    }
+
     fn url(&self) -> String {
         self.server.endpoint()
     }
@@ -72,10 +140,33 @@ impl Node {
     /// Asserts that `promote` is refused with `text`.
     #[track_caller]
     fn refuses(&self, flags: &[&str], text: &str) {
-        let output = command("promote", &self.url(), flags).output().unwrap();
-        let has_text = String::from_utf8_lossy(&output.stderr).contains(text);
-        assert!(output.status.code() == Some(4) && has_text, "{output:?}");
+        fails(command("promote", &self.url(), flags), 4, text);
     }
+}
+
+#[track_caller]
+fn fails(mut command: Command, code: i32, text: &str) {
+    let output = command.output().unwrap();
+    let has_text = String::from_utf8_lossy(&output.stderr).contains(text);
+    assert!(output.status.code() == Some(code) && has_text, "{output:?}");
+}
+
+/// Returns whether the server rejects a deletion, which a NOSPACE alarm would allow.
+async fn is_fenced(client: &Client) -> bool {
+    let request = DeleteRangeRequest {
+        key: "no such key".into(),
+        ..DeleteRangeRequest::default()
+    };
+    let deleted = client.kv.clone().delete_range(request).await;
+    deleted.is_err_and(|status| status.code() == Code::DataLoss)
+}
+
+async fn compact(client: &Client, revision: i64) {
+    let request = CompactionRequest {
+        revision,
+        physical: true,
+    };
+    client.kv.clone().compact(request).await.unwrap();
 }
 
 fn command(name: &str, endpoints: &str, flags: &[&str]) -> Command {

@@ -1,6 +1,5 @@
 //! The outcomes of `kvtool promote`, and the way back.
 
-use super::relay::Relay;
 use super::{Node, command, eventually, grant, put, report, ttl};
 use crate::migrate::listing::{ApiServer, objects};
 use crate::snapshots::text;
@@ -15,7 +14,7 @@ use tokio::net::TcpListener;
 use tokio::time::sleep;
 use tonic::Code;
 
-async fn is_fenced(source: &Node) -> bool {
+async fn rejects_puts(source: &Node) -> bool {
     let written = put(&source.client, "direct", 0).await;
     written.is_err_and(|status| status.code() == Code::DataLoss)
 }
@@ -28,7 +27,7 @@ async fn switch_from(mut source: Node) {
     standby.refuses(&["--force"], "two writable clusters");
     let ready = standby.promote(&["--dry-run"]);
     assert_eq!(ready["warnings"].to_string(), "[]");
-    assert!(!is_fenced(&source).await);
+    assert!(!rejects_puts(&source).await);
 
     let second = Node::standby(&source.url(), &[]).await;
     let promoted = standby.promote(&[]);
@@ -39,7 +38,7 @@ async fn switch_from(mut source: Node) {
     assert_eq!(promoted["comparison"], "hashes");
     assert_eq!(promoted["revision"], last + 1);
     assert_eq!(put(&standby.client, "own", 0).await.unwrap(), last + 2);
-    assert!(is_fenced(&source).await);
+    assert!(rejects_puts(&source).await);
     second.refuses(&["--allow-unhealthy"], "CORRUPT alarm");
     let reports_fence = async || {
         second.status()["errors"]
@@ -53,7 +52,7 @@ async fn switch_from(mut source: Node) {
     source.restart().await;
     standby.server.kill();
     standby.restart().await;
-    assert!(is_fenced(&source).await);
+    assert!(rejects_puts(&source).await);
     assert_eq!(standby.promote(&[])["outcome"], "already_promoted");
     assert_eq!(put(&standby.client, "own", 0).await.unwrap(), last + 3);
     assert_eq!(revision(&source.client).await, last + 1);
@@ -67,7 +66,7 @@ async fn switch_leaves_only_the_standby_writable() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn fence_holds_on_each_etcd_version() {
     needs("slow build");
-    for name in ["etcd35", "etcd36", "etcd37"] {
+    for name in super::fence::VERSIONS {
         match Etcd::at(name.as_ref()) {
             Some(etcd) => switch_from(Node::start(Program::Etcd(etcd), &[]).await).await,
             None => skip("the fence", &format!("{name} is not installed")),
@@ -88,13 +87,12 @@ async fn slow_switch_is_aborted_by_the_leader() {
 /// Cuts a standby off from its fenced source until the switch has been aborted.
 async fn undo_a_switch(by_command: bool) {
     let source = Node::source().await;
-    let relay = Relay::to(source.server.port()).await;
-    let standby = Node::standby(&format!("127.0.0.1:{}", relay.port), &["--follow-proxy"]).await;
+    let (standby, relay) = Node::behind_relay(&source, &["--follow-proxy"]).await;
     let switch = command("promote", &standby.url(), &[]).spawn().unwrap();
     relay.delay.send_replace(Some(Duration::from_millis(100)));
     assert!(standby.server.wait_for_log("copying the last changes"));
     relay.delay.send_replace(None);
-    assert!(is_fenced(&source).await);
+    assert!(rejects_puts(&source).await);
     // A write that is sent earlier would fail with its connection to the source.
     assert!(by_command || standby.server.wait_for_log("because it takes too long"));
     let client = standby.client.clone();
@@ -115,9 +113,9 @@ async fn undo_a_switch(by_command: bool) {
         );
     }
     assert_eq!(held.await.unwrap().unwrap(), revision(&source.client).await);
-    assert!(!is_fenced(&source).await);
+    assert!(!rejects_puts(&source).await);
     assert_eq!(standby.promote(&[])["revision"], 3);
-    assert!(is_fenced(&source).await);
+    assert!(rejects_puts(&source).await);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

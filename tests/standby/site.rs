@@ -69,7 +69,7 @@ async fn is_leader(mut client: Client) -> bool {
 
 /// etcd members that require the client certificate `tls`, which names the user `root`.
 pub struct EtcdCluster {
-    members: Vec<Server>,
+    pub members: Vec<Server>,
     relays: Vec<Relay>,
     pub tls: Tls,
     _directory: TempDir,

@@ -18,7 +18,7 @@ touch $manifests/etcd.yaml
 ctl() {
     etcdctl --cacert $pki/ca.crt --cert $pki/peer.crt --key $pki/peer.key --endpoints "$@"
 }
-start etcd kvtool serve --data-dir /var/lib/etcd --trusted-ca-file $pki/ca.crt \
+start etcd kvtool serve --data-dir /var/lib/etcd --listen-peer-urls http://10.0.0.5:2380 --trusted-ca-file $pki/ca.crt \
     --cert-file $pki/peer.crt --key-file $pki/peer.key \
     --listen-client-urls https://10.0.0.5:2379,https://10.0.0.6:2379,https://10.0.0.7:2379
 etcd=$!
@@ -42,6 +42,7 @@ endpoint=$(sed 's/.*=//' $manifests/kube-apiserver.yaml)
 block "$switch" "can be promoted"
 block "$switch" "promoted the standby"
 block "$switch"
+block "End the source's quorum" "no quorum any more"
 stop "$etcd"
 ctl "$endpoint" put greeting switched
 
@@ -53,7 +54,7 @@ if needs etcdutl "Go back to etcd"; then
 fi
 unset KVTOOL_ENDPOINTS KVTOOL_CACERT KVTOOL_CERT KVTOOL_KEY
 
-start source kvtool serve --data-dir source --listen-client-urls http://10.0.0.1:2379
+start source kvtool serve --data-dir old --listen-client-urls http://10.0.0.1:2379
 source=$!
 eventually etcdctl --endpoints 10.0.0.1:2379 put greeting hello
 terminal "A standby in another site"
@@ -61,3 +62,9 @@ ready 10.0.0.8:2379
 stop "$source"
 block "A standby in another site" "may be missing"
 [ "$(etcdctl --endpoints 10.0.0.8:2379 get greeting --print-value-only)" = hello ]
+
+etcdctl --endpoints 10.0.0.8:2379 put greeting promoted
+terminal "Make the old side a standby"
+eventually etcdctl --endpoints 10.0.0.1:2379 get greeting
+block "Make the old side a standby" "replaced 1 keys"
+[ "$(etcdctl --endpoints 10.0.0.1:2379 get greeting --print-value-only)" = promoted ]
