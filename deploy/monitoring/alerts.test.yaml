@@ -50,6 +50,21 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  - name: A stopped standby raises one alert, and another error raises the other
+    interval: 1m
+    input_series:
+      - {series: 'kvtool_standby_stopped{reason="restored"}', values: 1 1 1 1 0 0 0 0}
+      - {series: 'kvtool_standby_errors', values: 1 1 1 1 1 1 1 1}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="KvtoolStandbyStopped"}', value: 1}
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="KvtoolStandbyErrors"}', value: 1}
+
   - name: Each fault raises its alert
     interval: 1m
     input_series:

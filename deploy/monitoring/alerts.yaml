@@ -55,6 +55,16 @@ groups:
         for: 1m
         annotations:
           summary: "The standby {{ $labels.instance }} is over a minute behind its source."
+      - alert: KvtoolStandbyStopped
+        expr: kvtool_standby_stopped == 1
+        for: 1m
+        annotations:
+          summary: "The standby {{ $labels.instance }} has stopped copying: {{ $labels.reason }}."
+      - alert: KvtoolStandbyErrors
+        expr: kvtool_standby_errors > 0 unless ignoring (reason) kvtool_standby_stopped == 1
+        for: 2m
+        annotations:
+          summary: "{{ $labels.instance }} has a problem with its source. See `kvtool status`."
       - alert: KvtoolSlowCommits
         expr: histogram_quantile(0.99, rate(kvtool_commit_duration_seconds_bucket[5m])) > 0.5
         for: 10m
