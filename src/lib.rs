@@ -72,6 +72,7 @@ pub mod error;
 pub mod fuzz;
 mod input;
 mod kubernetes;
+mod line_queue;
 mod memory;
 #[cfg_attr(doc, doc(hidden))]
 pub mod mvcc;

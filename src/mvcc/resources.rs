@@ -1,7 +1,7 @@
 //! What all instances of a server share.
 
 use super::offload::Threads;
-use crate::audit_log::AuditLog;
+use crate::line_queue::LineQueue;
 use crate::memory::Memory;
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub(crate) struct Resources {
     /// keep up with the writes.
     pub(crate) disk: Threads,
     /// The log of `--audit-log`.
-    pub(crate) audit_log: Option<Arc<AuditLog>>,
+    pub(crate) audit_log: Option<Arc<LineQueue>>,
 }
 
 impl Default for Resources {

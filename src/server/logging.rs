@@ -1,15 +1,16 @@
 //! Server logging: filtering, formatting and destinations.
 
 use super::library_log;
+use super::log_file::{LogFile, Rotation};
 use super::settings::{Log, Output};
-use anyhow::{Context, Result};
+use crate::line_queue::LineQueue;
+use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 use std::fmt::Debug;
-use std::fs::{File, OpenOptions};
 use std::io::{IsTerminal, Write};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 use std::{fmt, io};
 use tracing::field::{Field, Visit};
 use tracing::subscriber::set_global_default;
@@ -23,15 +24,32 @@ use tracing_subscriber::registry::LookupSpan;
 /// lacks.
 pub const FATAL: &str = "fatal";
 
+/// How long a thread waits for its line to be written, so that the last line before an exit is not
+/// lost. It is far below the election timeout.
+const WRITE_TIMEOUT: Duration = Duration::from_millis(200);
+
 /// Installs the global log subscriber.
 pub fn start(log: &Log) -> Result<()> {
+    start_rotating(log, None)
+}
+
+/// Like [`start`], but rotates the log's file.
+pub fn start_rotating(log: &Log, rotation: Option<Rotation>) -> Result<()> {
+    let files = log
+        .outputs
+        .iter()
+        .filter(|it| matches!(it, Output::File(_)));
+    ensure!(
+        rotation.is_none() || files.count() == 1,
+        "--enable-log-rotation needs exactly one file in --log-outputs"
+    );
     // Below the warning level, dependencies log only their own internals. foyer would log every
     // corrupt entry, and the disk cache reports its own failures.
     let filter = EnvFilter::new(format!("warn,foyer=off,kvtool={}", log.level));
-    let opened = log.outputs.iter().map(Sink::open);
+    let opened = log.outputs.iter().map(|it| open(it, rotation, log.json));
     let sinks = Sinks(opened.collect::<Result<_>>()?);
     let lines = tracing_subscriber::fmt()
-        .with_ansi(sinks.0.iter().all(Sink::is_terminal))
+        .with_ansi(log.outputs.iter().all(is_terminal))
         .with_env_filter(filter)
         // Internal errors are printed to stderr, which would end the process if stderr is closed.
         .log_internal_errors(false)
@@ -137,68 +155,65 @@ impl Visit for Fields {
     }
 }
 
-/// The log destinations.
-struct Sinks(Arc<[Sink]>);
-
-enum Sink {
-    Stderr,
-    Stdout,
-    File(File),
-}
-
-impl Sink {
-    fn open(output: &Output) -> Result<Self> {
-        Ok(match output {
-            Output::Stderr => Self::Stderr,
-            Output::Stdout => Self::Stdout,
-            Output::File(path) => {
-                let opened = OpenOptions::new().create(true).append(true).open(path);
-                Self::File(opened.with_context(|| format!("cannot log to {}", path.display()))?)
-            }
-        })
-    }
-
-    fn is_terminal(&self) -> bool {
-        match self {
-            Self::Stderr => io::stderr().is_terminal(),
-            Self::Stdout => io::stdout().is_terminal(),
-            Self::File(_) => false,
-        }
-    }
-
-    fn write_all(&self, line: &[u8]) -> io::Result<()> {
-        match self {
-            Self::Stderr => io::stderr().write_all(line),
-            Self::Stdout => io::stdout().write_all(line),
-            Self::File(file) => (&*file).write_all(line),
-        }
+fn is_terminal(output: &Output) -> bool {
+    match output {
+        Output::Stderr => io::stderr().is_terminal(),
+        Output::Stdout => io::stdout().is_terminal(),
+        Output::File(_) => false,
     }
 }
+
+/// Opens a destination, and starts the thread that writes to it.
+fn open(output: &Output, rotation: Option<Rotation>, is_json: bool) -> Result<Arc<LineQueue>> {
+    let mut write: Box<dyn FnMut(&[u8]) -> io::Result<()> + Send> = match output {
+        Output::Stderr => Box::new(|lines| io::stderr().write_all(lines)),
+        Output::Stdout => Box::new(|lines| io::stdout().write_all(lines)),
+        Output::File(path) => {
+            let opened = LogFile::open(path, rotation);
+            let mut file = opened.with_context(|| format!("cannot log to {}", path.display()))?;
+            Box::new(move |lines| file.append(lines))
+        }
+    };
+    let queue = LineQueue::start("kvtool-log", Duration::ZERO, move |lines, dropped| {
+        if dropped > 0 {
+            write(dropped_notice(dropped, is_json).as_bytes())?;
+        }
+        write(lines)
+    });
+    queue.context("cannot start the thread of the log")
+}
+
+fn dropped_notice(lines: u64, is_json: bool) -> String {
+    let ts = humantime::format_rfc3339_micros(SystemTime::now());
+    let text = "dropped lines of this log, because they could not be written";
+    match is_json {
+        true => format!(r#"{{"level":"warn","ts":"{ts}","msg":"{text}","lines":{lines}}}"#) + "\n",
+        false => format!("{ts}  WARN {text} lines={lines}\n"),
+    }
+}
+
+/// The queues of the log's destinations.
+struct Sinks(Vec<Arc<LineQueue>>);
 
 impl<'a> MakeWriter<'a> for Sinks {
-    type Writer = Lines<'a>;
+    type Writer = &'a Self;
 
-    fn make_writer(&'a self) -> Lines<'a> {
-        Lines(&self.0)
+    fn make_writer(&'a self) -> &'a Self {
+        self
     }
 }
 
-/// Writes whole lines to all sinks.
-struct Lines<'a>(&'a [Sink]);
-
-impl Write for Lines<'_> {
+impl Write for &Sinks {
+    /// Writes one whole line to all destinations.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let mut outcome = Ok(line.len());
-        for sink in self.0 {
-            // A failing sink must not keep the line from the others.
-            if let Err(error) = sink.write_all(line) {
-                outcome = Err(error);
-            }
+        for queue in &self.0 {
+            queue.append(line.strip_suffix(b"\n").unwrap_or(line));
         }
-        outcome
+        self.flush().map(|()| line.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
+        self.0.iter().for_each(|queue| queue.flush(WRITE_TIMEOUT));
         Ok(())
     }
 }

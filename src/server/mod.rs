@@ -15,6 +15,7 @@
 // - `shard`: runs a gateway or a node of the sharded service, and `open_keyspaces` warns about
 //   masters and groups without authentication.
 // - `logging`: log filtering, formats and destinations.
+// - `log_file`: rotates a log file.
 // - `library_log`: forwards the log records of the storage libraries.
 // - `signals`: the signals that stop a server or a subcommand.
 // - `systemd`: readiness notifications for systemd.
@@ -26,6 +27,7 @@ mod embedded;
 pub(crate) mod file_limit;
 mod library_log;
 mod listeners;
+pub(crate) mod log_file;
 pub(crate) mod logging;
 pub(super) mod member;
 mod memory_group;
@@ -128,6 +130,10 @@ async fn serve_until(
         return Ok(());
     };
     let store = opened.store.clone();
+    if let Some(Err(error)) = extras.etcd_dir.as_deref().map(takeover::mark_as_used) {
+        // A full disk must not keep the server from starting, because only it can free space.
+        tracing::warn!("{error:#}");
+    }
     if let Some(cache) = &cache {
         store.use_disk_cache(cache);
     }

@@ -3,7 +3,7 @@
 use super::memory_limit;
 use super::settings::extras::Extras;
 use super::settings::memory::MemoryPlan;
-use crate::audit_log::AuditLog;
+use crate::audit_log;
 use crate::memory::Memory;
 use crate::mvcc::Resources;
 use crate::mvcc::offload::Threads;
@@ -42,7 +42,7 @@ impl OwnedResources {
         owned.shared.disk = owned.start_threads(disk.thread_name("kvtool-disk"), count)?;
         if let Some(path) = &extras.audit_log {
             let context = format!("cannot open --audit-log {}", path.display());
-            owned.shared.audit_log = Some(AuditLog::open(path).context(context)?);
+            owned.shared.audit_log = Some(audit_log::start(path).context(context)?);
         }
         Ok(owned)
     }

@@ -1,4 +1,4 @@
-//! Follows etcd's runbooks, with etcd's own tools, on kvtool's data directories.
+//! Follows etcd's runbooks, with etcd's own tools, on kvtool's data directories and logs.
 
 use super::takeover::refusal;
 use super::{READY, Server, clean_command, etcd};
@@ -8,6 +8,8 @@ use crate::support::server::free_port;
 use crate::support::skip;
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
+use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -203,6 +205,85 @@ async fn restored_member_directory_replaces_the_keyspace_every_time() {
     servers.clear();
     fs::remove_dir_all(site.path("m0/kvtool")).unwrap();
     assert!(refusal(site.command(0)).contains("has no data"));
+}
+
+/// Before each start, an operator's script restores the last backup if `member` is missing.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backup_that_is_restored_for_a_missing_member_directory_replaces_nothing() {
+    let Some(etcdutl) = etcdutl() else {
+        return skip("a missing member directory", "no etcdutl");
+    };
+    let (site, member) = (Site::new(1), "m0/member");
+    let mut servers = site.start(&[0]);
+    assert!(site.path(member).is_dir());
+    let backup = site.save("backup.db");
+    site.put("later").await;
+    servers.clear();
+
+    // The releases up to 0.2.0 have left neither of these.
+    fs::remove_dir_all(site.path(member)).unwrap();
+    fs::remove_file(site.path("m0/HAD_MEMBER")).unwrap();
+    site.restore(etcdutl, &backup, 0);
+    assert!(refusal(site.command(0)).contains("empty m0/member but keep the directory"));
+    succeed(
+        site.tool("rm")
+            .args(["-r", "m0/member/snap", "m0/member/wal"]),
+    );
+    servers = site.start(&[0]);
+    assert_eq!(site.keys(0).await, ["later"]);
+    servers.clear();
+    site.restore(etcdutl, &backup, 0);
+    let _servers = site.start(&[0]);
+    assert!(site.keys(0).await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn server_serves_while_nobody_reads_its_log() {
+    let site = Site::new(1);
+    succeed(site.tool("mkfifo").arg("log"));
+    let mut options = fs::File::options();
+    options
+        .read(true)
+        .write(true)
+        .custom_flags(libc::O_NONBLOCK);
+    let mut pipe = options.open(site.path("log")).unwrap();
+    while pipe.write(b"\n").is_ok() {}
+    let mut command = site.command(0);
+    command.arg("--log-outputs=log,stderr");
+    let _server = Server::start(command);
+    site.put("a").await;
+}
+
+#[test]
+fn log_file_is_rotated_and_compressed() {
+    let site = Site::new(1);
+    let rotating = |outputs: &str| {
+        let mut command = site.command(0);
+        command.args(["--enable-log-rotation", "--log-outputs", outputs]);
+        command.arg(r#"--log-rotation-config-json={"maxsize":1,"maxbackups":1,"compress":true}"#);
+        command
+    };
+    let refused = rotating("stderr").output().unwrap();
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("exactly one file"));
+    let (older, lines) = (
+        site.path("logs/etcd-2001-01-01T00-00-00.000.log"),
+        "line\n".repeat(1 << 18),
+    );
+    fs::create_dir(site.path("logs")).unwrap();
+    fs::write(site.path("logs/etcd.log"), &lines).unwrap();
+    fs::write(&older, "").unwrap();
+    let _server = Server::start(rotating("logs/etcd.log,stderr"));
+    let deadline = Instant::now() + TIMEOUT;
+    while older.exists() {
+        assert!(Instant::now() < deadline, "the older file is kept");
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    assert!(fs::metadata(site.path("logs/etcd.log")).unwrap().len() < 1 << 20);
+    let unzipped = site
+        .tool("sh")
+        .args(["-c", "gzip -dc logs/etcd-*"])
+        .output();
+    assert!(unzipped.unwrap().stdout == lines.as_bytes());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -93,14 +93,24 @@ pub(crate) fn all() -> impl Iterator<Item = &'static str> {
 
 /// A flag that affects startup but is not a setting.
 pub(super) const FORCE_NEW_CLUSTER: &str = "force-new-cluster";
+pub(super) const LOG_ROTATION: &str = "enable-log-rotation";
+pub(super) const ROTATION_CONFIG: &str = "log-rotation-config-json";
 pub(super) const LOGGER: &str = "logger";
 pub(super) const FEATURE_GATES: &str = "feature-gates";
 
 /// The startup flags, with their help texts.
-const STARTUP_FLAGS: [(&str, &str); 3] = [
+const STARTUP_FLAGS: [(&str, &str); 5] = [
     (
         FORCE_NEW_CLUSTER,
         "'false': make this member a single-member cluster",
+    ),
+    (
+        LOG_ROTATION,
+        "'false': rotate the one file in --log-outputs",
+    ),
+    (
+        ROTATION_CONFIG,
+        "'': maxsize (100 MB), maxage (days), maxbackups and compress",
     ),
     (LOGGER, "'zap': the only supported logger"),
     (
@@ -242,16 +252,6 @@ const IGNORED_FLAGS: &[(&str, Kind, &str)] = &[
         "pprof is specific to Go: see /metrics",
     ),
     ("metrics", Kind::Text, "all metrics are always exported"),
-    (
-        "enable-log-rotation",
-        Kind::Switch,
-        "log files are never reopened: rotate them with copytruncate",
-    ),
-    (
-        "log-rotation-config-json",
-        Kind::Text,
-        "log files are never reopened: rotate them with copytruncate",
-    ),
     ("warning-apply-duration", Kind::Duration, SLOW),
     ("enable-distributed-tracing", Kind::Switch, TRACING),
     ("distributed-tracing-address", Kind::Text, TRACING),
@@ -353,7 +353,7 @@ const OLD: [&str; 13] = [
 ];
 
 /// Boolean flags, which take either no value or `=BOOL`.
-const SWITCHES: [&str; 14] = [
+const SWITCHES: [&str; 15] = [
     "version",
     "help",
     "h",
@@ -366,6 +366,7 @@ const SWITCHES: [&str; 14] = [
     "initial-corrupt-check",
     "set-member-localaddr",
     "enable-grpc-gateway",
+    LOG_ROTATION,
     "force-new-cluster",
     "strict-reconfig-check",
 ];

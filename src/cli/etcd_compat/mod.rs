@@ -10,6 +10,7 @@ mod flags;
 
 use crate::error::{EXIT_FAILURE, EXIT_USAGE, Error};
 use crate::mvcc::auth::COSTS;
+use crate::server::log_file::Rotation;
 use crate::server::settings::extras::Extras;
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
@@ -135,7 +136,10 @@ fn prepare(flags: Vec<(String, String)>) -> Result<(EtcdConfig, Layers)> {
     let mut given = EtcdConfig::collect(flags, variables(&flags::variable(""))?)?;
     let own = variables(&variable(""))?;
     let layers = given.layers(|name| own.get(name).cloned());
-    logging::start(&Log::validate(&layers)?)?;
+    let rotation = given
+        .rotates_log
+        .then(|| given.rotation.parse::<Rotation>());
+    logging::start_rotating(&Log::validate(&layers)?, rotation.transpose()?)?;
     Ok((given, layers))
 }
 
@@ -179,6 +183,9 @@ fn help() -> String {
 struct EtcdConfig {
     settings: BTreeMap<&'static str, (String, Source)>,
     forces_new_cluster: bool,
+    rotates_log: bool,
+    /// The text of `--log-rotation-config-json`.
+    rotation: String,
     /// The `--wal-dir` of an etcd whose data directory is taken over.
     wal_dir: Option<PathBuf>,
     discovery: Discovery,
@@ -273,6 +280,8 @@ impl EtcdConfig {
             Some(Meaning::Startup(flags::FORCE_NEW_CLUSTER, _)) => {
                 self.forces_new_cluster = text == "true";
             }
+            Some(Meaning::Startup(flags::LOG_ROTATION, _)) => self.rotates_log = text == "true",
+            Some(Meaning::Startup(flags::ROTATION_CONFIG, _)) => self.rotation = text,
             Some(Meaning::Startup(flags::FEATURE_GATES, _)) => {
                 for gate in text.split(',').filter(|gate| !gate.is_empty()) {
                     self.apply_feature_gate(gate, source.clone(), origin)?;
@@ -512,7 +521,7 @@ impl EtcdConfig {
             tracing::warn!(problem = warning, "check the configuration");
         }
         let mut settings = Settings::validate(layers)?;
-        let extras = Extras::validate(layers, &settings)?;
+        let mut extras = Extras::validate(layers, &settings)?;
         let registry = self
             .discovery
             .registry(&layers.get("initial-cluster").text)?;
@@ -524,6 +533,7 @@ impl EtcdConfig {
             if let Some(cluster) = cluster {
                 runtime.block_on(takeover::make_way_to_rejoin(path, name, cluster))?;
             }
+            extras.etcd_dir = Some(path.clone());
             *path = runtime.block_on(takeover::resolve_data_dir(
                 path,
                 self.wal_dir.as_deref(),

@@ -2,8 +2,9 @@
 //! password.
 
 use super::Instance;
-use crate::audit_log::{AuditLog, now};
+use crate::audit_log::now;
 use crate::error::Result;
+use crate::line_queue::LineQueue;
 use crate::mvcc::auth::Change;
 use crate::mvcc::write::request::{Request, Response};
 use crate::pb::etcdserverpb::{
@@ -32,7 +33,7 @@ pub(crate) struct Remote {
 
 /// A line whose request is in progress. Dropping the entry writes the line.
 pub(super) struct Entry {
-    log: Arc<AuditLog>,
+    log: Arc<LineQueue>,
     /// The fields so far, or `None` if the request needs no line.
     line: Option<Value>,
     /// The request, if it is a transaction. Only the response tells which of its branches ran.

@@ -21,6 +21,8 @@ pub(crate) struct Extras {
     pub(crate) audit_log: Option<PathBuf>,
     /// The source, if the server is a standby.
     pub(crate) standby: Option<crate::standby::Options>,
+    /// The data directory of a server that runs under the name `etcd`.
+    pub(crate) etcd_dir: Option<PathBuf>,
 }
 
 impl Extras {
@@ -31,6 +33,7 @@ impl Extras {
             memory: MemoryPlan::of(layers, settings, cache.as_ref())?,
             audit_log: (!audit_log.is_empty()).then(|| audit_log.into()),
             cache,
+            etcd_dir: None,
             standby: standby(layers, settings)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })

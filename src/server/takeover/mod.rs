@@ -22,7 +22,7 @@ mod volume;
 pub(crate) mod wal;
 
 pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id};
-pub(crate) use replace::make_way_to_rejoin;
+pub(crate) use replace::{make_way_to_rejoin, mark_as_used};
 pub(crate) use space::check_space_in;
 pub(crate) use verify::verify_member;
 
@@ -35,7 +35,7 @@ use crate::mvcc::tenant::catalog;
 use crate::server;
 use crate::store::local::{BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry};
 use crate::store::raft::{Members, bootstrap_with_state, removed};
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use neighbor::{Neighbor, Progress, conflict, neighbor, store_in, was_taken_over};
 use replace::Replaced;
 use replay::{APPLY_WITH_ETCD, Unapplied};
@@ -94,14 +94,24 @@ pub(crate) async fn resolve_data_dir(
                 replace::restrict_access(given);
                 return Ok(store);
             }
-            Neighbor::Different if restored::is_in(given, log) => {}
+            Neighbor::Different if restored::is_in(given, log) => ensure!(
+                replace::had_member(&store),
+                "{0} holds a restored backup, and a script may have restored it only because that \
+                 directory was missing; kvtool's data in {1} may be newer. To keep kvtool's data, \
+                 empty {0} but keep the directory. To serve the backup, move everything else in \
+                 {2} away",
+                given.join(MEMBER).display(),
+                store.display(),
+                given.display()
+            ),
             Neighbor::Different | Neighbor::Uncertain => return Err(conflict(given, &store)),
         }
     } else if !given.join(ETCD_DATABASE).is_file() {
         if replace::has_placeholder(given) {
             bail!(
-                "the etcd in {} was taken over, but {} has no data. If its disk is not mounted, \
-                 mount it. Otherwise remove {} to start or join a cluster without that data",
+                "kvtool has used {}, but it has no data there now. If a disk for {} is not \
+                 mounted, mount it. Otherwise remove {} to start or join a cluster without that \
+                 data",
                 given.display(),
                 own.display(),
                 given.join(MEMBER).display()

@@ -24,17 +24,19 @@ const REPLACED: &str = "kvtool.replaced";
 /// A regular file where etcd needs a directory. Without it, etcd would start with no keys.
 const PLACEHOLDER: &str = "member/snap";
 const PLACEHOLDER_TEXT: &str = "\
-kvtool has taken over this data directory, and keeps its data in the subdirectory `kvtool`.
-Back it up with `etcdctl snapshot save`.
+kvtool uses this data directory, and keeps its data next to the directory `member`. Back it up with
+`etcdctl snapshot save`.
 
-This file keeps etcd from starting here with an empty keyspace. To return to etcd with the current
-data, restore a snapshot with etcdutl. To return to the data from before the takeover, replace the
-directory `member` with `member.before-kvtool`.
+This file keeps etcd from starting here with an empty keyspace, and shows scripts that the directory
+is in use. To return to etcd with the current data, restore a snapshot with etcdutl. To return to the
+data from before a takeover, replace the directory `member` with `member.before-kvtool`.
 ";
+/// The empty file in a store that shows that `member` has existed beside it.
+const HAD_MEMBER: &str = "HAD_MEMBER";
 
 /// The entries of a store that shares the data directory with other files. The store counts as
 /// present until `FORMAT` is moved.
-const STORE_ENTRIES: [&str; 10] = [
+const STORE_ENTRIES: [&str; 11] = [
     "data",
     "data.corrupt",
     "log",
@@ -42,6 +44,7 @@ const STORE_ENTRIES: [&str; 10] = [
     "ALREADY_STARTED",
     "FORKED",
     "ROLLED_BACK",
+    HAD_MEMBER,
     RESTORED,
     FORMAT,
     LOCK,
@@ -50,6 +53,40 @@ const STORE_ENTRIES: [&str; 10] = [
 /// Returns whether `member` in the data directory `given` stands for kvtool's data.
 pub(super) fn has_placeholder(given: &Path) -> bool {
     given.join(PLACEHOLDER).is_file()
+}
+
+/// Creates `member` in the data directory `given` once that holds a store. Scripts take a missing
+/// `member` for a lost disk, and restore a backup.
+pub(crate) fn mark_as_used(given: &Path) -> Result<()> {
+    let Some(store) = store_in(given).filter(|_| !given.join(ETCD_DATABASE).exists()) else {
+        return Ok(());
+    };
+    let mark = || {
+        // An operator may have left etcd's directories empty.
+        if given.join(PLACEHOLDER).symlink_metadata().is_err() {
+            write_placeholder(given)?;
+        }
+        if !had_member(&store) {
+            File::create(store.join(HAD_MEMBER))?;
+            File::open(&store)?.sync_all()?;
+        }
+        io::Result::Ok(())
+    };
+    mark().with_context(|| format!("cannot create {}", given.join(PLACEHOLDER).display()))
+}
+
+/// Returns whether a restored `member` has replaced another one. Otherwise a script may have restored
+/// it only because it was missing.
+pub(super) fn had_member(store: &Path) -> bool {
+    was_taken_over(store) || store.join(HAD_MEMBER).is_file()
+}
+
+fn write_placeholder(given: &Path) -> io::Result<()> {
+    let member = given.join(MEMBER);
+    fs::create_dir_all(&member)?;
+    fs::write(given.join(PLACEHOLDER), PLACEHOLDER_TEXT)?;
+    File::open(&member)?.sync_all()?;
+    File::open(given)?.sync_all()
 }
 
 /// Shuts other users out of the data directory `given`, and of the data there that is not served.
@@ -107,10 +144,7 @@ fn try_retire_etcd(given: &Path) -> io::Result<()> {
     File::create(own.join(TAKEN_OVER))?;
     ignore_missing(fs::remove_file(own.join(PROGRESS)))?;
     File::open(&own)?.sync_all()?;
-    fs::create_dir(&member)?;
-    fs::write(given.join(PLACEHOLDER), PLACEHOLDER_TEXT)?;
-    File::open(&member)?.sync_all()?;
-    File::open(given)?.sync_all()
+    write_placeholder(given)
 }
 
 fn ignore_missing(result: io::Result<()>) -> io::Result<()> {

@@ -1,0 +1,133 @@
+//! Passes the lines of a log to a thread that writes them, so that a slow file or a full pipe holds
+//! up no other thread. Lines that do not fit in the queue are dropped and counted.
+
+use parking_lot::{Condvar, Mutex};
+use std::sync::Arc;
+use std::time::Duration;
+use std::{io, thread};
+
+/// The size of the lines that may wait.
+const WAITING_BYTES_MAX: usize = 8 << 20;
+/// How long closing waits for the last lines to be written.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The lines that wait for one destination.
+#[derive(Debug, Default)]
+pub(crate) struct LineQueue {
+    state: Mutex<State>,
+    changed: Condvar,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// The waiting lines, and their number.
+    waiting: (Vec<u8>, u64),
+    /// The numbers of all lines that have entered the queue, and that have left it.
+    queued: u64,
+    finished: u64,
+    written: u64,
+    dropped: u64,
+    /// Whether a flush has timed out, and the thread has not caught up since.
+    is_stalled: bool,
+    is_closing: bool,
+    is_closed: bool,
+}
+
+impl LineQueue {
+    /// Starts a thread that calls `write` with the waiting lines, and with the number of lines that
+    /// were dropped since its last successful call. Further lines gather for `pause` after each call.
+    pub(crate) fn start(
+        name: &str,
+        pause: Duration,
+        write: impl FnMut(&[u8], u64) -> io::Result<()> + Send + 'static,
+    ) -> io::Result<Arc<Self>> {
+        let queue = Arc::new(Self::default());
+        let shared = queue.clone();
+        let thread = thread::Builder::new().name(name.into());
+        thread.spawn(move || shared.run(pause, write))?;
+        Ok(queue)
+    }
+
+    /// Queues one line, without its line break.
+    pub(crate) fn append(&self, line: &[u8]) {
+        let state = &mut *self.state.lock();
+        let (lines, count) = &mut state.waiting;
+        if lines.len() >= WAITING_BYTES_MAX {
+            state.dropped += 1;
+            return;
+        }
+        lines.extend_from_slice(line);
+        lines.push(b'\n');
+        *count += 1;
+        state.queued += 1;
+        self.changed.notify_all();
+    }
+
+    /// Waits until the queued lines have been written. Once that has taken longer than `timeout`, no
+    /// call waits until the thread has caught up.
+    pub(crate) fn flush(&self, timeout: Duration) {
+        let mut state = self.state.lock();
+        let wanted = state.queued;
+        let is_pending = |state: &mut State| state.finished < wanted && !state.is_stalled;
+        let waited = self.changed.wait_while_for(&mut state, is_pending, timeout);
+        state.is_stalled |= waited.timed_out() && state.finished < wanted;
+    }
+
+    /// Returns the numbers of written and of dropped lines.
+    pub(crate) fn counts(&self) -> (u64, u64) {
+        let state = self.state.lock();
+        (state.written, state.dropped)
+    }
+
+    /// Writes the waiting lines and ends the thread. This blocks the caller.
+    pub(crate) fn close(&self) {
+        let mut state = self.state.lock();
+        state.is_closing = true;
+        self.changed.notify_all();
+        (self.changed).wait_while_for(&mut state, |state| !state.is_closed, CLOSE_TIMEOUT);
+    }
+
+    fn run(&self, pause: Duration, mut write: impl FnMut(&[u8], u64) -> io::Result<()>) {
+        let mut reported = 0;
+        loop {
+            let mut state = self.state.lock();
+            let is_idle = |state: &mut State| state.waiting.1 == 0 && !state.is_closing;
+            self.changed.wait_while(&mut state, is_idle);
+            let (lines, count) = std::mem::take(&mut state.waiting);
+            let (dropped, is_last) = (state.dropped, state.is_closing);
+            drop(state);
+            let written = write(&lines, dropped - reported);
+            let mut state = self.state.lock();
+            match written {
+                Ok(()) => (state.written, reported) = (state.written + count, dropped),
+                Err(_) => state.dropped += count,
+            }
+            state.finished += count;
+            state.is_stalled &= state.finished < state.queued;
+            state.is_closed = is_last;
+            drop(state);
+            self.changed.notify_all();
+            if is_last {
+                return;
+            }
+            thread::sleep(pause);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_are_dropped_and_not_waited_for_while_the_file_is_too_slow() {
+        let queue = LineQueue::default();
+        queue.append(b"first");
+        queue.flush(Duration::from_millis(1));
+        for _ in 0..10 {
+            queue.append(&vec![b'x'; WAITING_BYTES_MAX / 8]);
+            queue.flush(Duration::from_secs(3600));
+        }
+        assert_eq!(queue.counts(), (0, 2));
+    }
+}
