@@ -18,7 +18,9 @@ const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
 
 const FIRST_RELEASE: &str = "6bc1a0a";
 const SECOND_RELEASE: &str = "6b4aa21";
-const RELEASES: [&str; 2] = [FIRST_RELEASE, SECOND_RELEASE];
+/// Version 0.2.0.
+const THIRD_RELEASE: &str = "6e229727";
+const RELEASES: [&str; 3] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE];
 
 fn sample(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -151,10 +153,35 @@ fn keyspace_format_5_opens_and_can_be_promoted() {
     assert_dump(&server, "3", &expected);
 }
 
-/// The sample is a master that is also its only group, and that has two partitions.
+/// Both samples are copies of one etcd.
 #[test]
-fn released_shard_node_opens_whole() {
-    let directory = unpacked(&format!("{SECOND_RELEASE}/shard.data.tar.gz"));
+fn released_standby_and_archive_open_whole() {
+    let expected = unzipped(&format!("{THIRD_RELEASE}/source.dump.jsonl.gz"));
+    let directory = unpacked(&format!("{THIRD_RELEASE}/archive.tar.gz"));
+    let archive = directory.path().join("archive");
+    assert_prints(&["dump", "--backup", archive.to_str().unwrap()], &expected);
+
+    let directory = unpacked(&format!("{THIRD_RELEASE}/standby.data.tar.gz"));
+    let follow = format!("--follow=127.0.0.1:{}", free_port());
+    let server = serve(
+        &[&follow, "--data-dir"],
+        directory.path().join("standby.data"),
+    );
+    output(Command::new(KVTOOL).args(["promote", "--force", "--endpoints", &server.endpoint()]));
+    assert_prints(&["dump", "--endpoints", &server.endpoint()], &expected);
+}
+
+#[test]
+fn released_shard_nodes_open_whole() {
+    RELEASES[1..]
+        .iter()
+        .copied()
+        .for_each(assert_shard_node_opens);
+}
+
+/// The sample is a master that is also its only group, and that has two partitions.
+fn assert_shard_node_opens(release: &str) {
+    let directory = unpacked(&format!("{release}/shard.data.tar.gz"));
     let port = free_port();
     let master = format!("--shard-master=127.0.0.1:{port}");
     let flags = ["--shard-group=a", &master, "--data-dir"];
