@@ -32,6 +32,18 @@ jobs:
           apt-get install --yes --no-install-recommends python3-venv systemd
       - run: .ci/run
 
+  oldest-rust:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - run: |
+          version=$(sed -n 's/^rust-version = "\(.*\)"$/\1/p' Cargo.toml)
+          rustup toolchain install "$version" --profile minimal
+          cargo "+$version" check --locked
+
   advisories:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
