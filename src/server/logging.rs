@@ -163,9 +163,11 @@ fn is_terminal(output: &Output) -> bool {
     }
 }
 
+type Destination = Box<dyn FnMut(&[u8]) -> io::Result<()> + Send>;
+
 /// Opens a destination, and starts the thread that writes to it.
 fn open(output: &Output, rotation: Option<Rotation>, is_json: bool) -> Result<Arc<LineQueue>> {
-    let mut write: Box<dyn FnMut(&[u8]) -> io::Result<()> + Send> = match output {
+    let mut write: Destination = match output {
         Output::Stderr => Box::new(|lines| io::stderr().write_all(lines)),
         Output::Stdout => Box::new(|lines| io::stdout().write_all(lines)),
         Output::File(path) => {

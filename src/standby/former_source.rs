@@ -56,7 +56,13 @@ impl<'a> Follower<'a> {
 
     async fn guard(&self, source: &mut Upstream<'a>) -> Result<()> {
         let record = self.record();
-        if is_standby(&source.client).await? {
+        let theirs = source
+            .client
+            .standby_status()
+            .await?
+            .and_then(|it| it.record);
+        // A copy of this keyspace that has been promoted in its turn is the newer side.
+        if theirs.is_some_and(|it| !it.is_promoted() || record.owns(it.source_fence)) {
             tracing::info!("the former source has become a standby, and is left alone from now on");
             return self.record_source(FormerSource::Ignored).await;
         }

@@ -158,7 +158,7 @@ impl Follower<'_> {
             self.check_replaceable().await?;
             ensure!(
                 self.instance.replace_with(name).await?,
-                "the standby was promoted meanwhile, or another leader is making a copy"
+                "the standby has been promoted, or another leader is making a copy"
             );
             tracing::info!("replaced the keyspace with a new copy of the source");
             Ok(())

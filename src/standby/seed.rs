@@ -103,6 +103,12 @@ pub(super) async fn download(
     );
     tracing::info!(source = source.client.url(), "downloading the keyspace");
     let mut record = StandbyRecord::new(source.cluster, clock::now_ms());
+    let theirs = source
+        .client
+        .standby_status()
+        .await?
+        .and_then(|it| it.record);
+    record.source_fence = theirs.map_or(0, |it| it.fence);
     source.check_log().await?;
     (record.raft_index, record.raft_revision) = (source.seen.raft_index, source.seen.revision);
     let (database, bytes) = source.snapshot(scratch).await?;

@@ -1,7 +1,7 @@
 //! Checks that the source is still the one that a copy was made from.
 //!
 //! A restored etcd keeps its cluster ID and may pass the copy's revision again, but its Raft log
-//! starts anew. `changes` and `verify` compare the history and the keys in addition.
+//! starts again. `changes` and `verify` compare the history and the keys in addition.
 
 use super::{Upstream, if_supported, logged_in, newest};
 use crate::error::Error;
@@ -107,7 +107,7 @@ impl Upstream<'_> {
     }
 
     /// Fails if the source has gained more revisions since `earlier` than its Raft log can explain.
-    /// That tells a restore with a revision bump from a compaction.
+    /// That distinguishes a restore with a revision bump from a compaction.
     pub(crate) async fn check_not_bumped(&mut self, earlier: Checkpoint) -> Result<()> {
         /// kvtool puts a batch of writes in one entry, whereas an entry of etcd has one write.
         const KVTOOL_REVISIONS_PER_ENTRY: u64 = 1 << 16;

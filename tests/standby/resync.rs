@@ -192,6 +192,29 @@ async fn old_side_of_a_failover_becomes_the_standby_and_takes_over_again() {
     second.matches(&first).await;
 }
 
+/// The second side never sees the first one as its standby.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn side_that_was_promoted_earlier_does_not_fence_its_successor() {
+    let mut first = Node::start(Program::Kvtool, &[]).await;
+    let (mut second, relay) = Node::behind_relay(&first, &[]).await;
+    second.promote(&[]);
+    relay.delay.send_replace(None);
+    first.server.terminate();
+    first.flags = vec!["--follow".to_owned(), second.url()];
+    first.restart().await;
+    report(resync(&first, &["--yes"]).output().unwrap());
+    second.server.kill();
+    first.promote(&["--force"]);
+    // Without --follow, the first side cannot be the quicker one to fence.
+    first.server.terminate();
+    first.flags.clear();
+    first.restart().await;
+    relay.delay.send_replace(Some(Duration::ZERO));
+    second.restart().await;
+    assert!(second.server.wait_for_log("is left alone"));
+    put(&first.client, "a", 0).await.unwrap();
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn replaced_source_is_copied_only_on_command() {
     let (old, new) = (

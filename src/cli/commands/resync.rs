@@ -67,7 +67,7 @@ pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
     if !args.dry_run {
         if !args.yes {
             confirm(&format!("replace {}", both_sides(&report)), "yes", "yes")?;
-            // The login may have expired meanwhile.
+            // The login may have expired during the prompt.
             members = Members::find(&dialer, &args.client).await?;
         }
         let line = progress::status().with_message(format!("copying {} keys", report.keys));
