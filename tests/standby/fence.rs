@@ -148,7 +148,8 @@ async fn source_is_fenced_when_it_returns_after_a_forced_promotion() {
     assert!(forced["fence"].is_null() && forced["warnings"].to_string().contains("not fenced yet"));
     standby.server.kill();
     standby.restart().await;
-    assert_eq!(standby.status()["errors"].to_string(), "[]");
+    let is_healthy = async || standby.status()["errors"] == serde_json::json!([]);
+    eventually("a leader", is_healthy).await;
     source.restart().await;
     eventually("the fence", async || is_fenced(&source.client).await).await;
     eventually("its report", async || {
