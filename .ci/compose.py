@@ -232,8 +232,9 @@ def check_metrics(project: Project) -> None:
     panels = json.loads((monitoring / "dashboard.json").read_text())["panels"]
     queries = [target["expr"] for panel in panels for target in panel["targets"]]
     queries += re.findall(r"expr: (.*)", (monitoring / "alerts.yaml").read_text())
-    # Without selectors, ranges, groupings and function names, only metric names remain.
-    text = re.sub(r"\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(", " ", "\n".join(queries))
+    # Without selectors, ranges, groupings, operators and functions, only metric names remain.
+    syntax = r"\{.*?\}|\[.*?\]|\w+ (by|ignoring) \(.*?\)|\w+\("
+    text = re.sub(syntax, " ", "\n".join(queries))
     wanted = set(re.findall(r"\b[a-z_]\w*", text)) - {"up"}
     url = project.up()[0]
 
