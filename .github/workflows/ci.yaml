@@ -3,17 +3,16 @@ on:
   push:
     branches: [main]
   pull_request:
-  # New advisories appear without any change to the code.
+  # Fresh seeds and new advisories find faults without any change to the code.
   schedule:
-    - cron: "23 4 * * 1"
+    - cron: "23 4 * * *"
 permissions:
   contents: read
 
 jobs:
   checks:
-    if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 240
     container:
       image: rust:1.95-bookworm
       # Tests create namespaces and mounts, and keep their data in /dev/shm.
@@ -29,8 +28,11 @@ jobs:
           git config --global --add safe.directory "$PWD"
           rustup component add clippy rustfmt
           apt-get update
-          apt-get install --yes --no-install-recommends python3-venv systemd
+          apt-get install --yes --no-install-recommends python3-venv systemd \
+            default-jdk-headless maven npm
       - run: .ci/run
+      - if: github.event_name == 'schedule'
+        run: .ci/soak
 
   oldest-rust:
     if: github.event_name != 'schedule'

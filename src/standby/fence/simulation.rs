@@ -265,7 +265,8 @@ fn run(seed: u64, sabotage: Sabotage) -> Result<StandbyRecord, &'static str> {
 #[test]
 fn sides_are_never_both_writable_and_no_write_is_missing() {
     let number = |name| std::env::var(name).ok()?.parse::<u64>().ok();
-    let all = 0..number("KVTOOL_SIM_SEEDS").unwrap_or(SEEDS);
+    let first = number("KVTOOL_SIM_FIRST_SEED").unwrap_or(0);
+    let all = first..first + number("KVTOOL_SIM_SEEDS").unwrap_or(SEEDS);
     let seeds = number("KVTOOL_SIM_SEED").map_or(all, |seed| seed..seed + 1);
     let check = |seed| run(seed, Sabotage::None).unwrap_or_else(|it| panic!("seed {seed}: {it}"));
     let records = Vec::from_iter(seeds.map(check));

@@ -64,7 +64,10 @@ fn number(name: &str) -> Option<u64> {
 fn seeds(count: u64) -> std::ops::Range<u64> {
     match number("KVTOOL_SIM_SEED") {
         Some(seed) => seed..seed + 1,
-        None => 0..number("KVTOOL_SIM_SEEDS").unwrap_or(count),
+        None => {
+            let first = number("KVTOOL_SIM_FIRST_SEED").unwrap_or(0);
+            first..first + number("KVTOOL_SIM_SEEDS").unwrap_or(count)
+        }
     }
 }
 
