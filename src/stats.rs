@@ -1,4 +1,4 @@
-//! Counters and histograms for hot paths.
+//! Counters and histograms for hot paths, and a limit on repeated warnings.
 //!
 //! Recording a value is a relaxed atomic addition, with no lock, allocation or lookup.
 
@@ -18,6 +18,21 @@ thread_local! {
 /// Returns the index of the current thread's stripe.
 pub fn stripe() -> usize {
     STRIPE.with(|stripe| *stripe)
+}
+
+/// Lets a warning through at most once a minute.
+#[derive(Debug, Default)]
+pub(crate) struct Throttle(parking_lot::Mutex<Option<std::time::Instant>>);
+
+impl Throttle {
+    /// Returns whether the warning may be logged again, and if so records the time.
+    pub(crate) fn is_due(&self) -> bool {
+        let mut warned_at = self.0.lock();
+        warned_at.take_if(|at| at.elapsed() >= Duration::from_secs(60));
+        let is_due = warned_at.is_none();
+        warned_at.get_or_insert_with(std::time::Instant::now);
+        is_due
+    }
 }
 
 /// A striped, monotonic counter.

@@ -160,7 +160,7 @@ fn unusable_audit_log_and_memory_limit_stop_the_start() {
             &["--audit-log=/no/such/file"][..],
             "cannot open --audit-log /no/such/file",
         ),
-        (&["--max-memory=1024"], "must be 256MiB or more"),
+        (&["--max-memory=1024"], "must be 128MiB or more"),
         (
             &["--max-memory=1GiB", "--cache-bytes=2GiB"],
             "smaller than --max-memory",

@@ -19,6 +19,7 @@
 //! - `origin`: what the server knows about the client of a connection.
 //! - `clients`: the table of what each client has asked of the server.
 //! - `tls`: TLS configuration and certificate verification.
+//! - `dns`: reverse lookups and SRV records.
 //! - `limits`: the limits on connections and requests.
 //! - `peer_version`: the version that servers announce to each other.
 //! - `shutdown`: notifies the services that the server is shutting down.
@@ -28,6 +29,7 @@ mod clients;
 mod compat;
 pub mod control;
 pub mod dispatch;
+pub(crate) mod dns;
 pub mod etcd;
 pub mod forward;
 pub mod gateway;

@@ -11,6 +11,7 @@ use super::shard::ShardApi;
 use super::shard::beside::Beside;
 pub use super::shutdown::{SHUTDOWN_GRACE, Stopping};
 use super::tenant::{ConnectionLimiter, Tenancy};
+use super::transport::connection_limit::ConnectionLimit;
 use super::transport::listener::{Listener, connections};
 use super::transport::{ConnectionService, Transport};
 use super::version::EtcdVersion;
@@ -115,7 +116,11 @@ pub(crate) async fn run_with(
     let (stop, stopping) = Stopping::new();
     let version = metrics.version();
     let tenancy: Arc<dyn Tenancy> = Arc::new(tenancy);
-    let metrics = Arc::new(metrics.with_shard(shard.map(ShardApi::calls)));
+    let auxiliary = [&ports.watched, &ports.control, &ports.http];
+    let auxiliary = auxiliary.iter().filter(|listeners| !listeners.is_empty());
+    let (clients_max, auxiliary_max) = divide(limits.max_connections, auxiliary.count());
+    let metrics = metrics.with_shard(shard.map(ShardApi::calls));
+    let metrics = Arc::new(metrics.with_connections_max(clients_max));
     let operators = tenancy.of_operators();
     let is_shared = operators.is_some();
     let of_operators: Arc<dyn Tenancy> = match operators {
@@ -123,17 +128,11 @@ pub(crate) async fn run_with(
         None => tenancy.clone(),
     };
     let front = |tenancy, maker| Middleware::new(tenancy, metrics.calls.clone(), maker);
-    let auxiliary = [&ports.watched, &ports.control, &ports.http];
-    let auxiliary = auxiliary.iter().filter(|listeners| !listeners.is_empty());
-    let (clients_max, auxiliary_max) = divide(limits.max_connections, auxiliary.count());
-    let transport = |max_connections| {
-        let limits = Limits {
-            max_connections,
-            ..limits
-        };
-        Transport::within(&limits, &memory)
-    };
-    let (main, auxiliary) = (transport(clients_max), || transport(auxiliary_max));
+    let limit = |max| ConnectionLimit::new(max, &metrics.refused_connections);
+    let (main, auxiliary) = (limit(clients_max), || limit(auxiliary_max));
+    let of_http = auxiliary().borrowing_from(&main);
+    let with_transport = |limit| (limit, Transport::within(&limits, &memory));
+    let (main, auxiliary) = (with_transport(main), || with_transport(auxiliary()));
     let (shared_metrics, tenants) = (metrics.clone(), tenancy.clone());
     let watched: ServiceFactory = Box::new(move |instance| {
         let routes =
@@ -196,7 +195,13 @@ pub(crate) async fn run_with(
         Gateway::new(ports.web.clone(), rest, clients.clone(), max_request_bytes)
     };
     let http = Beside::new(with_gateway(http), shard);
-    let http = serve(http, ports.http, &tenancy, auxiliary(), &stopping);
+    let http = serve(
+        http,
+        ports.http,
+        &tenancy,
+        with_transport(of_http),
+        &stopping,
+    );
     let listeners = ports.clients;
     let clients = match is_http_apart {
         true => {
@@ -268,7 +273,8 @@ pub(crate) async fn serve_forked(listeners: Vec<Listener>, limits: &Limits) {
 /// auxiliary port. All ports share one budget because the store needs the remaining file
 /// descriptors.
 fn divide(connections_max: usize, auxiliary: usize) -> (usize, usize) {
-    let auxiliary_max = AUXILIARY_CONNECTIONS_MAX.min(connections_max / 4).max(1);
+    let auxiliary_max = (connections_max / 32).clamp(16, AUXILIARY_CONNECTIONS_MAX);
+    let auxiliary_max = auxiliary_max.min(connections_max / 4).max(1);
     let clients_max = connections_max.saturating_sub(auxiliary * auxiliary_max);
     (clients_max.max(1), auxiliary_max)
 }
@@ -278,13 +284,16 @@ fn serve<S: ConnectionService>(
     service: S,
     listeners: Vec<Listener>,
     tenancy: &Arc<dyn Tenancy>,
-    transport: Transport,
+    (limit, transport): (ConnectionLimit, Transport),
     stopping: &Stopping,
 ) -> impl Future<Output = ()> + use<S> {
-    let limits = transport.limits();
-    let mut shares = ConnectionLimiter::new(tenancy.clone(), limits.max_connections);
-    let connections = connections(listeners, limits.max_connections)
-        .filter_map(move |connection| ready(shares.admit(connection)));
+    let mut shares = ConnectionLimiter::new(tenancy.clone(), limit.max());
+    let refused = limit.refused().clone();
+    let connections = connections(listeners, limit).filter_map(move |connection| {
+        let admitted = shares.admit(connection);
+        refused.add(admitted.is_none().into());
+        ready(admitted)
+    });
     let stopping = stopping.clone();
     let stopped = async move { stopping.wait().await };
     transport.serve(service, connections, stopped)

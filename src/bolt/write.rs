@@ -109,6 +109,11 @@ impl<F: Write + Seek> Writer<F> {
         })
     }
 
+    /// Returns the file, which has received all full pages.
+    pub(crate) fn file_mut(&mut self) -> &mut F {
+        &mut self.file
+    }
+
     /// Finishes the current bucket and starts a new one.
     ///
     /// # Errors

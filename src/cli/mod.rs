@@ -164,6 +164,10 @@ fn runtime() -> Result<Runtime> {
     // mimalloc requests huge pages, which took 19 of an idle server's 34 MiB and made no
     // benchmark measurably faster (ADR 8). The error from a kernel without huge pages is harmless.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
+    // A restore or a migration often runs in the same small container as the server.
+    if let Some(limit_bytes) = crate::server::memory_limit::detect() {
+        crate::store::local::fit_memtables(limit_bytes);
+    }
     Runtime::new().context("cannot start the runtime")
 }
 

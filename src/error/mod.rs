@@ -296,12 +296,11 @@ pub enum Error {
     /// rewrites.
     #[error("too many alarms are raised: clear some of them first")]
     TooManyAlarms,
-    /// The limit on concurrent snapshots is reached. Each one needs a file as large as its
-    /// keyspace.
+    /// The limit on open snapshot files is reached. Each one is as large as its keyspace.
     #[error("too many snapshots are in progress: try again when one has finished")]
     TooManySnapshots,
-    /// The temporary file from which a snapshot is sent could not be written. Holds the reason.
-    #[error("the server cannot write the snapshot to a file; see its log")]
+    /// A snapshot could not be written to its file or its client. Holds the reason.
+    #[error("the server cannot write the snapshot: {0}")]
     SnapshotUnwritten(Arc<str>),
     /// The leader is making no progress deleting compacted revisions.
     #[error("physical compaction is stalled on the leader; see its log")]

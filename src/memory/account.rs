@@ -1,23 +1,23 @@
 //! The memory that the calls and watchers of one connection hold.
 
-use super::Memory;
+use super::{Memory, Share};
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
 /// The memory use of an idle connection.
 const CONNECTION_BYTES: usize = 32 << 10;
-/// What each connection may hold even if the server's share is used up. It fits three small calls,
-/// such as a probe, a stream of keep-alives and a write.
+/// What each connection may hold of each share even if that share is used up. It fits three small
+/// calls.
 const GUARANTEED_BYTES: usize = 64 << 10;
-/// A larger reservation cannot use the last eighth of the share.
+/// A larger reservation cannot use the last eighth of its share.
 const SMALL_BYTES: usize = 32 << 10;
 
-/// One connection's part of the share for calls.
+/// One connection's part of the shares for calls and for requests.
 #[derive(Debug)]
 pub(crate) struct Account {
     memory: Arc<Memory>,
-    held_bytes: AtomicUsize,
+    held_bytes: [AtomicUsize; Share::ALL.len()],
     bytes_max: usize,
 }
 
@@ -26,24 +26,26 @@ pub(crate) struct Account {
 pub(crate) enum Refusal {
     /// The limit of the connection.
     Connection,
-    /// The server's share for calls.
-    Server,
+    /// A share of the server.
+    Server(Share),
 }
 
 /// Bytes that an account holds until this value is dropped.
 #[derive(Debug)]
 pub(crate) struct Reserved {
     account: Arc<Account>,
+    share: Share,
     bytes: usize,
 }
 
 impl Account {
     /// Opens the account of a connection that may hold `bytes_max`.
     pub(crate) fn open(memory: &Arc<Memory>, bytes_max: usize) -> Arc<Self> {
-        memory.calls.0.fetch_add(CONNECTION_BYTES, Relaxed);
+        let calls = memory.tally(Share::Calls);
+        calls.fetch_add(CONNECTION_BYTES, Relaxed);
         Arc::new(Self {
             memory: memory.clone(),
-            held_bytes: AtomicUsize::new(0),
+            held_bytes: Default::default(),
             bytes_max,
         })
     }
@@ -54,50 +56,56 @@ impl Account {
     }
 
     /// Reserves `bytes`, which may be 0.
-    pub(crate) fn reserve(self: &Arc<Self>, bytes: usize) -> Result<Reserved, Refusal> {
-        self.take(bytes)?;
-        let account = self.clone();
-        Ok(Reserved { account, bytes })
+    pub(crate) fn reserve(
+        self: &Arc<Self>,
+        share: Share,
+        bytes: usize,
+    ) -> Result<Reserved, Refusal> {
+        self.take(share, bytes)?;
+        Ok(Reserved {
+            account: self.clone(),
+            share,
+            bytes,
+        })
     }
 
-    fn take(&self, bytes: usize) -> Result<(), Refusal> {
-        let Memory {
-            calls, share_bytes, ..
-        } = &*self.memory;
-        let held = self.held_bytes.fetch_add(bytes, Relaxed) + bytes;
+    fn take(&self, share: Share, bytes: usize) -> Result<(), Refusal> {
+        let held = self.held_bytes[share as usize].fetch_add(bytes, Relaxed) + bytes;
+        let held_in_all: usize = self.held_bytes.iter().map(|it| it.load(Relaxed)).sum();
         // One request may exceed the share, so that the share does not limit the size of a request.
-        let used = calls.0.fetch_add(bytes, Relaxed);
-        let limit = match bytes <= SMALL_BYTES {
-            true => *share_bytes,
-            false => share_bytes / 8 * 7,
+        let used = self.memory.tally(share).fetch_add(bytes, Relaxed);
+        let needed = match bytes <= SMALL_BYTES {
+            true => used,
+            false => used / 7 * 8,
         };
-        let refusal = if held > self.bytes_max {
+        let refusal = if held_in_all > self.bytes_max {
             Refusal::Connection
-        } else if held > GUARANTEED_BYTES && used >= limit {
-            Refusal::Server
+        } else if held > GUARANTEED_BYTES && !self.memory.fits(share, needed) {
+            Refusal::Server(share)
         } else {
             return Ok(());
         };
-        self.give_back(bytes);
+        self.give_back(share, bytes);
         Err(refusal)
     }
 
-    fn give_back(&self, bytes: usize) {
-        self.held_bytes.fetch_sub(bytes, Relaxed);
-        self.memory.calls.0.fetch_sub(bytes, Relaxed);
+    fn give_back(&self, share: Share, bytes: usize) {
+        self.held_bytes[share as usize].fetch_sub(bytes, Relaxed);
+        self.memory.tally(share).fetch_sub(bytes, Relaxed);
     }
 }
 
 impl Drop for Account {
     fn drop(&mut self) {
-        self.memory.calls.0.fetch_sub(CONNECTION_BYTES, Relaxed);
+        let calls = self.memory.tally(Share::Calls);
+        calls.fetch_sub(CONNECTION_BYTES, Relaxed);
     }
 }
 
 impl Reserved {
     /// Reserves `bytes` more.
     pub(crate) fn grow(&mut self, bytes: usize) -> Result<(), Refusal> {
-        self.account.take(bytes)?;
+        self.account.take(self.share, bytes)?;
         self.bytes += bytes;
         Ok(())
     }
@@ -105,6 +113,6 @@ impl Reserved {
 
 impl Drop for Reserved {
     fn drop(&mut self) {
-        self.account.give_back(self.bytes);
+        self.account.give_back(self.share, self.bytes);
     }
 }

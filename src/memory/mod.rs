@@ -1,14 +1,16 @@
 //! Limits the memory that a server spends on its clients (ADR 59).
 //!
-//! That memory has three equal shares, so that one kind of load cannot block the others.
+//! That memory is a pool with four shares. A share may take whatever the others leave, and always an
+//! eighth of the pool, so that one kind of load cannot block the others.
 //!
 //! | Share | Holds | When it is used up |
 //! |---|---|---|
-//! | Calls | Connections, open calls, their requests, and watchers | New ones are rejected, large ones first |
+//! | Calls | Connections, streams that stay open, and watchers | New ones are rejected |
+//! | Requests | Other calls and their messages | New ones are rejected, large ones first |
 //! | Queues | Events and responses that wait for their clients | Streams pause, and large responses are rejected |
 //! | Reads | The results of large reads, until they have been sent | Reads wait, and are then rejected |
 //!
-//! - `account`: the part of the share for calls that one connection holds.
+//! - `account`: the part of the shares for calls and requests that one connection holds.
 //! - `reservation`: the part of the share for reads that one read holds.
 
 mod account;
@@ -18,34 +20,51 @@ pub(crate) use account::{Account, Refusal, Reserved};
 pub(crate) use reservation::{ReadSlots, Reservation};
 
 use crate::error::Error;
-use crate::stats::Counter;
-use parking_lot::Mutex;
+use crate::stats::{Counter, Throttle};
 use reservation::Reads;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::{Duration, Instant};
 
-/// The size of a share without a limit. It is far above any machine's memory.
+/// The size of a pool without a limit. It is far above any machine's memory.
 const UNLIMITED_BYTES: usize = usize::MAX >> 8;
-/// The shortest time between two warnings of one kind.
-const WARNING_INTERVAL: Duration = Duration::from_secs(60);
+
+/// A kind of load.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Share {
+    Calls,
+    Requests,
+    Queues,
+    Reads,
+}
+
+impl Share {
+    pub(crate) const ALL: [Self; 4] = [Self::Calls, Self::Requests, Self::Queues, Self::Reads];
+
+    /// Returns the name in metrics and logs.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Calls => "calls",
+            Self::Requests => "requests",
+            Self::Queues => "queues",
+            Self::Reads => "reads",
+        }
+    }
+}
 
 /// The memory that one server may spend on its clients.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Memory {
-    /// The size of each share.
-    share_bytes: usize,
-    calls: Tally,
-    queues: Tally,
+    pool_bytes: AtomicUsize,
+    used: [Tally; Share::ALL.len()],
     reads: Reads,
     /// The number of requests that were rejected for lack of memory.
     pub(crate) rejected: Counter,
     /// The number of responses that were aborted because their clients had stopped reading.
     pub(crate) aborted: Counter,
-    /// When a rejection and when an abort was last logged.
-    warned_at: [Mutex<Option<Instant>>; 2],
+    rejection_warning: Throttle,
+    abort_warning: Throttle,
 }
 
 /// A number of bytes in use, on a cache line of its own.
@@ -54,18 +73,11 @@ pub(crate) struct Memory {
 struct Tally(AtomicUsize);
 
 impl Memory {
-    /// Divides `bytes` into the three shares.
+    /// Creates a pool of `bytes`.
     pub(crate) fn new(bytes: usize) -> Arc<Self> {
-        let share_bytes = (bytes / 3).min(UNLIMITED_BYTES);
-        Arc::new(Self {
-            share_bytes,
-            calls: Tally::default(),
-            queues: Tally::default(),
-            reads: Reads::new(share_bytes),
-            rejected: Counter::default(),
-            aborted: Counter::default(),
-            warned_at: Default::default(),
-        })
+        let memory = Self::default();
+        memory.resize(bytes);
+        Arc::new(memory)
     }
 
     /// Returns a memory that never runs out.
@@ -73,35 +85,59 @@ impl Memory {
         Self::new(usize::MAX)
     }
 
-    /// Returns the size of each share.
-    pub(crate) fn share_bytes(&self) -> usize {
-        self.share_bytes
+    /// Changes the size of the pool. Clients keep what they already hold.
+    pub(crate) fn resize(&self, bytes: usize) {
+        self.pool_bytes.store(bytes.min(UNLIMITED_BYTES), Relaxed);
     }
 
-    /// Returns the name of each share and its bytes in use.
-    pub(crate) fn usage(&self) -> [(&'static str, usize); 3] {
-        [
-            ("calls", self.calls.0.load(Relaxed)),
-            ("queues", self.queues.0.load(Relaxed)),
-            ("reads", self.reads.used_bytes()),
-        ]
+    /// Returns the size of the pool, which is also the most that one share can take.
+    pub(crate) fn pool_bytes(&self) -> usize {
+        self.pool_bytes.load(Relaxed)
     }
 
-    /// Returns whether half of the share for queues is in use. Only fast readers then keep their
-    /// full queues.
+    /// Returns the bytes that a share holds.
+    pub(crate) fn used_bytes(&self, share: Share) -> usize {
+        self.tally(share).load(Relaxed)
+    }
+
+    fn tally(&self, share: Share) -> &AtomicUsize {
+        &self.used[share as usize].0
+    }
+
+    /// Returns what a share may hold however much the others do.
+    fn guaranteed_bytes(&self) -> usize {
+        self.pool_bytes() / 8
+    }
+
+    /// Returns what a share may hold at present.
+    fn limit_bytes(&self, share: Share) -> usize {
+        let others = Share::ALL.into_iter().filter(|it| *it != share);
+        let taken = others.map(|it| self.used_bytes(it)).sum();
+        let left = self.pool_bytes().saturating_sub(taken);
+        left.max(self.guaranteed_bytes())
+    }
+
+    /// Returns whether a share may hold `bytes`. Usually that reads no other share's cache line.
+    fn fits(&self, share: Share, bytes: usize) -> bool {
+        bytes < self.guaranteed_bytes() || bytes < self.limit_bytes(share)
+    }
+
+    /// Returns whether the queues hold half of what they may. Only fast readers then keep their full
+    /// queues.
     pub(crate) fn is_tight(&self) -> bool {
-        self.queues.0.load(Relaxed) >= self.share_bytes / 2
+        !self.fits(Share::Queues, 2 * self.used_bytes(Share::Queues))
     }
 
-    /// Returns whether another large event or response may be queued.
-    pub(crate) fn can_queue(&self) -> bool {
-        self.queues.0.load(Relaxed) < self.share_bytes
+    /// Returns whether `bytes` more may be queued. With 0, it returns whether any room is left.
+    pub(crate) fn can_queue(&self, bytes: usize) -> bool {
+        self.fits(Share::Queues, self.used_bytes(Share::Queues) + bytes)
     }
 
     /// Returns whether events may be queued for a client that reads them quickly. Such clients can
-    /// exceed the share by a quarter, so that slow ones cannot hold them up.
+    /// exceed the share by an eighth of the pool, so that slow ones cannot hold them up.
     pub(crate) fn has_reserve(&self) -> bool {
-        self.queues.0.load(Relaxed) < self.share_bytes + self.share_bytes / 4
+        let used = self.used_bytes(Share::Queues);
+        self.fits(Share::Queues, used.saturating_sub(self.guaranteed_bytes()))
     }
 
     /// Returns whether other clients would gain from the memory that a stalled response holds.
@@ -119,13 +155,13 @@ impl Memory {
         queued
     }
 
-    /// Counts a request that is rejected because the share `name` is used up, and returns its error.
-    pub(crate) fn reject(&self, name: &'static str) -> Error {
+    /// Counts a request that is rejected because `share` is used up, and returns its error.
+    pub(crate) fn reject(&self, share: Share) -> Error {
         self.rejected.add(1);
-        if is_due(&self.warned_at[0]) {
+        if self.rejection_warning.is_due() {
             tracing::warn!(
-                share = name,
-                limit = self.share_bytes,
+                share = share.name(),
+                limit = self.limit_bytes(share),
                 "rejecting requests because the server is at its memory limit; `kvtool top` \
                  shows the busiest clients, and --max-memory sets the limit"
             );
@@ -136,7 +172,7 @@ impl Memory {
     /// Counts a response to `client` that is aborted because the client does not read it.
     pub(crate) fn record_abort(&self, client: Option<SocketAddr>) {
         self.aborted.add(1);
-        if is_due(&self.warned_at[1]) {
+        if self.abort_warning.is_due() {
             tracing::warn!(
                 remote = client.map(|client| client.to_string()),
                 "aborting responses that a client has stopped reading, because other clients \
@@ -144,15 +180,6 @@ impl Memory {
             );
         }
     }
-}
-
-/// Returns whether a warning may be logged again, and if so records the time.
-fn is_due(warned_at: &Mutex<Option<Instant>>) -> bool {
-    let mut warned_at = warned_at.lock();
-    warned_at.take_if(|at| at.elapsed() >= WARNING_INTERVAL);
-    let is_due = warned_at.is_none();
-    warned_at.get_or_insert_with(Instant::now);
-    is_due
 }
 
 /// Bytes that count against the share for queues until this value is dropped.
@@ -174,7 +201,7 @@ impl Queued {
         if before != bytes {
             // The addition wraps, so it also subtracts.
             let change = bytes.wrapping_sub(before);
-            self.memory.queues.0.fetch_add(change, Relaxed);
+            self.memory.tally(Share::Queues).fetch_add(change, Relaxed);
         }
     }
 }

@@ -4,71 +4,85 @@
 //! read drops what it has, waits for a larger reservation and starts again. No read waits while it
 //! holds memory, so reads cannot block each other.
 
-use super::Memory;
+use super::{Memory, Share};
 use crate::error::{Error, Result};
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Mutex, Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 
 /// A read of up to this size reserves nothing, and so never waits for other reads.
 const SMALL_BYTES: usize = 128 << 10;
-/// The number of bytes that one permit stands for.
+/// A read reserves memory in multiples of this size.
 const UNIT_BYTES: usize = 16 << 10;
 /// How long a read waits for memory in all. Responses that nobody reads are aborted sooner.
 const WAIT_MAX: Duration = Duration::from_secs(20);
+/// How often the first read in line checks whether another share has left it memory.
+const RECHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// The number of large reads of one connection that may hold memory or wait for it.
 const SLOTS: usize = 8;
 /// The number of store pages that long reads may request at once. A page is in memory before its
 /// size is known.
 const PAGES_MAX: usize = 32;
 
-/// A server's share for reads.
+/// The reads of a server that wait for memory.
 #[derive(Debug)]
 pub(super) struct Reads {
-    units: Arc<Semaphore>,
-    units_max: usize,
-    pages: Arc<Semaphore>,
+    /// The first read in line holds this lock, which is granted in order of arrival.
+    line: Mutex<()>,
     waiters: AtomicUsize,
+    /// Is notified when a read gives up memory.
+    freed: Notify,
+    pages: Arc<Semaphore>,
+}
+
+impl Default for Reads {
+    fn default() -> Self {
+        Self {
+            line: Mutex::default(),
+            waiters: AtomicUsize::new(0),
+            freed: Notify::new(),
+            pages: Arc::new(Semaphore::new(PAGES_MAX)),
+        }
+    }
 }
 
 impl Reads {
-    pub(super) fn new(bytes: usize) -> Self {
-        let units_max = (bytes / UNIT_BYTES).min(u32::MAX as usize >> 4);
-        Self {
-            units: Arc::new(Semaphore::new(units_max)),
-            units_max,
-            pages: Arc::new(Semaphore::new(PAGES_MAX)),
-            waiters: AtomicUsize::new(0),
-        }
-    }
-
-    pub(super) fn used_bytes(&self) -> usize {
-        (self.units_max - self.units.available_permits()) * UNIT_BYTES
-    }
-
     pub(super) fn has_waiters(&self) -> bool {
         self.waiters.load(Relaxed) > 0
     }
+}
 
-    fn units_of(&self, bytes: usize) -> usize {
-        bytes.div_ceil(UNIT_BYTES).min(self.units_max)
+impl Memory {
+    /// Takes `bytes` for a read if they are free.
+    fn try_take_for_read(&self, bytes: usize) -> bool {
+        let limit = self.limit_bytes(Share::Reads);
+        let take = |used: usize| Some(used + bytes).filter(|it| *it <= limit);
+        let tally = self.tally(Share::Reads);
+        tally.fetch_update(Relaxed, Relaxed, take).is_ok()
     }
 
-    /// Waits for `units` in order of arrival, but no longer than `limit`.
-    async fn acquire(&self, units: usize, limit: Duration) -> Option<OwnedSemaphorePermit> {
+    /// Waits in line for `wanted` bytes. If the share cannot hold as many even without other reads,
+    /// it settles for all of the share, but for no less than `needed`. Returns the bytes taken.
+    async fn take_for_read(&self, needed: usize, wanted: usize) -> usize {
         struct Waiter<'a>(&'a AtomicUsize);
         impl Drop for Waiter<'_> {
             fn drop(&mut self) {
                 self.0.fetch_sub(1, Relaxed);
             }
         }
-        self.waiters.fetch_add(1, Relaxed);
-        let _waiter = Waiter(&self.waiters);
-        let acquiring = self.units.clone().acquire_many_owned(units as u32);
-        timeout(limit, acquiring).await.ok()?.ok()
+        self.reads.waiters.fetch_add(1, Relaxed);
+        let _waiter = Waiter(&self.reads.waiters);
+        let _first = self.reads.line.lock().await;
+        loop {
+            let bytes = wanted.min(self.limit_bytes(Share::Reads)).max(needed);
+            if self.try_take_for_read(bytes) {
+                return bytes;
+            }
+            let _ = timeout(RECHECK_INTERVAL, self.reads.freed.notified()).await;
+        }
     }
 }
 
@@ -90,7 +104,7 @@ pub(crate) struct Reservation {
     memory: Option<Arc<Memory>>,
     slots: Option<ReadSlots>,
     slot: Option<OwnedSemaphorePermit>,
-    units: Option<OwnedSemaphorePermit>,
+    held_bytes: usize,
     own_bytes: usize,
     own_bytes_max: usize,
     /// The bytes that the read shares with the cache.
@@ -102,11 +116,9 @@ pub(crate) struct Reservation {
 impl Reservation {
     /// Creates an empty reservation for a read on the connection that has `slots`.
     pub(crate) fn new(memory: &Arc<Memory>, slots: Option<ReadSlots>) -> Self {
-        Self {
-            memory: Some(memory.clone()),
-            slots,
-            ..Self::up_to(memory.share_bytes)
-        }
+        let mut reservation = Self::up_to(memory.pool_bytes());
+        (reservation.memory, reservation.slots) = (Some(memory.clone()), slots);
+        reservation
     }
 
     /// Creates a reservation for a read that must not wait. It takes nothing from the share.
@@ -115,7 +127,7 @@ impl Reservation {
             memory: None,
             slots: None,
             slot: None,
-            units: None,
+            held_bytes: 0,
             own_bytes: 0,
             own_bytes_max,
             cached_bytes: 0,
@@ -139,7 +151,7 @@ impl Reservation {
     }
 
     /// Like [`add`](Self::add), for `bytes` in the cache. Such bytes take further memory only if
-    /// they leave the cache during the read, so they count as at most a quarter of the share.
+    /// they leave the cache during the read, so they count as at most a twelfth of the pool.
     pub(crate) fn add_cached(&mut self, bytes: usize) -> Result<()> {
         self.cached_bytes = self.cached_bytes.saturating_add(bytes);
         self.add(0)
@@ -151,14 +163,19 @@ impl Reservation {
     }
 
     fn needed_bytes(&self) -> usize {
-        self.own_bytes + self.cached_bytes.min(self.own_bytes_max / 4)
+        self.own_bytes + self.cached_bytes.min(self.own_bytes_max / 12)
     }
 
-    fn held_units(&self) -> usize {
-        self.units.as_ref().map_or(0, |units| units.num_permits())
+    /// Gives up all memory beyond `bytes`.
+    fn shrink_to(&mut self, bytes: usize) {
+        let surplus = self.held_bytes.saturating_sub(bytes);
+        if let Some(memory) = self.memory.as_ref().filter(|_| surplus > 0) {
+            self.held_bytes = bytes;
+            memory.tally(Share::Reads).fetch_sub(surplus, Relaxed);
+            memory.reads.freed.notify_one();
+        }
     }
 
-    /// Takes the slot and the memory that the read lacks, if no other read is waiting for them.
     fn try_cover(&mut self) -> Option<()> {
         let Some(memory) = self.memory.as_ref().filter(|_| self.is_large()) else {
             return Some(());
@@ -166,13 +183,11 @@ impl Reservation {
         if let (Some(slots), None) = (&self.slots, &self.slot) {
             self.slot = Some(slots.0.clone().try_acquire_owned().ok()?);
         }
-        let needed = memory.reads.units_of(self.needed_bytes());
-        let lacking = needed.saturating_sub(self.held_units()) as u32;
-        let units = memory.reads.units.clone();
-        let more = units.try_acquire_many_owned(lacking).ok()?;
-        match &mut self.units {
-            Some(units) => units.merge(more),
-            None => self.units = Some(more),
+        let lacking = self.needed_bytes().saturating_sub(self.held_bytes);
+        if lacking > 0 {
+            let more = lacking.next_multiple_of(UNIT_BYTES);
+            (!memory.reads.has_waiters() && memory.try_take_for_read(more)).then_some(())?;
+            self.held_bytes += more;
         }
         Some(())
     }
@@ -189,38 +204,43 @@ impl Reservation {
     ///
     /// Returns `MemoryLimit` if the wait takes too long.
     pub(crate) async fn wait(&mut self) -> Result<()> {
-        let bytes = self.needed_bytes().saturating_mul(2);
+        let bytes = self.needed_bytes();
         self.restart();
-        self.wait_for(bytes).await
+        self.wait_within(bytes, bytes.saturating_mul(2)).await
     }
 
     /// Like [`wait`](Self::wait), for a read that knows its size in advance.
     pub(crate) async fn wait_for(&mut self, bytes: usize) -> Result<()> {
-        self.units = None;
+        self.wait_within(0, bytes).await
+    }
+
+    async fn wait_within(&mut self, needed: usize, wanted: usize) -> Result<()> {
+        self.shrink_to(0);
         let memory = self.memory.as_ref().ok_or(Error::MemoryLimit)?;
         if let (Some(slots), None) = (&self.slots, &self.slot) {
             self.slot = slots.0.clone().acquire_owned().await.ok();
         }
         let (started, limit) = (Instant::now(), WAIT_MAX.saturating_sub(self.waited));
-        let units = memory
-            .reads
-            .acquire(memory.reads.units_of(bytes), limit)
-            .await;
+        let taken = timeout(limit, memory.take_for_read(needed, wanted)).await;
         self.waited += started.elapsed();
-        self.units = Some(units.ok_or_else(|| memory.reject("reads"))?);
+        self.held_bytes = taken.map_err(|_| memory.reject(Share::Reads))?;
         Ok(())
     }
 
     /// Gives up the memory that the finished read does not need.
     pub(crate) fn trim(&mut self) {
-        let needed = self.needed_bytes().div_ceil(UNIT_BYTES);
-        let surplus = self.held_units().saturating_sub(needed);
-        drop(self.units.as_mut().and_then(|units| units.split(surplus)));
+        self.shrink_to(self.needed_bytes());
     }
 
     /// Waits until the read may request a page from the store.
     pub(crate) async fn page_permit(&self) -> Option<OwnedSemaphorePermit> {
         let pages = self.memory.as_ref()?.reads.pages.clone();
         pages.acquire_owned().await.ok()
+    }
+}
+
+impl Drop for Reservation {
+    fn drop(&mut self) {
+        self.shrink_to(0);
     }
 }

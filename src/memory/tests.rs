@@ -1,16 +1,17 @@
 use super::*;
 use futures_util::poll;
 use std::pin::pin;
+use std::time::Duration;
 
 const MIB: usize = 1 << 20;
-const SHARE: usize = 16 * MIB;
+const POOL: usize = 16 * MIB;
 
 fn memory() -> Arc<Memory> {
-    Memory::new(3 * SHARE)
+    Memory::new(POOL)
 }
 
 fn is_unused(memory: &Memory) -> bool {
-    memory.usage().iter().all(|(_, bytes)| *bytes == 0)
+    Share::ALL.iter().all(|it| memory.used_bytes(*it) == 0)
 }
 
 #[test]
@@ -20,13 +21,23 @@ fn large_requests_are_rejected_first_and_every_connection_keeps_a_minimum() {
         Account::open(&memory, 99 * MIB),
         Account::open(&memory, MIB),
     );
-    assert_eq!(other.reserve(2 * MIB).err(), Some(Refusal::Connection));
-    let take = |bytes| Vec::from_iter(std::iter::from_fn(|| busy.reserve(bytes).ok()));
+    assert_eq!(
+        other.reserve(Share::Requests, 2 * MIB).err(),
+        Some(Refusal::Connection)
+    );
+    let take = |bytes| {
+        Vec::from_iter(std::iter::from_fn(|| {
+            busy.reserve(Share::Requests, bytes).ok()
+        }))
+    };
     let (large, small) = (take(MIB), take(16 << 10));
     assert_eq!(large.len(), 14);
     assert!((120..=128).contains(&small.len()), "{}", small.len());
-    assert_eq!(other.reserve(MIB).err(), Some(Refusal::Server));
-    drop(other.reserve(16 << 10).unwrap());
+    assert_eq!(
+        other.reserve(Share::Requests, MIB).err(),
+        Some(Refusal::Server(Share::Requests))
+    );
+    drop(other.reserve(Share::Requests, 16 << 10).unwrap());
     drop((large, small));
     drop((busy, other));
     assert!(is_unused(&memory));
@@ -36,7 +47,7 @@ fn large_requests_are_rejected_first_and_every_connection_keeps_a_minimum() {
 async fn large_read_waits_and_is_then_rejected_but_a_small_one_proceeds() {
     let memory = memory();
     let [mut first, mut second, mut small] = [(); 3].map(|()| Reservation::new(&memory, None));
-    first.add(SHARE - MIB).unwrap();
+    first.add(POOL - MIB).unwrap();
     assert_eq!(second.add(2 * MIB), Err(Error::MemoryLimit));
     {
         let mut waiting = pin!(second.wait());
@@ -50,16 +61,16 @@ async fn large_read_waits_and_is_then_rejected_but_a_small_one_proceeds() {
     second.wait().await.unwrap();
     second.add(3 * MIB).unwrap();
     second.trim();
-    assert_eq!(memory.usage()[2], ("reads", 3 * MIB));
-    assert_eq!(second.add(SHARE), Err(Error::ReadTooLarge { max: SHARE }));
+    assert_eq!(memory.used_bytes(Share::Reads), 3 * MIB);
+    assert_eq!(second.add(POOL), Err(Error::ReadTooLarge { max: POOL }));
 }
 
 #[test]
 fn cached_range_of_any_size_fits() {
     let memory = memory();
     let mut read = Reservation::new(&memory, None);
-    read.add_cached(100 * SHARE).unwrap();
-    assert_eq!(memory.usage()[2], ("reads", SHARE / 4));
+    read.add_cached(100 * POOL).unwrap();
+    assert!(memory.used_bytes(Share::Reads) < POOL / 10);
 }
 
 #[test]
@@ -78,7 +89,7 @@ fn one_connection_leaves_memory_for_the_reads_of_others() {
 
 #[tokio::test(start_paused = true)]
 async fn all_waits_of_a_read_share_one_time_limit() {
-    let memory = Memory::new(3 << 20);
+    let memory = Memory::new(MIB);
     let mut read = Reservation::new(&memory, None);
     for expected in [Ok(()), Err(Error::MemoryLimit)] {
         read.trim();
@@ -90,4 +101,37 @@ async fn all_waits_of_a_read_share_one_time_limit() {
         };
         assert_eq!(tokio::join!(read.wait_for(1 << 20), release).0, expected);
     }
+}
+
+#[test]
+fn idle_streams_take_the_free_memory_but_leave_some_for_requests() {
+    let memory = memory();
+    let client = Account::open(&memory, usize::MAX);
+    let take = |share| Vec::from_iter(std::iter::from_fn(|| client.reserve(share, 16 << 10).ok()));
+    let streams = take(Share::Calls);
+    assert_eq!(memory.used_bytes(Share::Calls), POOL);
+    drop(client.reserve(Share::Requests, 2 * MIB).unwrap());
+    assert_eq!(take(Share::Requests).len() * (16 << 10), POOL / 8);
+    assert!(memory.can_queue(MIB) && !memory.can_queue(POOL / 8));
+    drop(streams);
+    assert!(memory.can_queue(POOL - MIB));
+}
+
+#[tokio::test(start_paused = true)]
+async fn read_gets_the_memory_that_another_share_or_a_raised_limit_frees() {
+    let memory = memory();
+    let mut read = Reservation::new(&memory, None);
+    let mut queued = memory.queue(POOL);
+    assert_eq!(read.add(POOL / 2), Err(Error::MemoryLimit));
+    {
+        let mut waiting = pin!(read.wait());
+        assert!(poll!(&mut waiting).is_pending());
+        queued.resize(POOL / 4);
+        waiting.await.unwrap();
+    }
+    assert_eq!(memory.used_bytes(Share::Reads), POOL / 4 * 3);
+    assert_eq!(read.add(POOL), Err(Error::MemoryLimit));
+    memory.resize(2 * POOL);
+    read.wait().await.unwrap();
+    read.add(POOL).unwrap();
 }

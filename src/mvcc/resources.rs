@@ -1,5 +1,6 @@
 //! What all instances of a server share.
 
+use super::cache::Caches;
 use super::offload::Threads;
 use crate::line_queue::LineQueue;
 use crate::memory::Memory;
@@ -10,6 +11,8 @@ use std::sync::Arc;
 pub(crate) struct Resources {
     /// The memory for clients.
     pub(crate) memory: Arc<Memory>,
+    /// The key caches of the instances.
+    pub(crate) caches: Arc<Caches>,
     /// The threads for lists, hashes, snapshots and catch-up reads. They have a lower priority.
     pub(crate) long: Threads,
     /// The threads for short reads that may wait for a local disk, and for background jobs that must
@@ -23,6 +26,7 @@ impl Default for Resources {
     fn default() -> Self {
         Self {
             memory: Memory::unlimited(),
+            caches: Arc::default(),
             long: Threads::default(),
             disk: Threads::default(),
             audit_log: None,

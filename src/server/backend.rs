@@ -1,6 +1,6 @@
 //! Opens the store of a server, and the connections to its peers.
 
-use super::discovery::Registry;
+use super::discovery::Discovery;
 use super::listeners::advertised;
 use super::settings::{Backend, ClusterConfig, Settings};
 use super::systemd::extend_start;
@@ -27,7 +27,7 @@ use std::sync::Arc;
 pub(super) struct Opener<'a> {
     pub settings: &'a Settings,
     /// Where a new member discovers the other initial members.
-    pub registry: Option<&'a Registry>,
+    pub discovery: Option<&'a Discovery>,
     /// The directory of a Raft member that keeps its data in memory.
     pub memory: Option<&'a memory_group::Directory>,
     /// Whether a Raft member repairs its corrupt state.
@@ -95,9 +95,9 @@ impl Opener<'_> {
         if self.memory.is_some() {
             return memory_group::open(path, name, cluster, dialer, peers, blocks).await;
         }
-        let cluster = match (restore_id(&path)?, self.registry) {
+        let cluster = match (restore_id(&path)?, self.discovery) {
             (Some(id), _) => &member::restored(&path, name, cluster, id, &dialer).await?,
-            (None, Some(registry)) => &registry.complete(&path, name, cluster).await?,
+            (None, Some(discovery)) => &discovery.complete(&path, name, cluster).await?,
             (None, None) => cluster,
         };
         member::open(path, name, cluster, dialer, peers, blocks, self.may_repair).await

@@ -4,6 +4,7 @@
 //! The operator writes the expected cluster size. Each member registers its name and peer URLs, and
 //! waits until that many have registered. The first to register bootstrap the cluster.
 
+use super::dns_discovery::Domain;
 use super::listeners::texts;
 use super::settings::ClusterConfig;
 use crate::client::endpoint::ClientArgs;
@@ -24,6 +25,40 @@ const ROOT: &str = "/_etcd/registry";
 /// How many times the retry delay doubles, starting from one second, as in etcd.
 const DOUBLINGS_MAX: u32 = 8;
 
+/// Where a new member finds the other initial members.
+#[derive(Debug)]
+pub(crate) enum Discovery {
+    Registry(Box<Registry>),
+    Dns(Domain),
+}
+
+impl Discovery {
+    /// Returns the cluster configuration with the initial members.
+    pub(super) async fn complete(
+        &self,
+        path: &Path,
+        name: &str,
+        config: &ClusterConfig,
+    ) -> Result<ClusterConfig> {
+        // An existing member skips discovery, because the records may no longer exist.
+        if Raft::is_member(path) {
+            tracing::warn!("skipping discovery: the data directory already belongs to a member");
+            return Ok(ClusterConfig {
+                joins: true,
+                ..config.clone()
+            });
+        }
+        if config.listen.is_empty() {
+            let problem = "discovery requires a peer listener: add --listen-peer-urls";
+            return Err(UsageError::new(problem).into());
+        }
+        match self {
+            Self::Registry(registry) => registry.complete(name, config).await,
+            Self::Dns(domain) => domain.complete(name, config).await,
+        }
+    }
+}
+
 /// A discovery registry.
 #[derive(Debug)]
 pub(crate) struct Registry {
@@ -35,27 +70,10 @@ pub(crate) struct Registry {
 
 impl Registry {
     /// Waits for the initial members to register, and returns the cluster configuration with them.
-    pub(super) async fn complete(
-        &self,
-        path: &Path,
-        name: &str,
-        config: &ClusterConfig,
-    ) -> Result<ClusterConfig> {
-        // An existing member skips discovery, because the registry may no longer exist.
-        if Raft::is_member(path) {
-            tracing::warn!("skipping discovery: the data directory already belongs to a member");
-            return Ok(ClusterConfig {
-                joins: true,
-                ..config.clone()
-            });
-        }
+    async fn complete(&self, name: &str, config: &ClusterConfig) -> Result<ClusterConfig> {
         if config.joins {
             let problem = "discovery only bootstraps new clusters: to join an existing one, list its \
                  members with --initial-cluster and remove --discovery-endpoints";
-            return Err(UsageError::new(problem).into());
-        }
-        if config.listen.is_empty() {
-            let problem = "discovery requires a peer listener: add --listen-peer-urls";
             return Err(UsageError::new(problem).into());
         }
         let urls = texts(&config.advertised);

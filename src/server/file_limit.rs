@@ -2,12 +2,12 @@
 
 use super::settings::{Backend, Settings};
 use crate::api::raft::PEER_CONNECTIONS_MAX;
-use crate::store::local::OPEN_FILES_MAX;
+use crate::store::local::Descriptors;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// File descriptors reserved for internal use, as in etcd, in addition to those for store tables
-/// and peers.
-pub(crate) const RESERVED_DESCRIPTORS: usize = 150;
+/// The most file descriptors that are reserved for general use, as in etcd. The store and the peers
+/// have further ones.
+const RESERVED_DESCRIPTORS: usize = 150;
 
 /// Raises the open file limit to the hard limit and returns it. `None` means unlimited.
 pub(crate) fn raise_file_limit() -> Option<u64> {
@@ -25,24 +25,26 @@ pub(crate) fn raise_file_limit() -> Option<u64> {
 /// Raises the open file limit and returns the maximum number of client connections.
 pub(crate) fn raise_connection_limit(settings: &Settings) -> usize {
     let current = raise_file_limit();
-    let tables = match settings.home {
-        Backend::Raft(_) | Backend::Local(_) => OPEN_FILES_MAX,
-        Backend::Memory if settings.group.is_some() => OPEN_FILES_MAX,
-        Backend::Fdb(_) | Backend::Memory => 0,
-    };
+    let has_store = settings.group.is_some() || !matches!(settings.home, Backend::Memory);
     let members = match &settings.group {
         Some(cluster) if !cluster.listen.is_empty() => PEER_CONNECTIONS_MAX,
         _ => 0,
     };
     let files = current.and_then(|files| usize::try_from(files).ok());
-    files.map_or(usize::MAX, |files| left_for_clients(files, tables, members))
+    files.map_or(usize::MAX, |files| {
+        left_for_clients(files, has_store, members)
+    })
 }
 
-/// Returns how many descriptors remain for clients after reserving some for store tables and peers.
-pub(crate) fn left_for_clients(files: usize, tables: usize, members: usize) -> usize {
-    let left = files.saturating_sub(RESERVED_DESCRIPTORS + tables.min(files / 4));
-    // With a low limit, clients still get half, because peers rarely use their whole share.
-    (left - members.min(left / 2)).max(1)
+/// Returns how many descriptors remain for clients after reserving some for a store's tables or
+/// connections, and for up to `peers` connections to other servers. The reserves shrink with the
+/// limit, so that 1,024 files serve about as many clients as in etcd.
+pub(crate) fn left_for_clients(files: usize, has_store: bool, peers: usize) -> usize {
+    let general = (files / 16).clamp(48, RESERVED_DESCRIPTORS);
+    let Descriptors { cached, rewritten } = Descriptors::within(files);
+    let store = usize::from(has_store) * (cached + rewritten);
+    let peers = peers.min((files.saturating_sub(768) / 8).max(32));
+    files.saturating_sub(general + store + peers).max(1)
 }
 
 #[cfg(test)]
@@ -51,13 +53,10 @@ mod tests {
 
     /// A store fails if it runs out of file descriptors.
     #[test]
-    fn clients_leave_descriptors_for_tables_and_members() {
-        let left = |files| left_for_clients(files, OPEN_FILES_MAX, PEER_CONNECTIONS_MAX);
-        let kept = RESERVED_DESCRIPTORS + OPEN_FILES_MAX + PEER_CONNECTIONS_MAX;
-        for files in [4096, 1 << 20] {
-            assert_eq!(left(files), files - kept);
-        }
-        assert!(left(1024) > 256);
+    fn reserves_grow_with_the_limit() {
+        let left = |files| left_for_clients(files, true, PEER_CONNECTIONS_MAX);
+        assert_eq!(left(1 << 20), (1 << 20) - 150 - 712 - PEER_CONNECTIONS_MAX);
+        assert!((850..=874).contains(&left(1024)), "{}", left(1024));
         assert_eq!(left(0), 1);
     }
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Returns the lowest of the machine's memory and the limits of the process's cgroups.
-pub(super) fn detect() -> Option<usize> {
+pub(crate) fn detect() -> Option<usize> {
     detect_in(Path::new("/"))
 }
 
@@ -24,15 +24,21 @@ fn detect_in(root: &Path) -> Option<usize> {
 /// Returns the files with the limits of a cgroup in `/proc/self/cgroup` and of its ancestors. In a
 /// container, only the last of them may exist, and it then describes the container.
 fn limit_files(line: &str) -> Vec<PathBuf> {
-    let (mount, name, cgroup) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
-        [_, "", cgroup] => ("sys/fs/cgroup", "memory.max", cgroup),
+    let (mount, names, cgroup): (_, &[_], _) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
+        // Above `memory.high`, the kernel slows the process down until it stands still.
+        [_, "", cgroup] => ("sys/fs/cgroup", &["memory.max", "memory.high"], cgroup),
         [_, controllers, cgroup] if controllers.split(',').any(|it| it == "memory") => {
-            ("sys/fs/cgroup/memory", "memory.limit_in_bytes", cgroup)
+            ("sys/fs/cgroup/memory", &["memory.limit_in_bytes"], cgroup)
         }
         _ => return Vec::new(),
     };
     let cgroups = Path::new(cgroup.trim_start_matches('/')).ancestors();
-    Vec::from_iter(cgroups.map(|cgroup| Path::new(mount).join(cgroup).join(name)))
+    let files = |cgroup| {
+        names
+            .iter()
+            .map(move |it| Path::new(mount).join(cgroup).join(it))
+    };
+    cgroups.flat_map(files).collect()
 }
 
 #[cfg(test)]
@@ -60,6 +66,8 @@ mod tests {
         assert_eq!(detected("0::/\n", &[("memory.max", "max\n")]), Some(8192));
         let nested = [("a/b/memory.max", "max\n"), ("a/memory.max", "4096\n")];
         assert_eq!(detected("0::/a/b\n", &nested), Some(4096));
+        let throttled = [("memory.max", "4096\n"), ("memory.high", "1024\n")];
+        assert_eq!(detected("0::/\n", &throttled), Some(1024));
         let container = [("memory/memory.limit_in_bytes", "2048\n")];
         let cgroups = "5:cpu:/\n4:memory:/docker/1\n0::/\n";
         assert_eq!(detected(cgroups, &container), Some(2048));

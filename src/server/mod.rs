@@ -5,12 +5,14 @@
 // - `listeners`, `backend` and `serving`: the steps of a start. They bind the ports, open the
 //   store, and open and serve the keyspace.
 // - `resources`: the memory limit, the threads and the audit log that all instances share.
+// - `memory_balance`: divides the memory limit while the server runs.
 // - `memory_limit`: finds the memory that the machine and the cgroups allow.
 // - `member`: starts a Raft member by bootstrapping, joining or restarting.
 // - `peer_urls`: compares peer URLs by their addresses.
 // - `memory_group`: starts a member of a Raft group in memory.
 // - `out_of_service`: refuses all requests on a member whose history has forked.
 // - `discovery`: finds the initial members through etcd's v3 discovery protocol.
+// - `dns_discovery`: finds them in DNS SRV records.
 // - `takeover`: takes over an etcd data directory.
 // - `shard`: runs a gateway or a node of the sharded service, and `open_keyspaces` warns about
 //   masters and groups without authentication.
@@ -23,6 +25,7 @@
 
 mod backend;
 pub(crate) mod discovery;
+pub(crate) mod dns_discovery;
 mod embedded;
 pub(crate) mod file_limit;
 mod library_log;
@@ -30,8 +33,9 @@ mod listeners;
 pub(crate) mod log_file;
 pub(crate) mod logging;
 pub(super) mod member;
+mod memory_balance;
 mod memory_group;
-mod memory_limit;
+pub(crate) mod memory_limit;
 mod open_keyspaces;
 mod out_of_service;
 mod peer_urls;
@@ -54,7 +58,7 @@ use crate::store::local::make_directory;
 use crate::store::{StoreError, fdb};
 use anyhow::{Context, Result};
 use backend::Opener;
-use discovery::Registry;
+use discovery::Discovery;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use listeners::bind_all;
@@ -67,12 +71,12 @@ use signals::{Signals, hangup};
 use std::pin::pin;
 use systemd::notify_init;
 
-/// Serves until SIGTERM or SIGINT arrives or the store fails. With a `registry`, a new member first
+/// Serves until SIGTERM or SIGINT arrives or the store fails. With `discovery`, a new member first
 /// discovers the other initial members. With `node`, the server is also a node of the sharded
 /// service.
 pub(crate) async fn serve(
     settings: &Settings,
-    registry: Option<&Registry>,
+    discovery: Option<&Discovery>,
     node: Option<NodeSettings>,
     extras: Extras,
 ) -> Result<()> {
@@ -86,7 +90,7 @@ pub(crate) async fn serve(
     };
     let outcome = serve_until(
         settings,
-        registry,
+        discovery,
         node,
         extras,
         host,
@@ -100,7 +104,7 @@ pub(crate) async fn serve(
 /// Serves until `signal` completes or the store fails.
 async fn serve_until(
     settings: &Settings,
-    registry: Option<&Registry>,
+    discovery: Option<&Discovery>,
     node: Option<NodeSettings>,
     extras: Extras,
     host: Host<'_>,
@@ -122,7 +126,7 @@ async fn serve_until(
     let memory = memory_group::Directory::of(settings)?;
     let opener = Opener {
         settings,
-        registry,
+        discovery,
         memory: memory.as_ref(),
         may_repair: extras.may_repair,
     };

@@ -1,10 +1,8 @@
 //! Creates and ends the resources that the instances of a server share.
 
-use super::memory_limit;
+use super::memory_balance;
 use super::settings::extras::Extras;
-use super::settings::memory::MemoryPlan;
 use crate::audit_log;
-use crate::memory::Memory;
 use crate::mvcc::Resources;
 use crate::mvcc::offload::Threads;
 use anyhow::{Context, Result};
@@ -23,13 +21,10 @@ pub(super) struct OwnedResources {
 }
 
 impl OwnedResources {
-    /// Opens the audit log and starts the threads.
+    /// Starts the threads, divides the memory and opens the audit log.
     pub(super) fn start(extras: &Extras) -> Result<Self> {
         let mut owned = Self {
-            shared: Resources {
-                memory: Memory::new(extras.memory.map_or(usize::MAX, |it| it.client_bytes())),
-                ..Resources::default()
-            },
+            shared: Resources::default(),
             runtimes: Vec::new(),
         };
         let cpus = Handle::current().metrics().num_workers();
@@ -40,6 +35,11 @@ impl OwnedResources {
         owned.shared.long = owned.start_threads(long.thread_name("kvtool-long"), cpus)?;
         let (mut disk, count) = (Builder::new_multi_thread(), cpus.max(DISK_THREADS_MIN));
         owned.shared.disk = owned.start_threads(disk.thread_name("kvtool-disk"), count)?;
+        if let Some(plan) = extras.memory {
+            memory_balance::balance(&plan, &owned.shared);
+            let following = memory_balance::follow(plan, owned.shared.clone());
+            owned.shared.disk.spawn(following);
+        }
         if let Some(path) = &extras.audit_log {
             let context = format!("cannot open --audit-log {}", path.display());
             owned.shared.audit_log = Some(audit_log::start(path).context(context)?);
@@ -72,26 +72,5 @@ impl Drop for OwnedResources {
         if let Some(log) = &self.shared.audit_log {
             log.close();
         }
-    }
-}
-
-/// Logs how the memory limit is divided.
-pub(super) fn log_plan(plan: MemoryPlan) {
-    let (limit, fixed, clients) = (plan.limit_bytes, plan.fixed_bytes, plan.client_bytes());
-    tracing::info!(limit, fixed, clients, "divided the memory limit");
-    if let Some(available) = memory_limit::detect().filter(|it| *it < limit) {
-        tracing::warn!(
-            limit,
-            available,
-            "--max-memory exceeds the memory that this process may use; lower it, or set it to auto"
-        );
-    }
-    if plan.is_overcommitted() {
-        tracing::warn!(
-            limit,
-            fixed,
-            "the caches and the store can exceed the memory limit under load; allow the server \
-             more memory, or lower --cache-bytes"
-        );
     }
 }

@@ -2,7 +2,7 @@
 
 use super::file_limit::raise_connection_limit;
 use super::listeners::urls;
-use super::resources::log_plan;
+use super::memory_balance::log_plan;
 use super::settings::memory::MemoryPlan;
 use super::settings::{Settings, Tenants};
 use super::shard;

@@ -153,7 +153,9 @@ pub(crate) async fn serve_gateway(
     warn_if_exposed(&urls, &settings, "--auth-file");
     let files = raise_file_limit().and_then(|files| usize::try_from(files).ok());
     let limits = Limits {
-        max_connections: files.map_or(usize::MAX, |it| left_for_clients(it, 0, GROUP_CONNECTIONS)),
+        max_connections: files.map_or(usize::MAX, |it| {
+            left_for_clients(it, false, GROUP_CONNECTIONS)
+        }),
         ..limits
     };
     let url = listeners::urls(&listeners);

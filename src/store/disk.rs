@@ -43,11 +43,20 @@ fn is_nearly_full(disk: &StatVfs, table_bytes: u64, was_full: bool) -> bool {
 ///
 /// Fails with the required and the free space if there is too little.
 pub fn check_room(disk: &StatVfs, bytes: u64) -> io::Result<()> {
+    check_free(disk, bytes, nearly_full_bytes(disk) / 2 * 3)
+}
+
+/// Like [`check_room`], for a file that the operator wants on this disk even if it is nearly full.
+pub(crate) fn check_fit(disk: &StatVfs, bytes: u64) -> io::Result<()> {
+    check_free(disk, bytes, nearly_full_bytes(disk) / 16)
+}
+
+fn check_free(disk: &StatVfs, bytes: u64, reserve_bytes: u64) -> io::Result<()> {
     if disk.f_blocks == 0 {
         return Ok(());
     }
     let free = free_bytes(disk);
-    let needed = bytes.saturating_add(nearly_full_bytes(disk) / 2 * 3);
+    let needed = bytes.saturating_add(reserve_bytes);
     if free < needed {
         let (needed, free) = (needed.div_ceil(1 << 20), free >> 20);
         let message = format!(

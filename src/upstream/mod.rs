@@ -149,7 +149,14 @@ impl<'a> Upstream<'a> {
     pub async fn download(&self, directory: &Path) -> Result<Option<Snapshot>> {
         let file = tempfile::tempfile_in(directory)
             .with_context(|| format!("cannot write in {}", directory.display()))?;
-        match download(&self.client, file.try_clone()?).await {
+        // Leave free space, because the server may use the same disk.
+        match download(
+            &self.client,
+            file.try_clone()?,
+            crate::store::disk::check_room,
+        )
+        .await
+        {
             Err(error) if error.downcast_ref().is_some_and(is_unsupported) => return Ok(None),
             saved => saved.with_context(|| cannot_save(directory))?,
         }

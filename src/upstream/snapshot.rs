@@ -3,13 +3,13 @@
 use crate::bolt::Database;
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::Error;
-use crate::mvcc::snapshot::SpaceCheckedFile;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
 use crate::store::StoreError;
 use anyhow::{Context, Result};
 use aws_lc_rs::digest::{self, Digest};
 use futures_util::{Stream, TryStreamExt};
+use rustix::fs::{StatVfs, fstatvfs};
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
@@ -20,8 +20,13 @@ const HASH_BYTES: u64 = 32;
 /// The size of the buffer for hashing.
 const CHUNK_BYTES: u64 = 1 << 20;
 
-/// Downloads a snapshot to `file` and verifies its hash.
-pub(crate) async fn download(client: &Client, file: File) -> Result<()> {
+/// Downloads a snapshot to `file` and verifies its hash. `check_room` gets the file's disk and the
+/// bytes that are still to come, and fails if the download must stop.
+pub(crate) async fn download(
+    client: &Client,
+    file: File,
+    check_room: fn(&StatVfs, u64) -> io::Result<()>,
+) -> Result<()> {
     let mut maintenance = client
         .maintenance
         .clone()
@@ -31,8 +36,8 @@ pub(crate) async fn download(client: &Client, file: File) -> Result<()> {
         .context("the snapshot request failed")?
         .into_inner();
     let written = file.try_clone()?;
-    // Leave free space, because the server may use the same disk.
-    receive(blobs, SpaceCheckedFile(file)).await?;
+    let has_room = |bytes| check_room(&fstatvfs(&written)?, bytes);
+    receive(blobs, file, has_room).await?;
     // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
     let check = tokio::task::spawn_blocking(move || {
         written.sync_all()?;
@@ -48,6 +53,7 @@ pub(crate) async fn download(client: &Client, file: File) -> Result<()> {
 async fn receive(
     mut blobs: impl Stream<Item = Result<SnapshotResponse, tonic::Status>> + Unpin,
     mut file: impl Write,
+    has_room: impl Fn(u64) -> io::Result<()>,
 ) -> Result<()> {
     let bar = progress::sized("downloading");
     while let Some(message) = blobs
@@ -55,8 +61,13 @@ async fn receive(
         .await
         .context("the snapshot stream was cut off")?
     {
-        file.write_all(&message.blob)
-            .context("cannot write the snapshot")?;
+        has_room(
+            message
+                .remaining_bytes
+                .saturating_add(message.blob.len() as u64),
+        )
+        .and_then(|()| file.write_all(&message.blob))
+        .context("cannot write the snapshot")?;
         let done = bar.position() + message.blob.len() as u64;
         progress::advance(&bar, done, done.saturating_add(message.remaining_bytes));
         // Yield, or a stream that is always ready would keep interrupts from being noticed.
@@ -127,7 +138,7 @@ mod tests {
     #[test]
     fn always_ready_snapshot_stream_can_be_interrupted() {
         let blobs = stream::iter([Ok(SnapshotResponse::default())]);
-        let received = receive(blobs, std::io::sink());
+        let received = receive(blobs, std::io::sink(), |_| Ok(()));
         assert!(received.now_or_never().is_none());
     }
 }

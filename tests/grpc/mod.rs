@@ -1,6 +1,7 @@
 //! Tests the gRPC transport with a raw HTTP/2 client, which can do what gRPC libraries do not.
 #![allow(clippy::unwrap_used)]
 
+mod containers;
 mod memory;
 mod pressure;
 mod protocol;

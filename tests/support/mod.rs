@@ -2,6 +2,7 @@
 //! checking.
 
 pub mod ca;
+pub mod cgroup;
 pub mod checker;
 pub mod client;
 pub mod cluster;

@@ -170,18 +170,28 @@ impl Server {
 
     /// Starts a server on `port` and waits until it is ready.
     pub fn start_at(program: &Program, data_dir: &Path, port: u16, arguments: &[&str]) -> Self {
-        let server = Self::spawn(program, data_dir, port, arguments);
+        Self::spawn(program, data_dir, port, arguments).serving(program)
+    }
+
+    /// Like [`start`](Self::start), from a shell that first runs `setup`, such as `ulimit -n 64`.
+    pub fn start_after(setup: &str, program: &Program, data_dir: &Path) -> Self {
+        let port = free_port();
+        let server = program.command(data_dir, port);
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!(r#"{setup} && exec "$0" "$@""#)]);
+        shell.arg(server.get_program()).args(server.get_args());
+        Self::run(shell, SocketAddr::from(([127, 0, 0, 1], port))).serving(program)
+    }
+
+    fn serving(self, program: &Program) -> Self {
         // Both programs listen before they are ready, so wait for the log line rather than the
         // port.
         let ready = match program {
             Program::Kvtool => "ready to serve client requests",
             Program::Etcd(_) => "serving client traffic",
         };
-        assert!(
-            server.wait_for_log(ready),
-            "the server did not become ready"
-        );
-        server
+        assert!(self.wait_for_log(ready), "the server did not become ready");
+        self
     }
 
     /// Starts a server without waiting until it is ready.

@@ -3,33 +3,18 @@
 use super::authenticate::Authenticator;
 use crate::api::version::EtcdVersion;
 use crate::error::Error;
-use crate::mvcc::SnapshotFile;
+use crate::mvcc::snapshot::Part;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use aws_lc_rs::digest;
 use bytes::Bytes;
+use futures_util::{Stream, StreamExt, stream};
 use serde_json::json;
-use std::io::{self, SeekFrom};
-use std::time::Duration;
-use tokio::fs::File;
-use tokio::io::{AsyncReadExt, AsyncSeekExt, BufReader};
-use tokio::sync::mpsc;
-use tokio_stream::wrappers::ReceiverStream;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
 
 /// etcd's default quota. kvtool reports it when no quota is set, because clients expect one.
 const QUOTA_BYTES: i64 = 2 * 1024 * 1024 * 1024;
-
-/// Payload size of one snapshot message, as in etcd.
-const SNAPSHOT_BLOB_BYTES: u64 = 32 * 1024;
-/// Size of the buffer for reading the snapshot file.
-const SNAPSHOT_READ_BYTES: usize = 512 * 1024;
-/// Maximum number of snapshot messages waiting to be sent.
-const UNSENT_BLOBS_MAX: usize = 16;
-/// How long a snapshot is kept for a stalled client. Each file is as large as the keyspace, and
-/// only a few may exist at once.
-const SNAPSHOT_SEND_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Status, alarms, hashes, snapshots, defragmentation and downgrades.
 pub struct Maintenance {
@@ -62,57 +47,38 @@ fn bytes(size: u64) -> i64 {
     i64::try_from(size).unwrap_or(i64::MAX)
 }
 
-/// Streams a snapshot to `blobs`.
-async fn send(
-    snapshot: SnapshotFile,
+/// Returns the messages of a snapshot: its parts, followed by their SHA-256 hash. A snapshot that
+/// ends early ends with an error.
+fn messages(
+    parts: impl Stream<Item = Result<Part, Error>> + Send + 'static,
     version: String,
-    blobs: mpsc::Sender<Result<SnapshotResponse, Status>>,
-) {
-    let sent = send_file(&snapshot.file, &version, &blobs).await;
-    // Closing the file deletes it, which may block.
-    tokio::task::spawn_blocking(|| drop(snapshot));
-    if let Err(error) = sent
-        && !blobs.is_closed()
-    {
-        tracing::warn!(%error, "failed to send the complete snapshot");
-        let status = Status::unavailable("snapshot transfer was aborted; see the server log");
-        // A stalled client receives the error when it resumes reading.
-        let _ = blobs.send(Err(status)).await;
-    }
-}
-
-/// Sends a file followed by its SHA-256 hash. Fails if the client stops reading.
-async fn send_file(
-    file: &std::fs::File,
-    version: &str,
-    blobs: &mpsc::Sender<Result<SnapshotResponse, Status>>,
-) -> io::Result<()> {
-    let give = async |remaining_bytes: u64, blob: Bytes| {
-        let response = SnapshotResponse {
+) -> BoxStream<SnapshotResponse> {
+    let start = (parts.boxed(), digest::Context::new(&digest::SHA256), false);
+    let blobs = stream::try_unfold(Some(start), |state| async {
+        let Some((mut parts, mut hash, is_complete)) = state else {
+            return Ok(None);
+        };
+        if is_complete {
+            let hash = Bytes::copy_from_slice(hash.finish().as_ref());
+            return Ok(Some(((hash, 0), None)));
+        }
+        let Part {
+            bytes,
+            remaining_bytes,
+        } = parts.next().await.unwrap_or(Err(Error::Stopped))?;
+        hash.update(&bytes);
+        let state = (parts, hash, remaining_bytes == 0);
+        Ok::<_, Error>(Some(((bytes, remaining_bytes), Some(state))))
+    });
+    Box::pin(blobs.map(move |blob| {
+        let (blob, remaining_bytes) = blob?;
+        Ok(SnapshotResponse {
             remaining_bytes,
             blob,
-            version: version.to_owned(),
+            version: version.clone(),
             header: None,
-        };
-        let given = blobs
-            .send_timeout(Ok(response), SNAPSHOT_SEND_TIMEOUT)
-            .await;
-        given.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))
-    };
-    let mut file = File::from_std(file.try_clone()?);
-    let mut left = file.seek(SeekFrom::End(0)).await?;
-    file.rewind().await?;
-    let mut file = BufReader::with_capacity(SNAPSHOT_READ_BYTES, file);
-    let mut hash = digest::Context::new(&digest::SHA256);
-    while left > 0 {
-        let length = left.min(SNAPSHOT_BLOB_BYTES);
-        let mut blob = vec![0; length as usize];
-        file.read_exact(&mut blob).await?;
-        hash.update(&blob);
-        left -= length;
-        give(left, blob.into()).await?;
-    }
-    give(0, Bytes::copy_from_slice(hash.finish().as_ref())).await
+        })
+    }))
 }
 
 fn alarm_text(alarm: &AlarmMember) -> String {
@@ -203,13 +169,10 @@ impl maintenance_server::Maintenance for Maintenance {
     ) -> Result<Response<Self::SnapshotStream>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let version = self.version.cluster_during(&instance.downgrade().await?);
-        let saving = instance.snapshot(version.storage().to_string());
+        let starting = instance.stream_snapshot(version.storage().to_string());
         let line = json!({"action": "snapshot"});
-        let snapshot = instance.audited(line, saving).await?;
-        let (blobs, unsent) = mpsc::channel(UNSENT_BLOBS_MAX);
-        let sending = send(snapshot, version.to_string(), blobs);
-        instance.resources().long.spawn(sending);
-        Ok(Response::new(Box::pin(ReceiverStream::new(unsent))))
+        let parts = instance.audited(line, starting).await?;
+        Ok(Response::new(messages(parts, version.to_string())))
     }
 
     async fn move_leader(
@@ -250,14 +213,12 @@ mod tests {
     use super::*;
     use crate::mvcc::{Instance, Options};
     use crate::store::{Store, memory::Memory};
-    use futures_util::StreamExt;
     use std::sync::Arc;
     use tokio::sync::Semaphore;
 
     #[tokio::test(start_paused = true)]
-    async fn stalled_snapshot_releases_its_slot() {
+    async fn snapshot_waits_in_line_until_a_stalled_one_is_aborted() {
         let options = Options {
-            request_timeout: 2 * SNAPSHOT_SEND_TIMEOUT,
             snapshots: Arc::new(Semaphore::new(1)),
             ..Options::default()
         };
@@ -266,17 +227,18 @@ mod tests {
         let put = PutRequest {
             key: "key".into(),
             // Larger than what is buffered before the client reads.
-            value: vec![0; 2 * UNSENT_BLOBS_MAX * SNAPSHOT_BLOB_BYTES as usize].into(),
+            value: vec![0; 1 << 20].into(),
             ..PutRequest::default()
         };
         instance.put(put).await.unwrap();
-        let take = async || instance.snapshot("3.7.0".to_owned()).await.unwrap();
-        let (blobs, unsent) = mpsc::channel(UNSENT_BLOBS_MAX);
-        tokio::spawn(send(take().await, "3.7.0".to_owned(), blobs));
-        take().await;
+        let take = async || {
+            let parts = instance.stream_snapshot("3.7.0".to_owned()).await.unwrap();
+            messages(parts, "3.7.0".to_owned()).collect::<Vec<_>>()
+        };
+        let (stalled, next) = (take().await, take().await);
+        assert_eq!(next.await.last().unwrap().as_ref().unwrap().blob.len(), 32);
         // The stalled client gets an error instead of a truncated snapshot.
-        let taken: Vec<_> = ReceiverStream::new(unsent).collect().await;
-        assert!(taken.last().unwrap().is_err());
+        assert!(stalled.await.last().unwrap().is_err());
         instance.close().await;
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::api::transport::request_body::MessageSizes;
 use crate::error::Error;
-use crate::memory::{Account, Memory, Queued};
+use crate::memory::{Account, Memory, Queued, Share};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use http_body::Frame;
@@ -23,7 +23,7 @@ const SMALL_BYTES: usize = 64 << 10;
 /// transport counts its requests itself.
 pub(super) fn counted_request(body: Body, account: &Arc<Account>, bytes_max: usize) -> Body {
     let (account, mut left) = (account.clone(), bytes_max);
-    let mut reserved = account.reserve(0).ok();
+    let mut reserved = account.reserve(Share::Requests, 0).ok();
     let chunks = axum::body::Body::new(body).into_data_stream();
     let chunks = chunks.map_err(|error| Status::from_error(error.into_inner()));
     let chunks = chunks.and_then(move |chunk| {
@@ -32,7 +32,7 @@ pub(super) fn counted_request(body: Body, account: &Arc<Account>, bytes_max: usi
         let has_grown = reserved.as_mut().is_some_and(|it| it.grow(bytes).is_ok());
         std::future::ready(match has_grown {
             true => Ok(chunk),
-            false => Err(account.memory().reject("calls").into()),
+            false => Err(account.memory().reject(Share::Requests).into()),
         })
     });
     Body::new(axum::body::Body::from_stream(chunks))
@@ -72,12 +72,12 @@ impl ResponseMemory {
     fn reserve(&self, message_bytes: usize) -> Result<(), Error> {
         let (mut queued, bytes) = (self.0.lock(), message_bytes.saturating_mul(RESPONSE_COPIES));
         queued.resize(0);
-        let (memory, max) = (queued.memory(), queued.memory().share_bytes());
+        let (memory, max) = (queued.memory(), queued.memory().pool_bytes());
         if bytes > max {
             return Err(Error::ReadTooLarge { max });
         }
-        if bytes > SMALL_BYTES && !memory.can_queue() {
-            return Err(memory.reject("queues"));
+        if bytes > SMALL_BYTES && !memory.can_queue(bytes) {
+            return Err(memory.reject(Share::Queues));
         }
         queued.resize(bytes);
         Ok(())

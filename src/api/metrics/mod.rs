@@ -39,6 +39,9 @@ pub struct Metrics {
     pub healthy: Counter,
     /// Number of failed `/health` checks.
     pub unhealthy: Counter,
+    /// Number of connections that were closed because of a connection limit.
+    pub(crate) refused_connections: Arc<Counter>,
+    connections_max: usize,
     version: EtcdVersion,
     started: SystemTime,
     traffic: Arc<Traffic>,
@@ -85,6 +88,8 @@ impl Metrics {
             calls: Arc::new(Calls::new(slow_after)),
             healthy: Counter::default(),
             unhealthy: Counter::default(),
+            refused_connections: Arc::default(),
+            connections_max: 0,
             version,
             started: SystemTime::now(),
             traffic,
@@ -96,6 +101,14 @@ impl Metrics {
     /// Adds the requests of a shard node to the page.
     pub(crate) fn with_shard(self, shard: Option<Arc<ShardCalls>>) -> Self {
         Self { shard, ..self }
+    }
+
+    /// Sets the connection limit of the client ports.
+    pub(crate) fn with_connections_max(self, connections_max: usize) -> Self {
+        Self {
+            connections_max,
+            ..self
+        }
     }
 
     /// Adds the metrics of a disk cache to the page.
@@ -129,6 +142,16 @@ impl Metrics {
     }
 
     fn write_server(&self, page: &mut Page, downgrade: &DowngradeInfo) {
+        page.gauge(
+            "kvtool_connections_max",
+            "Maximum number of connections to the client ports.",
+            self.connections_max,
+        );
+        page.counter(
+            "kvtool_connections_refused_total",
+            "Number of connections that were closed because of a connection limit.",
+            self.refused_connections.get(),
+        );
         page.info(
             "kvtool_build_info",
             "kvtool version, in the version label.",

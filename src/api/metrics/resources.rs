@@ -1,19 +1,20 @@
 //! The metrics of the memory limit and of the audit log.
 
 use super::text::Page;
+use crate::memory::Share;
 use crate::mvcc::Resources;
 
 pub(super) fn write(page: &mut Page, resources: &Resources) {
     let memory = &resources.memory;
     page.gauge(
         "kvtool_memory_share_bytes",
-        "Size of each of the three shares of the memory for clients.",
-        memory.share_bytes(),
+        "Memory for clients, which is also the most that one share can take.",
+        memory.pool_bytes(),
     );
     let name = "kvtool_memory_used_bytes";
     page.family(name, "gauge", "Memory in use for clients, by share.");
-    for (share, bytes) in memory.usage() {
-        page.sample(name, &[("share", share)], bytes);
+    for share in Share::ALL {
+        page.sample(name, &[("share", share.name())], memory.used_bytes(share));
     }
     page.counter(
         "kvtool_memory_rejected_total",

@@ -11,7 +11,6 @@ mod errors;
 pub(crate) mod fuzzing;
 mod peer_san;
 mod policies;
-mod reverse_dns;
 mod revocation;
 mod suites;
 mod trust;

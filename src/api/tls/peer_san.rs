@@ -1,6 +1,7 @@
 //! Checks a peer's address against the subject alternative names in its certificate, as etcd does.
 
-use super::{CertificateNames, reverse_dns};
+use super::CertificateNames;
+use crate::api::dns;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use std::future::ready;
@@ -53,7 +54,7 @@ async fn reverse_lookup_matches(address: IpAddr, names: &[String]) -> bool {
     if names.is_empty() {
         return false;
     }
-    let found = reverse_dns::names_of(address).await;
+    let found = dns::names_of(address).await;
     (found.iter()).any(|found| names.iter().any(|name| covers(name, found)))
 }
 

@@ -12,7 +12,7 @@
 //! All three also count against the memory of the whole server (`crate::memory`).
 
 use crate::api::limits::Limits;
-use crate::memory::{Account, Memory, Queued, Refusal, Reserved};
+use crate::memory::{Account, Memory, Queued, Refusal, Reserved, Share};
 use bytes::{Buf, Bytes};
 use futures_util::task::AtomicWaker;
 use parking_lot::Mutex;
@@ -44,6 +44,17 @@ const SMALL_RESPONSE_BYTES: usize = 64 << 10;
 /// The memory use of a header field and of a queued chunk, excluding their contents.
 const FIELD_BYTES: usize = 128;
 const CHUNK_BYTES: usize = 512;
+
+/// The methods whose calls can stay open for hours. Their last path segments differ only in case
+/// from those of the JSON gateway.
+const LONG_METHODS: [&str; 6] = [
+    "Watch",
+    "LeaseKeepAlive",
+    "keepalive",
+    "Observe",
+    "Campaign",
+    "Lock",
+];
 
 /// How often a paused stream checks whether it may continue.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -114,7 +125,8 @@ impl ConnectionBudget {
         let authority = uri.authority().map_or(0, |it| it.as_str().len());
         let fields = request.headers().iter();
         let fields = fields.map(|(name, value)| FIELD_BYTES + name.as_str().len() + value.len());
-        let reserved = self.reserve(CALL_BYTES + target + authority + fields.sum::<usize>())?;
+        let bytes = CALL_BYTES + target + authority + fields.sum::<usize>();
+        let reserved = self.reserve(share_of(uri.path()), bytes)?;
         Ok(Arc::new(CallBudget {
             connection: self.clone(),
             reserved: Mutex::new(reserved),
@@ -126,13 +138,15 @@ impl ConnectionBudget {
         }))
     }
 
-    fn reserve(&self, bytes: usize) -> Result<Reserved, Status> {
-        self.account.reserve(bytes).map_err(|it| self.reject(it))
+    fn reserve(&self, share: Share, bytes: usize) -> Result<Reserved, Status> {
+        self.account
+            .reserve(share, bytes)
+            .map_err(|it| self.reject(it))
     }
 
     fn reject(&self, refusal: Refusal) -> Status {
-        if refusal == Refusal::Server {
-            return self.memory().reject("calls").into();
+        if let Refusal::Server(share) = refusal {
+            return self.memory().reject(share).into();
         }
         if !self.has_warned.swap(true, Relaxed) {
             tracing::warn!(
@@ -176,6 +190,19 @@ impl ConnectionBudget {
             limit = STREAMS_BYTES,
             "closing a connection whose client has stopped reading its streams"
         );
+    }
+}
+
+/// Returns the share that a call counts against. Idle streams have one of their own, so that they
+/// cannot take the memory that a write needs.
+fn share_of(path: &str) -> Share {
+    let method = path.rsplit('/').next().unwrap_or_default();
+    match LONG_METHODS
+        .iter()
+        .any(|it| it.eq_ignore_ascii_case(method))
+    {
+        true => Share::Calls,
+        false => Share::Requests,
     }
 }
 
@@ -235,8 +262,8 @@ impl CallBudget {
         is_all: bool,
     ) -> Result<Chunk, Status> {
         let connection = &self.connection;
-        if is_all && data.len() > SMALL_RESPONSE_BYTES && !connection.memory().can_queue() {
-            return Err(connection.memory().reject("queues").into());
+        if is_all && data.len() > SMALL_RESPONSE_BYTES && !connection.memory().can_queue(0) {
+            return Err(connection.memory().reject(Share::Queues).into());
         }
         let charge = if data.len() <= INCLUDED_BYTES {
             Charge::Included
@@ -244,7 +271,7 @@ impl CallBudget {
             connection.response_bytes.fetch_add(data.len(), Relaxed);
             Charge::Responses(data.len())
         } else {
-            let _reserved = connection.reserve(data.len())?;
+            let _reserved = connection.reserve(Share::Requests, data.len())?;
             Charge::Calls { _reserved }
         };
         Ok(self.chunk(data, charge))

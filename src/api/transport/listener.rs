@@ -1,6 +1,7 @@
 //! Listeners on TCP ports and Unix sockets, with TLS and a connection limit.
 
 use super::authority::AuthorityRewriter;
+use super::connection_limit::ConnectionLimit;
 use super::progress::Meter;
 use super::resolve::resolve;
 use crate::api::origin::Origin;
@@ -18,7 +19,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UnixListener, UnixStream};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
@@ -203,19 +204,19 @@ impl Listener {
     }
 
     /// Accepts connections until the receiver of `ready` is dropped, which closes the port.
-    async fn accept_forever(self, permits: Arc<Semaphore>, ready: mpsc::Sender<Connection>) {
+    async fn accept_forever(self, limit: Arc<ConnectionLimit>, ready: mpsc::Sender<Connection>) {
         let is_for_peers = matches!(&self.tls_mode, TlsMode::Tls(tls) if tls.side() == Side::Peer);
         let mut handshakes: Vec<AbortHandle> = Vec::new();
         loop {
-            let Ok(place) = permits.clone().acquire_owned().await else {
-                return;
-            };
             let accepted = tokio::select! {
                 accepted = self.accept() => accepted,
                 () = ready.closed() => return,
             };
             match accepted {
                 Ok((stream, origin)) => {
+                    let Some(place) = limit.admit(|| self.url()).await else {
+                        continue;
+                    };
                     let opening = tokio::spawn(open(
                         stream,
                         origin,
@@ -420,17 +421,15 @@ async fn open(
     let _ = ready.send(connection).await;
 }
 
-/// Returns the connections of all `listeners`. At most `connections_max` are open at once, and
-/// further ones wait in the listen backlog.
+/// Returns the connections of all `listeners`. Those beyond `limit` are closed.
 pub(crate) fn connections(
     listeners: Vec<Listener>,
-    connections_max: usize,
+    limit: impl Into<ConnectionLimit>,
 ) -> impl Stream<Item = Connection> {
-    let permits = connections_max.min(Semaphore::MAX_PERMITS);
-    let permits = Arc::new(Semaphore::new(permits));
+    let limit = Arc::new(limit.into());
     let (ready, mut taken) = mpsc::channel(READY_CONNECTIONS_MAX);
     for listener in listeners {
-        tokio::spawn(listener.accept_forever(permits.clone(), ready.clone()));
+        tokio::spawn(listener.accept_forever(limit.clone(), ready.clone()));
     }
     futures_util::stream::poll_fn(move |context| taken.poll_recv(context))
 }

@@ -5,6 +5,7 @@
 
 pub(crate) mod authority;
 pub(crate) mod budget;
+pub(crate) mod connection_limit;
 pub mod dialer;
 mod drain;
 pub(crate) mod http2;
@@ -110,11 +111,6 @@ impl Transport {
     /// Creates a transport whose connections count against `memory`.
     pub(crate) fn within(limits: &Limits, memory: &Arc<Memory>) -> Self {
         Self(*limits, memory.clone())
-    }
-
-    /// Returns the limits of the transport.
-    pub(crate) fn limits(&self) -> Limits {
-        self.0
     }
 
     /// Serves connections until the stream ends or `stopped` completes. Open connections then

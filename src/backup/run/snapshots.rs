@@ -6,6 +6,7 @@ use crate::backup::encryption::Recipients;
 use crate::backup::segment::{Base, Header};
 use crate::backup::{Time, base};
 use crate::error::Error;
+use crate::input::roomiest_directory;
 use crate::mvcc::snapshot::extension::Auth;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::pb::mvccpb::KeyValue;
@@ -28,7 +29,7 @@ pub(super) async fn store(
     revision: i64,
     last: &Header,
 ) -> Result<(Base, Contents)> {
-    let directory = std::env::temp_dir();
+    let directory = roomiest_directory();
     let (database, bytes) = match source.download(&directory).await? {
         Some(snapshot) => snapshot,
         None => source.list(&directory, revision).await?,

@@ -49,7 +49,10 @@ pub(super) async fn auth_changes(
     (enabled, revision): (bool, u64),
 ) -> Result<Option<Record>> {
     let known = Some(AuthState { enabled, revision });
-    let Users::Changed(database) = source.users(known, &std::env::temp_dir()).await? else {
+    let Users::Changed(database) = source
+        .users(known, &crate::input::roomiest_directory())
+        .await?
+    else {
         return Ok(None);
     };
     Ok(Some(Record {

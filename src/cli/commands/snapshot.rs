@@ -171,7 +171,7 @@ async fn save(args: &SaveArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let (file, path) = create_output(&args.file)?;
     let client = dialer.connect().await?;
-    let saved = download(&client, file.reopen()?).await;
+    let saved = download(&client, file.reopen()?, crate::store::disk::check_fit).await;
     saved.with_context(|| format!("{shown} was not saved"))?;
     file.persist(&path)
         .with_context(|| format!("cannot write {shown}"))?;

@@ -1,8 +1,9 @@
 //! etcd's `--discovery-*` flags.
 
-use super::flags::{DISCOVERY, DISCOVERY_ENDPOINTS, DISCOVERY_TOKEN};
+use super::flags::{DISCOVERY, DISCOVERY_ENDPOINTS, DISCOVERY_SRV, DISCOVERY_TOKEN};
 use crate::client::endpoint::ClientArgs;
-use crate::server::discovery::Registry;
+use crate::server::discovery::{Discovery, Registry};
+use crate::server::dns_discovery::Domain;
 use crate::units::duration;
 use anyhow::{Result, anyhow, bail};
 use std::collections::BTreeMap;
@@ -15,17 +16,39 @@ const KEEPALIVE_MIN: Duration = Duration::from_secs(10);
 
 /// The discovery flags that were set.
 #[derive(Debug, Default, PartialEq)]
-pub(super) struct Discovery(pub(crate) BTreeMap<&'static str, String>);
+pub(super) struct DiscoveryFlags(pub(crate) BTreeMap<&'static str, String>);
 
-impl Discovery {
+impl DiscoveryFlags {
     /// Returns whether discovery is requested.
     pub(super) fn is_wanted(&self) -> bool {
+        self.has_registry() || self.0.contains_key(DISCOVERY_SRV)
+    }
+
+    fn has_registry(&self) -> bool {
         self.0.contains_key(DISCOVERY_TOKEN) || self.0.contains_key(DISCOVERY_ENDPOINTS)
     }
 
-    /// Returns the discovery registry, or `None` if the members are listed statically.
-    pub(super) fn registry(&self, initial_cluster: &str) -> Result<Option<Registry>> {
-        if !self.is_wanted() {
+    /// Returns where to find the initial members, or `None` if they are listed statically.
+    pub(super) fn validate(&self, initial_cluster: &str) -> Result<Option<Discovery>> {
+        let Some(name) = self.0.get(DISCOVERY_SRV) else {
+            return Ok(self
+                .registry(initial_cluster)?
+                .map(Box::new)
+                .map(Discovery::Registry));
+        };
+        if !initial_cluster.is_empty() || self.has_registry() {
+            bail!(
+                "multiple discovery or bootstrap flags are set: keep only one of --initial-cluster, \
+                 --discovery-endpoints and --discovery-srv"
+            );
+        }
+        let (name, cluster) = (name.clone(), self.text("discovery-srv-name").to_owned());
+        Ok(Some(Discovery::Dns(Domain { name, cluster })))
+    }
+
+    /// Returns the discovery registry, or `None` if there is none.
+    fn registry(&self, initial_cluster: &str) -> Result<Option<Registry>> {
+        if !self.has_registry() {
             return Ok(None);
         }
         if !initial_cluster.is_empty() {
@@ -92,7 +115,7 @@ mod tests {
 
     fn registry(given: &[(&'static str, &str)], initial_cluster: &str) -> Result<Option<Registry>> {
         let given = given.iter().map(|(name, text)| (*name, (*text).to_owned()));
-        Discovery(given.collect()).registry(initial_cluster)
+        DiscoveryFlags(given.collect()).registry(initial_cluster)
     }
 
     const TOKEN: (&str, &str) = (DISCOVERY_TOKEN, "t");

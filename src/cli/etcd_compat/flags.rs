@@ -295,12 +295,15 @@ const V2_STAGES: Kind = Kind::SomeOf(&[
 ]);
 
 pub(super) const DISCOVERY_TOKEN: &str = "discovery-token";
+pub(super) const DISCOVERY_SRV: &str = "discovery-srv";
 pub(super) const DISCOVERY_ENDPOINTS: &str = "discovery-endpoints";
 
 /// The discovery flags, with their value types and etcd's defaults.
 pub(super) const DISCOVERY: &[(&str, Kind, &str)] = &[
     (DISCOVERY_TOKEN, Kind::Text, ""),
     (DISCOVERY_ENDPOINTS, Kind::Text, ""),
+    (DISCOVERY_SRV, Kind::Text, ""),
+    ("discovery-srv-name", Kind::Text, ""),
     ("discovery-dial-timeout", Kind::Duration, "2s"),
     ("discovery-request-timeout", Kind::Duration, "5s"),
     ("discovery-keepalive-time", Kind::Duration, "2s"),
@@ -314,8 +317,8 @@ pub(super) const DISCOVERY: &[(&str, Kind, &str)] = &[
     ("discovery-password", Kind::Text, ""),
 ];
 
-const OTHER_DISCOVERY: &str = "list the members with --initial-cluster, or use --discovery-endpoints and \
-     --discovery-token";
+const OTHER_DISCOVERY: &str = "list the members with --initial-cluster, or use --discovery-srv, or \
+     --discovery-endpoints and --discovery-token";
 const NO_LOOPBACK: &str = "etcd uses it only for connections to itself, which kvtool does not make";
 
 /// Flags that are rejected, because ignoring them would give a different server than intended.
@@ -326,8 +329,6 @@ const REFUSED: &[(&str, &str)] = &[
         "use top-level keys named after the flags, such as discovery-token",
     ),
     ("discovery-proxy", OTHER_DISCOVERY),
-    ("discovery-srv", OTHER_DISCOVERY),
-    ("discovery-srv-name", OTHER_DISCOVERY),
 ];
 
 /// Returns whether a value is equivalent to omitting the flag.

@@ -21,7 +21,7 @@ use crate::server::{self, logging, takeover};
 use crate::store::raft::{Raft, force_new_cluster};
 use crate::units::duration;
 use anyhow::{Result, anyhow};
-use discovery::Discovery;
+use discovery::DiscoveryFlags;
 use flags::{Invalid, Meaning};
 use std::collections::BTreeMap;
 use std::env;
@@ -188,7 +188,7 @@ struct EtcdConfig {
     rotation: String,
     /// The `--wal-dir` of an etcd whose data directory is taken over.
     wal_dir: Option<PathBuf>,
-    discovery: Discovery,
+    discovery: DiscoveryFlags,
     /// The name, value and reason of each ignored setting.
     ignored: Vec<(String, String, &'static str)>,
     /// Variables and config keys that no etcd version recognizes.
@@ -414,7 +414,7 @@ impl EtcdConfig {
         } = self;
         let unused = match (store, discovery.is_wanted()) {
             ("raft", true) => None,
-            ("raft", false) => Some("--discovery-endpoints is not set"),
+            ("raft", false) => Some("neither --discovery-endpoints nor --discovery-srv is set"),
             _ => Some(NO_USE),
         };
         if let Some(reason) = unused {
@@ -522,9 +522,9 @@ impl EtcdConfig {
         }
         let mut settings = Settings::validate(layers)?;
         let mut extras = Extras::validate(layers, &settings)?;
-        let registry = self
+        let discovery = self
             .discovery
-            .registry(&layers.get("initial-cluster").text)?;
+            .validate(&layers.get("initial-cluster").text)?;
         let runtime = super::runtime()?;
         let name = &settings.options.name;
         let cluster = settings.group.as_ref();
@@ -560,7 +560,7 @@ impl EtcdConfig {
                  removed members"
             );
         }
-        runtime.block_on(server::serve(&settings, registry.as_ref(), None, extras))
+        runtime.block_on(server::serve(&settings, discovery.as_ref(), None, extras))
     }
 }
 

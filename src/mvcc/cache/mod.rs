@@ -12,10 +12,12 @@
 //! tails changes pays nothing for the cache. Key counts survive eviction; see [`Counts`].
 
 mod contents;
+mod group;
 mod prefix_index;
 mod segment;
 mod snapshot;
 
+pub(crate) use group::Caches;
 pub use snapshot::{Part, Snapshot};
 
 use super::count::checkpoint::Checkpoint;
@@ -42,7 +44,7 @@ const FILL_BYTES_MAX: usize = 8 << 20;
 
 /// The live versions of keys at one revision. See the module documentation.
 pub struct Cache {
-    capacity_bytes: usize,
+    capacity_bytes: AtomicUsize,
     /// Key and range lookups served from the cache.
     hits: Counter,
     /// Key and range lookups that were not fully cached.
@@ -98,7 +100,7 @@ impl Cache {
     /// Creates an empty cache. With a capacity of 0 it holds only counts.
     pub fn new(capacity_bytes: usize, revision: i64) -> Self {
         Self {
-            capacity_bytes,
+            capacity_bytes: capacity_bytes.into(),
             hits: Counter::default(),
             misses: Counter::default(),
             inner: RwLock::new(Contents {
@@ -118,9 +120,27 @@ impl Cache {
         }
     }
 
+    fn capacity_bytes(&self) -> usize {
+        self.capacity_bytes.load(Ordering::Relaxed)
+    }
+
+    fn used_bytes(&self) -> usize {
+        self.inner.read().bytes
+    }
+
+    /// Changes the capacity of an enabled cache, which stays enabled, and evicts what no longer fits.
+    fn resize(&self, bytes: usize) {
+        if self.is_enabled() {
+            self.capacity_bytes.store(bytes.max(1), Ordering::Relaxed);
+        }
+        if self.used_bytes() > bytes {
+            self.inner.write().shrink(bytes);
+        }
+    }
+
     /// Returns whether the cache can hold items.
     pub fn is_enabled(&self) -> bool {
-        self.capacity_bytes > 0
+        self.capacity_bytes() > 0
     }
 
     /// Returns whether the cache is so full that reading ahead would evict other keys.
@@ -135,7 +155,7 @@ impl Cache {
     }
 
     fn is_nearly_filled(&self, bytes: usize) -> bool {
-        bytes >= self.capacity_bytes / 4 * 3
+        bytes >= self.capacity_bytes() / 4 * 3
     }
 
     /// Applies the changes between revisions `from` and `to`. The last change to a key wins, and
@@ -174,7 +194,7 @@ impl Cache {
                 self.recount_needed.notify_one();
             }
         }
-        inner.shrink(self.capacity_bytes);
+        inner.shrink(self.capacity_bytes());
     }
 
     /// Drops all items but keeps the key counts.
@@ -302,7 +322,7 @@ impl Cache {
     pub fn coverage(&self) -> Coverage {
         let inner = self.inner.read();
         Coverage {
-            capacity_bytes: self.capacity_bytes,
+            capacity_bytes: self.capacity_bytes(),
             bytes: inner.bytes,
             stretches: inner.segments.len(),
             items: inner.segments.values().map(|known| known.count).sum(),
@@ -364,7 +384,7 @@ impl Fill {
     /// range that the fill was started with. A fill stops adding items at half the capacity, so
     /// that it cannot evict most of what other clients read.
     pub fn cover(&self, revision: i64, range: &KeyRange, items: &[Item]) {
-        let capacity_bytes = self.cache.capacity_bytes;
+        let capacity_bytes = self.cache.capacity_bytes();
         let inner = &mut *self.cache.inner.write();
         // A single key is not worth a bucket.
         if let KeyRange::Span(start, end) = range {
@@ -415,7 +435,7 @@ impl Fill {
     /// Adds the loaded blobs of `items` to the keys that are cached with those blobs. A blob never
     /// changes, so the revision of `items` does not matter.
     pub fn add_blobs(&self, items: &[Item]) {
-        let capacity_bytes = self.cache.capacity_bytes;
+        let capacity_bytes = self.cache.capacity_bytes();
         let bytes = items.iter().map(|(_, current)| blob_bytes(current)).sum();
         if self.added_bytes.fetch_add(bytes, Ordering::Relaxed) >= capacity_bytes / 2 {
             return;

@@ -441,3 +441,30 @@ fn adopting_older_counts_replays_later_changes() {
     assert_eq!(cache.total(), (504, Some(15)));
     assert_eq!(cache.count(4, &from, None), Count::Unknowable);
 }
+
+#[test]
+fn caches_of_a_server_share_one_limit_and_a_busy_one_gets_what_others_leave() {
+    const TOTAL_BYTES: usize = 60_000;
+    let caches = Caches::default();
+    let all = [0; 3].map(|revision| caches.open(usize::MAX, revision));
+    let fill = |cache: &Cache| {
+        for _ in 0..20 {
+            let revision = cache.total().0 + 1;
+            let changes = (0..KEYS).map(|it| (key(it), Some(put(revision))));
+            cache.apply(
+                revision - 1,
+                revision,
+                changes.collect(),
+                Vec::new(),
+                Admission::All,
+            );
+            caches.divide(usize::MAX, TOTAL_BYTES);
+        }
+    };
+    fill(&all[0]);
+    assert!(all[0].capacity_bytes() > TOTAL_BYTES / 2);
+    all.iter().for_each(|cache| fill(cache));
+    assert!(all.iter().all(|it| it.capacity_bytes() >= TOTAL_BYTES / 3));
+    assert!(caches.divide(usize::MAX, TOTAL_BYTES) <= TOTAL_BYTES / 10 * 11);
+    assert!(caches.divide(0, TOTAL_BYTES) == 0 && all[0].is_enabled());
+}

@@ -164,7 +164,7 @@ impl Instance {
         }
         let mut selection = read::select(&mut cursor, request, newest, memory).await?;
         self.complete(&mut selection.response.header);
-        let at_once_max = resources.memory.share_bytes() / 8;
+        let at_once_max = resources.memory.pool_bytes() / 24;
         let deferred = deferred::memory_if_worthwhile(&selection.items, at_once_max);
         if let Some(bytes) = deferred.filter(|_| may_defer) {
             memory.add(bytes)?;

@@ -15,10 +15,12 @@ use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, Leadership, Progress, Usage, View};
+use futures_util::{Stream, StreamExt, stream};
 use std::fs::File;
 use std::time::Duration;
-use tokio::sync::OwnedSemaphorePermit;
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::time::timeout;
+use tokio_stream::wrappers::ReceiverStream;
 
 /// How long defragmentation waits for compaction to finish deleting. etcd's client times out after
 /// five seconds in total.
@@ -291,18 +293,49 @@ impl Instance {
         } = &*self.inner;
         let permits = timeout(options.request_timeout, self.acquire_snapshot_permits()).await;
         let permits = permits.unwrap_or(Err(Error::TooManySnapshots))?;
-        let about = snapshot::SnapshotMeta {
-            version,
-            index: self.progress().applied,
-            term: self.inner.leadership.borrow().term,
-            member_id: self.inner.member_id,
-        };
+        let about = self.snapshot_meta(version);
         let (store, layout, scratch) = (store.clone(), layout.clone(), options.scratch.clone());
         let saving = async move { snapshot::save(&store, &layout, &about, &scratch).await };
         Ok(SnapshotFile {
             file: self.inner.resources.long.run(saving).await?,
             _permits: permits,
         })
+    }
+
+    /// Like [`snapshot`](Self::snapshot), but needs no disk space, and waits in line for as long as
+    /// the caller does. It returns once the first part is ready.
+    pub(crate) async fn stream_snapshot(
+        &self,
+        version: String,
+    ) -> Result<impl Stream<Item = Result<snapshot::Part>> + Send + use<>> {
+        self.check_rate(0)?;
+        self.check_admin().await?;
+        let permits = self.acquire_snapshot_permits().await?;
+        let (store, layout) = (self.inner.store.clone(), self.inner.layout.clone());
+        let about = self.snapshot_meta(version);
+        let (parts, mut unsent) = mpsc::channel(snapshot::UNSENT_PARTS_MAX);
+        self.inner.resources.long.spawn(async move {
+            let sent = snapshot::send(&store, &layout, &about, &parts).await;
+            drop((permits, store));
+            if let Err(error) = sent
+                && !parts.is_closed()
+            {
+                tracing::warn!(%error, "failed to send the complete snapshot");
+                // A stalled client receives the error when it resumes reading.
+                let _ = parts.send(Err(error)).await;
+            }
+        });
+        let first = unsent.recv().await.unwrap_or(Err(Error::Stopped))?;
+        Ok(stream::iter([Ok(first)]).chain(ReceiverStream::new(unsent)))
+    }
+
+    fn snapshot_meta(&self, version: String) -> snapshot::SnapshotMeta {
+        snapshot::SnapshotMeta {
+            version,
+            index: self.progress().applied,
+            term: self.inner.leadership.borrow().term,
+            member_id: self.inner.member_id,
+        }
     }
 
     async fn acquire_snapshot_permits(&self) -> Result<[OwnedSemaphorePermit; 2]> {

@@ -6,7 +6,6 @@ use super::{ELECTION_GRACE, Inner, Instance, Options, corruption_check, members,
 use crate::error::{Error, Result};
 use crate::mvcc::Resources;
 use crate::mvcc::auth::{Caller, Passwords, Tokens};
-use crate::mvcc::cache::Cache;
 use crate::mvcc::cluster::registry::Registration;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
@@ -156,8 +155,7 @@ impl Inner {
         let (link, linked) = watch::channel(None);
         let (state, timeout) = (publisher.state(), options.request_timeout);
         let (sequencer, queue) = queue::open(&job, state, linked, timeout, stats.clone());
-        let share_bytes = loaded.resources.memory.share_bytes();
-        let sequencer = sequencer.limited_to(share_bytes / 2);
+        let sequencer = sequencer.limited_to(loaded.resources.memory.pool_bytes() / 6);
         let channels = TaskChannels {
             queue,
             link,
@@ -222,7 +220,7 @@ impl Inner {
             kept: KeptValues::new(self.limits.clone()),
             failed: channels.failed.clone(),
             count_loader: self.count_loader.clone(),
-            response_bytes_max: self.resources.memory.share_bytes() / 2,
+            response_bytes_max: self.resources.memory.pool_bytes() / 3,
         };
         let (closing, compactions) = (self.closing.subscribe(), self.hub.compactions());
         self.spawn(sequencer::run(context, channels.queue, closing));
@@ -330,7 +328,7 @@ async fn load(
     let size = Size::load(&view, layout, &state, complete).await?;
     let overrides = Overrides::load(&view, layout).await?;
     let hub = Arc::new(Hub::of(state, store, layout, &resources));
-    let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
+    let cache = resources.caches.open(options.cache_bytes, state.revision);
     let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
     if let Some(last) = writer_record::last_known(&view, layout, state.batch.writer).await? {
         publisher.clock.resume(&last.record);

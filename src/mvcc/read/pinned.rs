@@ -3,6 +3,7 @@
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Layout, Revision, State, lookup, retention};
 use crate::store::{Consistency, Store, StoreError, View};
+use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -18,6 +19,11 @@ const VIEWS_MAX: usize = 10_000;
 const OUTAGE_MAX: Duration = Duration::from_secs(600);
 /// Delay between retries while the store is unavailable.
 const OUTAGE_PAUSE: Duration = Duration::from_millis(500);
+
+/// How often a read that waits for its client renews its hold.
+const RENEWAL_INTERVAL: Duration = Duration::from_secs(5);
+/// How long a deletion batch that began before a hold may take to commit.
+const SETTLE_TIME: Duration = Duration::from_millis(if cfg!(test) { 20 } else { 1000 });
 
 /// A sequence of views with no history lost between them.
 ///
@@ -55,6 +61,34 @@ impl<'a> Views<'a> {
             outage: None,
             holder: rand::random(),
         })
+    }
+
+    /// Puts compaction on hold at once if the store's views expire, for a read that cannot restart.
+    pub(crate) async fn hold(&mut self) -> Result<()> {
+        if self.store.is_on_disk() {
+            return Ok(());
+        }
+        let expired = || Error::Store(StoreError::ViewExpired);
+        self.renew(expired()).await?;
+        // A deletion in progress notices the hold only at its next batch.
+        while self.next < Revision::first_of(self.state.compacted.max(0)) {
+            tokio::time::sleep(SETTLE_TIME).await;
+            if self.renew(expired()).await? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps an existing hold from expiring while the caller does not read.
+    pub(crate) async fn keep_hold(&self) -> Infallible {
+        loop {
+            tokio::time::sleep(RENEWAL_INTERVAL).await;
+            if self.views > 1 {
+                // The next view shows whether compaction got ahead after a failure.
+                let _ = retention::hold(self.store, self.layout, self.holder).await;
+            }
+        }
     }
 
     /// Opens a new view after a read failed because the view expired or the store was unavailable.

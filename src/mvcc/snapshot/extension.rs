@@ -3,7 +3,8 @@
 use super::listing::{buffered, put_leases, unbuffered};
 use super::reader::SnapshotReader;
 use super::restore::revision;
-use super::save::{SpaceCheckedFile, revision_key};
+use super::save::revision_key;
+use super::space::SpaceCheckedFile;
 use super::{
     AUTH_ENABLED, AUTH_REVISION, SCHEDULED_COMPACTION, UNKNOWN_LEASE_SECONDS, bucket, corrupt_file,
     failed,

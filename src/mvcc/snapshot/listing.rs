@@ -1,6 +1,7 @@
 //! Builds a snapshot file from the live keys of a server that cannot send a snapshot.
 
-use super::save::{SpaceCheckedFile, revision_key};
+use super::save::revision_key;
+use super::space::SpaceCheckedFile;
 use super::{SCHEDULED_COMPACTION, StoredLease, bucket};
 use crate::bolt::Writer;
 use crate::pb::mvccpb::KeyValue;

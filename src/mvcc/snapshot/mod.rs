@@ -13,6 +13,7 @@ mod mirror;
 pub(crate) mod reader;
 mod restore;
 mod save;
+mod space;
 
 pub(crate) use super::lease::UNKNOWN_LEASE_SECONDS;
 pub use first_open::initialize_restored;
@@ -21,7 +22,9 @@ pub(crate) use mirror::copied_revision;
 pub use mirror::{Lease, Mirror, has_copy};
 pub(crate) use restore::{BUMP_MAX, check_key, read_rules, restore_with_progress};
 pub use restore::{Bump, Restored, restore};
-pub use save::{SnapshotMeta, SpaceCheckedFile, save};
+pub(crate) use save::{Part, UNSENT_PARTS_MAX, send};
+pub use save::{SnapshotMeta, save};
+pub use space::SpaceCheckedFile;
 
 use crate::bolt::BoltError;
 use crate::error::Error;

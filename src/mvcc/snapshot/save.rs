@@ -1,4 +1,7 @@
-//! Writes a keyspace to an etcd snapshot file.
+//! Encodes a keyspace as an etcd snapshot, without a temporary file (ADR 17).
+//!
+//! A snapshot starts with its size and its root page, which are known only at its end. The history
+//! is therefore encoded twice: once without its values to learn those, and once to be sent.
 
 use super::*;
 use crate::bolt::Writer;
@@ -8,22 +11,26 @@ use crate::mvcc::lease;
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::write::apply::alarm;
 use crate::pb::mvccpb::KeyValue;
-use crate::store::disk::check_room;
 use crate::store::{Consistency, Direction, PageLimit, Store, View};
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use prost::Message;
-use rustix::fs::fstatvfs;
 use std::fs::File;
-use std::io::{self, BufWriter, Seek, SeekFrom, Write};
+use std::io::{self, Seek, SeekFrom, Write};
 use std::path::Path;
+use std::time::Duration;
+use tokio::sync::mpsc;
 
 /// The size of one store read. It is small in unit tests so that views expire between pages.
 const PAGE: PageLimit = PageLimit {
     items: if cfg!(test) { 10 } else { 1000 },
     bytes: 1 << 20,
 };
-/// The size of the file's write buffer.
-const BUFFER_BYTES: usize = 1 << 20;
+/// The size of one part, as in etcd.
+const PART_BYTES: usize = 32 << 10;
+/// The number of parts that may wait for their receiver.
+pub(crate) const UNSENT_PARTS_MAX: usize = 16;
+/// How long a snapshot waits for a stalled receiver. It keeps old data from being freed meanwhile.
+const SEND_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The metadata stored in a snapshot alongside the keyspace.
 #[derive(Debug, Clone)]
@@ -40,12 +47,19 @@ pub struct SnapshotMeta {
 
 /// A key and value in the file.
 type Record = (Vec<u8>, Vec<u8>);
+/// The records of every bucket except `key`.
+type OtherBuckets = Vec<(&'static str, Vec<Record>)>;
+
+/// A piece of a snapshot.
+#[derive(Debug)]
+pub(crate) struct Part {
+    pub(crate) bytes: Bytes,
+    /// The size of the later parts. Only a complete snapshot has a part with 0.
+    pub(crate) remaining_bytes: u64,
+}
 
 /// Writes the current keyspace and its history to an unlinked temporary file in `temp_dir`. A Raft
 /// member without quorum saves its local state.
-///
-/// If a view expires or the store is temporarily unavailable, the copy continues in a new view. The
-/// snapshot has the state of the last view.
 ///
 /// # Errors
 ///
@@ -56,20 +70,30 @@ pub async fn save(
     about: &SnapshotMeta,
     temp_dir: &Path,
 ) -> Result<File> {
-    let saved = make(store, layout, about, temp_dir).await;
-    if let Err(Error::SnapshotUnwritten(reason)) = &saved {
-        let directory = temp_dir.display();
-        tracing::warn!(%reason, %directory, "failed to write the snapshot file");
-    }
-    saved
+    let (parts, mut unwritten) = mpsc::channel::<Result<Part>>(UNSENT_PARTS_MAX);
+    let writing = async move {
+        let file = tempfile::tempfile_in(temp_dir).map_err(write_error)?;
+        let mut file = SpaceCheckedFile(file);
+        while let Some(part) = unwritten.recv().await {
+            file.write_all(&part?.bytes).map_err(write_error)?;
+        }
+        Ok(file.0)
+    };
+    let sending = async move { send(store, layout, about, &parts).await };
+    let (file, sent): (Result<File>, _) = tokio::join!(writing, sending);
+    file.and_then(|file| sent.map(|()| file))
 }
 
-async fn make(
+/// Like [`save`], but sends the snapshot to `parts`.
+///
+/// If a view expires or the store is temporarily unavailable, the copy continues in a new view. The
+/// snapshot has the state of the view in which the first pass ends.
+pub(crate) async fn send(
     store: &Store,
     layout: &Layout,
     about: &SnapshotMeta,
-    temp_dir: &Path,
-) -> Result<File> {
+    parts: &mpsc::Sender<Result<Part>>,
+) -> Result<()> {
     let view = match store.view(Consistency::Linearizable).await {
         // A cluster that has lost quorum is recovered from one member's local state.
         Err(StoreError::Unavailable(_)) if store.member().is_some() => {
@@ -78,91 +102,191 @@ async fn make(
         view => view?,
     };
     let mut views = Views::begin(store, layout, view).await?;
-    let begin = || Changes::begin(temp_dir, layout.history(Revision::first_of(0)));
-    let mut changes = begin()?;
-    let others = loop {
-        match copy(&mut changes, &views, layout, about).await {
-            Err(error) => match views.renew(error).await {
-                Ok(true) => {}
-                Ok(false) => changes = begin()?,
-                Err(error) => break Err(error),
-            },
-            copied => break copied,
-        }
+    let sending = async {
+        views.hold().await?;
+        let (outline, others) = measure(&mut views, layout, about).await?;
+        send_measured(&mut views, layout, Outlet { outline, parts }, others).await
+    };
+    let sent = tokio::select! {
+        sent = sending => sent,
+        () = parts.closed() => Err(Error::Stopped),
     };
     views.end().await;
-    let others = others?;
-    let finished = tokio::task::spawn_blocking(|| finish(changes, others));
-    finished.await.unwrap_or(Err(Error::Stopped))
+    sent
 }
 
-/// A file that checks for enough free disk space before each write.
-pub struct SpaceCheckedFile(pub File);
+/// What the first pass finds out.
+struct Outline {
+    revision: i64,
+    bytes: u64,
+    meta_pages: Vec<u8>,
+}
 
-impl Write for SpaceCheckedFile {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        check_room(&fstatvfs(&self.0)?, bytes.len() as u64)?;
-        self.0.write(bytes)
+/// Makes the first pass.
+async fn measure(
+    views: &mut Views<'_>,
+    layout: &Layout,
+    about: &SnapshotMeta,
+) -> Result<(Outline, OtherBuckets)> {
+    let mut changes = Changes::begin(layout)?;
+    loop {
+        let Views { view, state, .. } = &*views;
+        let copying = async {
+            changes.copy(view, layout, state.revision, None).await?;
+            other_buckets(view, layout, state, about).await
+        };
+        match copying.await {
+            Ok(others) => {
+                let pages = changes.finish(others.clone())?;
+                let outline = Outline {
+                    revision: state.revision,
+                    bytes: pages.bytes,
+                    meta_pages: pages.meta,
+                };
+                return Ok((outline, others));
+            }
+            Err(error) => {
+                if !views.renew(error).await? {
+                    changes = Changes::begin(layout)?;
+                }
+            }
+        }
+    }
+}
+
+/// Makes the second pass.
+async fn send_measured(
+    views: &mut Views<'_>,
+    layout: &Layout,
+    outlet: Outlet<'_>,
+    others: OtherBuckets,
+) -> Result<()> {
+    let Outline {
+        revision,
+        bytes,
+        meta_pages,
+    } = &outlet.outline;
+    let mut changes = Changes::begin(layout)?;
+    changes.out.file_mut().unsent[..meta_pages.len()].copy_from_slice(meta_pages);
+    loop {
+        let copied = tokio::select! {
+            copied = changes.copy(&views.view, layout, *revision, Some(&outlet)) => copied,
+            never = views.keep_hold() => match never {},
+        };
+        match copied {
+            Ok(()) => break,
+            Err(error @ Error::SnapshotUnwritten(_)) => return Err(error),
+            Err(error) if views.renew(error.clone()).await? => {}
+            Err(_) => return Err(overtaken()),
+        }
+    }
+    let mut pages = changes.finish(others)?;
+    if (&pages.bytes, &pages.meta) != (bytes, meta_pages) {
+        return Err(overtaken());
+    }
+    outlet.send(&mut pages, 0).await
+}
+
+/// Returns the error for a history that differs between the two passes.
+fn overtaken() -> Error {
+    let message = "compaction deleted history while the snapshot was being sent: try again";
+    StoreError::Unavailable(message.into()).into()
+}
+
+/// The receiver of the second pass.
+struct Outlet<'a> {
+    outline: Outline,
+    parts: &'a mpsc::Sender<Result<Part>>,
+}
+
+impl Outlet<'_> {
+    /// Sends parts until at most `kept_bytes` are unsent.
+    async fn send(&self, pages: &mut Pages, kept_bytes: usize) -> Result<()> {
+        let unwritten = (self.outline.bytes.checked_sub(pages.bytes)).ok_or_else(overtaken)?;
+        while pages.unsent.len() > kept_bytes {
+            let bytes = pages.unsent.split_to(PART_BYTES.min(pages.unsent.len()));
+            let part = Part {
+                bytes: bytes.freeze(),
+                remaining_bytes: unwritten + pages.unsent.len() as u64,
+            };
+            let sent = self.parts.send_timeout(Ok(part), SEND_TIMEOUT).await;
+            sent.map_err(|_| Error::SnapshotUnwritten("the client stopped reading".into()))?;
+        }
+        Ok(())
+    }
+}
+
+/// The output of the bbolt writer, which seeks only to fill in the meta pages at the end.
+#[derive(Default)]
+struct Pages {
+    unsent: BytesMut,
+    /// The size of all pages so far.
+    bytes: u64,
+    meta: Vec<u8>,
+    is_at_start: bool,
+}
+
+impl Write for Pages {
+    fn write(&mut self, page: &[u8]) -> io::Result<usize> {
+        if self.is_at_start {
+            self.meta.extend_from_slice(page);
+        } else {
+            self.unsent.extend_from_slice(page);
+            self.bytes += page.len() as u64;
+        }
+        Ok(page.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.0.flush()
+        Ok(())
     }
 }
 
-impl Seek for SpaceCheckedFile {
+impl Seek for Pages {
     fn seek(&mut self, position: SeekFrom) -> io::Result<u64> {
-        self.0.seek(position)
+        self.is_at_start = position == SeekFrom::Start(0);
+        Ok(if self.is_at_start { 0 } else { self.bytes })
     }
 }
 
-/// A snapshot file whose `key` bucket is being written in revision order.
+/// A snapshot whose `key` bucket is being written in revision order.
 struct Changes {
-    out: Writer<BufWriter<SpaceCheckedFile>>,
+    out: Writer<Pages>,
     /// The history key of the next change to copy.
     from: Bytes,
 }
 
-/// The records of every bucket except `key`.
-type OtherBuckets = Vec<(&'static str, Vec<Record>)>;
-
-/// Copies the remaining changes of the current view and reads the other buckets.
-async fn copy(
-    changes: &mut Changes,
-    Views { view, state, .. }: &Views<'_>,
-    layout: &Layout,
-    about: &SnapshotMeta,
-) -> Result<OtherBuckets> {
-    changes.copy(view, layout, state.revision).await?;
-    other_buckets(view, layout, state, about).await
-}
-
 impl Changes {
-    fn begin(temp_dir: &Path, from: Bytes) -> Result<Self> {
-        let file = tempfile::tempfile_in(temp_dir).map_err(|error| write_error(&error))?;
-        let file = BufWriter::with_capacity(BUFFER_BYTES, SpaceCheckedFile(file));
-        let mut out = Writer::new(file).map_err(|error| write_error(&error))?;
-        out.bucket(bucket::KEY)
-            .map_err(|error| write_error(&error))?;
+    fn begin(layout: &Layout) -> Result<Self> {
+        let mut out = Writer::new(Pages::default()).map_err(write_error)?;
+        out.bucket(bucket::KEY).map_err(write_error)?;
+        let from = layout.history(Revision::first_of(0));
         Ok(Self { out, from })
     }
 
     /// Copies the changes through revision `until`. If the view expires, a later call resumes the
-    /// copy.
-    async fn copy(&mut self, view: &View, layout: &Layout, until: i64) -> Result<()> {
+    /// copy. Without an `outlet`, it reads no blobs and drops the pages.
+    async fn copy(
+        &mut self,
+        view: &View,
+        layout: &Layout,
+        until: i64,
+        outlet: Option<&Outlet<'_>>,
+    ) -> Result<()> {
         let end = changes::after(layout, until);
         while self.from < end {
-            let (page, next) = changes::page_with_values(view, layout, &self.from, until).await?;
+            let (page, next) = match outlet {
+                Some(_) => changes::page_with_values(view, layout, &self.from, until).await?,
+                None => changes::page(view, layout, &self.from, until).await?,
+            };
             for (at, change) in page {
-                let is_put = change.put.is_some();
+                let key = revision_key(at.main, at.sub, change.put.is_none());
                 let stored = match change.put {
                     Some(put) => {
-                        if put.value.bytes().is_none() {
-                            // Yield to other tasks, because one page can refer to a gigabyte of
-                            // blobs.
-                            tokio::task::yield_now().await;
-                        }
-                        let value = lookup::value(view, layout, &put.value).await?;
+                        let value = match outlet {
+                            Some(_) => lookup::value(view, layout, &put.value).await?,
+                            None => vec![0; put.value.len_bytes() as usize].into(),
+                        };
                         put.to_key_value(change.key, value)
                     }
                     None => KeyValue {
@@ -170,15 +294,32 @@ impl Changes {
                         ..KeyValue::default()
                     },
                 };
-                let key = revision_key(at.main, at.sub, !is_put);
-                let put = self.out.put(key, stored.encode_to_vec());
-                put.map_err(|error| write_error(&error))?;
+                self.out
+                    .put(key, stored.encode_to_vec())
+                    .map_err(write_error)?;
                 self.from = layout.history(at.next());
+                match outlet {
+                    Some(outlet) => outlet.send(self.out.file_mut(), PART_BYTES).await?,
+                    None => self.out.file_mut().unsent.clear(),
+                }
+                // One page of the store can refer to a gigabyte of blobs.
+                tokio::task::consume_budget().await;
             }
             self.from = next.unwrap_or_else(|| end.clone());
             tokio::task::yield_now().await;
         }
         Ok(())
+    }
+
+    /// Writes the remaining buckets and the meta pages.
+    fn finish(mut self, others: OtherBuckets) -> Result<Pages> {
+        for (name, records) in others {
+            self.out.bucket(name).map_err(write_error)?;
+            for (key, value) in records {
+                self.out.put(key, value).map_err(write_error)?;
+            }
+        }
+        self.out.finish().map_err(write_error)
     }
 }
 
@@ -263,22 +404,8 @@ async fn scan_prefix(view: &View, prefix: &Bytes) -> Result<Vec<Record>> {
     }
 }
 
-/// Writes the remaining buckets and finishes the file.
-fn finish(mut changes: Changes, others: OtherBuckets) -> Result<File> {
-    let out = &mut changes.out;
-    for (name, records) in others {
-        out.bucket(name).map_err(|error| write_error(&error))?;
-        for (key, value) in records {
-            out.put(key, value).map_err(|error| write_error(&error))?;
-        }
-    }
-    let file = changes.out.finish().map_err(|error| write_error(&error))?;
-    let file = file.into_inner();
-    Ok(file.map_err(|error| write_error(error.error()))?.0)
-}
-
 /// Wraps a file error. It is not a store failure, because the store may be on another disk.
-fn write_error(error: &io::Error) -> Error {
+fn write_error(error: io::Error) -> Error {
     Error::SnapshotUnwritten(error.to_string().into())
 }
 

@@ -18,7 +18,7 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::time::Duration;
 
-const SHARE_BYTES: usize = 1 << 20;
+const POOL_BYTES: usize = 1 << 20;
 
 /// Opens an instance without a cache that has `keys` keys with values of `value_bytes`.
 async fn open(keys: usize, value_bytes: usize) -> (Instance, Faulty) {
@@ -28,7 +28,7 @@ async fn open(keys: usize, value_bytes: usize) -> (Instance, Faulty) {
         ..Options::default()
     };
     let resources = Resources {
-        memory: ServerMemory::new(3 * SHARE_BYTES),
+        memory: ServerMemory::new(POOL_BYTES),
         ..Resources::default()
     };
     let opened = Instance::open_with(Store::Faulty(store.clone()), "test", options, resources);
@@ -114,7 +114,7 @@ async fn page_in_a_writing_transaction_does_not_scan_the_range() {
 #[tokio::test(start_paused = true)]
 async fn read_that_can_never_fit_is_rejected_and_its_transaction_writes_nothing() {
     let (instance, _) = open(2000, 1000).await;
-    let too_large = Some(Error::ReadTooLarge { max: SHARE_BYTES });
+    let too_large = Some(Error::ReadTooLarge { max: POOL_BYTES });
     assert_eq!(instance.list(page(0)).await.err(), too_large);
     let read = || Request::RequestRange(page(0));
     assert_eq!(instance.txn(txn([read()])).await.err(), too_large);
@@ -204,7 +204,7 @@ async fn watcher_of_small_events_catches_up_while_a_large_event_waits_for_memory
         instance.txn(request).await.unwrap();
     }
     let watch = |number| events(&instance, number);
-    let full = instance.resources().memory.queue(SHARE_BYTES);
+    let full = instance.resources().memory.queue(POOL_BYTES);
     let (mut large, patience) = (watch(0), Duration::from_secs(5));
     assert!(tokio::time::timeout(patience, large.next()).await.is_err());
     let small = tokio::time::timeout(patience, watch(1).take(3).count());
@@ -226,7 +226,7 @@ async fn tight_memory_goes_to_the_watcher_that_keeps_up() {
     }
     // Only one of the two asks for more during this time.
     assert!(tokio::time::timeout(pause, fast.next()).await.is_err());
-    let mut used = instance.resources().memory.queue(SHARE_BYTES);
+    let mut used = instance.resources().memory.queue(POOL_BYTES);
     for _ in 0..20 {
         write().await;
     }
@@ -234,7 +234,7 @@ async fn tight_memory_goes_to_the_watcher_that_keeps_up() {
         tokio::time::timeout(pause, fast.take(20).count()).await,
         Ok(20)
     );
-    used.resize(SHARE_BYTES / 2);
+    used.resize(POOL_BYTES / 2);
     assert!(tokio::time::timeout(pause, slow.next()).await.is_err());
     drop(used);
     assert_eq!(slow.take(20).count().await, 20);

@@ -117,7 +117,7 @@ impl Inner {
         }
         match self.speed.get() {
             Speed::Slow => false,
-            Speed::Unknown => self.bytes == 0 && memory.can_queue(),
+            Speed::Unknown => self.bytes == 0 && memory.can_queue(0),
             Speed::Fast => memory.has_reserve(),
         }
     }

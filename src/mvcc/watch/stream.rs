@@ -8,7 +8,7 @@ use super::outbox::{Delivery, Item, Outbox, Popped};
 use super::response::WatchOutput;
 use super::selector::Selector;
 use crate::error::Error;
-use crate::memory::{Account, Refusal, Reserved};
+use crate::memory::{Account, Refusal, Reserved, Share};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{WatchCreateRequest, WatchRequest, WatchResponse};
 use futures_util::{Stream, StreamExt, stream};
@@ -272,10 +272,12 @@ impl Session {
     fn reserve(&self, bytes: usize) -> Result<WatcherMemory, Error> {
         let of_instance = self.context.reserve(bytes).ok_or(Error::TooManyRequests)?;
         let of_connection = self.account.as_ref().map(|account| {
-            account.reserve(bytes).map_err(|refusal| match refusal {
-                Refusal::Connection => Error::TooManyRequests,
-                Refusal::Server => account.memory().reject("calls"),
-            })
+            account
+                .reserve(Share::Calls, bytes)
+                .map_err(|refusal| match refusal {
+                    Refusal::Connection => Error::TooManyRequests,
+                    Refusal::Server(share) => account.memory().reject(share),
+                })
         });
         Ok((of_instance, of_connection.transpose()?))
     }

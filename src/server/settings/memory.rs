@@ -4,21 +4,19 @@ use super::{Backend, Layers, Settings, parse};
 use crate::error::UsageError;
 use crate::server::memory_limit;
 use crate::store::disk_cache;
+use crate::store::local::{BlockCache, memtable_bytes_within};
 use crate::units::size;
 
 const MIB: usize = 1 << 20;
 /// The lowest value of `--max-memory`.
-const LIMIT_BYTES_MIN: usize = 256 * MIB;
+const LIMIT_BYTES_MIN: usize = 128 * MIB;
 /// The memory for clients if the rest leaves less.
-const CLIENT_BYTES_MIN: usize = 48 * MIB;
-/// The memory of an idle server and of its key counts.
-const BASE_BYTES: usize = 56 * MIB;
-/// The memory of the memtables of a local store, and of the batches in progress.
-const LOCAL_BYTES: usize = 128 * MIB;
-/// The memory of a Raft member's message queues, if it listens for peers.
-const PEER_BYTES: usize = 96 * MIB;
-/// The memory of FoundationDB's client library, and of the batches in progress.
-const FDB_BYTES: usize = 96 * MIB;
+const CLIENT_BYTES_MIN: usize = 16 * MIB;
+/// The most memory that an idle server and its key counts take.
+const BASE_BYTES_MAX: usize = 56 * MIB;
+/// The most memory that a Raft member's message queues take. FoundationDB's client library and its
+/// batches take as much.
+const QUEUE_BYTES_MAX: usize = 96 * MIB;
 
 /// Returns the memory limit, or `None` if there is none.
 fn limit(layers: &Layers) -> Result<Option<usize>, UsageError> {
@@ -49,13 +47,19 @@ pub(super) fn cache_bytes(layers: &Layers) -> Result<usize, UsageError> {
     }
 }
 
-/// The outcome of dividing the memory limit.
+/// What a server needs to divide its memory limit, which can change while it runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct MemoryPlan {
     /// The limit for the whole server.
     pub(crate) limit_bytes: usize,
-    /// What the caches and the store can take.
-    pub(crate) fixed_bytes: usize,
+    /// Whether the limit is that of the cgroup or the machine.
+    pub(crate) is_detected: bool,
+    /// The value of `--cache-bytes`, and whether it is the default, which follows the limit.
+    cache: (usize, bool),
+    has_tables: bool,
+    has_queues: bool,
+    /// The memory of the block cache and of the disk cache.
+    fixed_bytes: usize,
 }
 
 impl MemoryPlan {
@@ -66,31 +70,66 @@ impl MemoryPlan {
         disk_cache: Option<&disk_cache::Options>,
     ) -> Result<Option<Self>, UsageError> {
         let has_peers = (settings.group.as_ref()).is_some_and(|it| !it.listen.is_empty());
-        let store_bytes = match settings.home {
-            _ if has_peers => LOCAL_BYTES + PEER_BYTES,
-            Backend::Raft(_) | Backend::Local(_) => LOCAL_BYTES,
-            Backend::Fdb(_) => FDB_BYTES,
-            Backend::Memory => 0,
-        };
+        let has_tables = matches!(settings.home, Backend::Raft(_) | Backend::Local(_));
+        let block_bytes = usize::from(has_tables) * settings.blocks.bytes();
         // The index takes up to 24 MiB per GiB.
         let disk_cache_bytes = disk_cache.map_or(0, |it| 48 * MIB + it.capacity_bytes / 42);
-        let others = BASE_BYTES + store_bytes + disk_cache_bytes;
-        let fixed_bytes = cache_bytes(layers)?.saturating_add(others);
+        let cache = layers.get("cache-bytes");
+        let cache = (parse(cache, size::parse)?, cache.is_default());
         Ok(limit(layers)?.map(|limit_bytes| Self {
             limit_bytes,
-            fixed_bytes,
+            is_detected: layers.get("max-memory").text == "auto",
+            cache,
+            has_tables: has_tables || has_peers,
+            has_queues: has_peers || matches!(settings.home, Backend::Fdb(_)),
+            fixed_bytes: block_bytes + disk_cache_bytes,
         }))
     }
 
-    /// Returns the memory for clients. A third of what is left stays free for the allocator and for
-    /// the kernel's socket buffers.
-    pub(crate) fn client_bytes(&self) -> usize {
-        let left = self.limit_bytes.saturating_sub(self.fixed_bytes);
-        (left / 3 * 2).max(CLIENT_BYTES_MIN)
+    /// Returns what the store can take, with the server itself. It has three memtables and the
+    /// batches in progress.
+    pub(crate) fn store_bytes(&self) -> usize {
+        let eighth = self.limit_bytes / 8;
+        let tables = usize::from(self.has_tables) * 4 * memtable_bytes_within(self.limit_bytes);
+        let queues = usize::from(self.has_queues) * eighth.min(QUEUE_BYTES_MAX);
+        (eighth + 8 * MIB).min(BASE_BYTES_MAX) + tables + queues + self.fixed_bytes
+    }
+
+    /// Returns the memory that the key caches and the clients have together.
+    fn left_bytes(&self) -> usize {
+        self.limit_bytes.saturating_sub(self.store_bytes())
+    }
+
+    /// Returns the capacity of one key cache if there is enough memory.
+    pub(crate) fn cache_bytes(&self) -> usize {
+        let bytes = match self.cache {
+            (bytes, true) => bytes.min(self.limit_bytes / 4),
+            (bytes, false) => bytes,
+        };
+        match self.has_tables {
+            true => BlockCache::divide(bytes).1,
+            false => bytes,
+        }
+    }
+
+    /// Returns the capacity of all key caches together. They give way to the `pinned_bytes` of
+    /// connections, streams and requests, which cannot wait for memory.
+    pub(crate) fn all_caches_bytes(&self, pinned_bytes: usize) -> usize {
+        let left = self.left_bytes();
+        let usual = self.cache_bytes().min(left / 4 * 3).max(left / 2);
+        let spare = left.saturating_sub(pinned_bytes.saturating_mul(2));
+        usual.min(spare).max(left / 16)
+    }
+
+    /// Returns the memory for clients while the key caches hold `cached_bytes`. The rest stays free
+    /// for the allocator, for the kernel's socket buffers, and for shares that exceed the pool.
+    pub(crate) fn client_bytes(&self, cached_bytes: usize) -> usize {
+        let left = self.left_bytes().saturating_sub(cached_bytes);
+        (left / 5 * 3).max(CLIENT_BYTES_MIN)
     }
 
     /// Returns whether the server can exceed its limit even though it keeps to this plan.
     pub(crate) fn is_overcommitted(&self) -> bool {
-        self.fixed_bytes.saturating_add(CLIENT_BYTES_MIN) > self.limit_bytes
+        self.left_bytes() < 2 * CLIENT_BYTES_MIN
     }
 }

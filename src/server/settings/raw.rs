@@ -470,10 +470,10 @@ pub struct RawSettings {
     quota_backend_bytes: Option<String>,
     /// Memory limit for the server, such as 2GiB [default: auto]
     ///
-    /// auto is the limit of the cgroup, or else the machine's memory, and 0 is unlimited. Near the
-    /// limit, large reads wait and requests are rejected with RESOURCE_EXHAUSTED. The limit does not
-    /// cover the data of --store memory, or the caches of further instances with --instance-from.
-    /// The minimum is 256MiB.
+    /// auto follows the limit of the cgroup, or else is the machine's memory, and 0 is unlimited.
+    /// Near the limit, caches shrink, large reads wait, and requests are rejected with
+    /// RESOURCE_EXHAUSTED. The limit does not cover the data of --store memory. The minimum is
+    /// 128MiB.
     #[arg(long, value_name = "BYTES", help_heading = "Limits")]
     max_memory: Option<String>,
     /// Read cache size, such as 64MiB [default: 268435456]

@@ -58,6 +58,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot, watch};
 use tree::Snapshot;
 pub use tree::{BlockCache, JOURNALS_BYTES, OPEN_FILES_MAX};
+pub(crate) use tree::{Descriptors, fit_memtables, memtable_bytes_within};
 use writer::Work;
 
 #[doc(hidden)]

@@ -2,7 +2,7 @@
 
 use super::engine::{COMMIT_KEY, TERM_KEY, entry};
 use super::errors;
-use super::tree::unjournaled::{MEMTABLE_BYTES, Tree};
+use super::tree::unjournaled::{Tree, memtable_bytes};
 use super::tree::{BlockCache, spare_bytes};
 use crate::store::StoreError;
 use crate::store::apply::{Base, ChangeSet};
@@ -63,7 +63,7 @@ impl Staged {
         })?;
         // Smaller memtables would create more tables, and each new table is compared with all
         // others.
-        let room = self.tree.rotate_if_full(MEMTABLE_BYTES);
+        let room = self.tree.rotate_if_full(memtable_bytes());
         room.map_err(|error| self.store_error(&error))?;
         self.tree.write(changes);
         Ok(())

@@ -106,9 +106,8 @@ async fn copy_yields_to_other_tasks() {
     let store = Store::Memory(Memory::new());
     let view = store.view(Consistency::Linearizable).await.unwrap();
     let layout = Layout::new(Bytes::from_static(b"i"));
-    let from = layout.history(Revision::first_of(0));
-    let mut changes = Changes::begin(&std::env::temp_dir(), from).unwrap();
-    let copied = changes.copy(&view, &layout, 0).now_or_never();
+    let mut changes = Changes::begin(&layout).unwrap();
+    let copied = changes.copy(&view, &layout, 0, None).now_or_never();
     assert!(copied.is_none());
 }
 

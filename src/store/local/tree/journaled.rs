@@ -12,10 +12,11 @@ use super::corruption::Suspicion;
 use super::major_compaction::{MajorCompactionSchedule, reclaim};
 use super::measurement::Measurement;
 use super::merged::Contents;
+use super::process_limits::{Descriptors, memtable_bytes};
 use super::shutdown::ShutdownSignal;
 use super::{
-    BlockCache, Hold, L0_STALL_TABLES, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, TABLE_BYTES,
-    Trees, compaction_strategy, require,
+    BlockCache, Hold, L0_STALL_TABLES, SEALED_MEMTABLES_MAX, Snapshot, TABLE_BYTES, Trees,
+    compaction_strategy, require,
 };
 use crate::store::apply::ChangeSet;
 use crate::store::erased::Erased;
@@ -38,8 +39,6 @@ pub(super) const AUTO_MAJOR_COMPACTION_BYTES_MAX: u64 = 2 << 30;
 pub const JOURNALS_BYTES: u64 = 256 << 20;
 /// One thread only flushes, because a compaction can take longer than a memtable takes to fill.
 const ENGINE_THREADS: usize = 2;
-/// The size of a full memtable. A larger size means fewer flushes and compactions but more memory.
-const MEMTABLE_BYTES: u64 = 32 << 20;
 /// The target table size of a major compaction, which is the engine's own.
 const MAJOR_TABLE_BYTES: u64 = 64_000_000;
 const STALL_POLL: Duration = Duration::from_millis(1);
@@ -126,7 +125,7 @@ impl Tree {
         let filter = shutdown.clone();
         let database = Database::builder(data)
             .cache_size(blocks.0)
-            .max_cached_files(Some(OPEN_FILES_MAX))
+            .max_cached_files(Some(Descriptors::of_process().cached))
             .max_journaling_size(JOURNALS_BYTES)
             // The engine verifies a journal by compressing it again. Another compressor version
             // could produce different bytes, and everything would appear corrupt.
@@ -250,7 +249,7 @@ impl Tree {
     }
 
     pub(super) fn rotate_if_full(&self) -> fjall::Result<()> {
-        if self.keyspace.tree.active_memtable().size() < MEMTABLE_BYTES {
+        if self.keyspace.tree.active_memtable().size() < memtable_bytes() {
             return Ok(());
         }
         self.rotate()

@@ -7,7 +7,7 @@
 //! ### Resource limits
 //! The limits are chosen for two cores and modest memory. Writes go to a memtable, and background
 //! threads flush full memtables and compact tables. Memory use is the block cache, about three
-//! memtables of 32 MiB, and one commit group.
+//! memtables of up to 32 MiB, and one commit group.
 
 mod blobs;
 
@@ -18,6 +18,7 @@ mod major_compaction;
 mod measurement;
 mod memtable;
 mod merged;
+mod process_limits;
 mod shrink;
 mod shutdown;
 mod snapshots;
@@ -36,6 +37,7 @@ pub(super) use major_compaction::spare_bytes;
 use major_compaction::{major_compaction_bytes, tables_bytes};
 pub(super) use measurement::{Measurement, entry_bytes};
 use merged::Contents;
+pub(crate) use process_limits::{Descriptors, fit_memtables, memtable_bytes_within};
 use shutdown::ShutdownSignal;
 use split::Range;
 pub(super) use split::Trees;
@@ -76,6 +78,11 @@ impl BlockCache {
     pub fn divide(bytes: usize) -> (Self, usize) {
         let part = (bytes / 4).min(BLOCK_CACHE_BYTES_MAX);
         (Self(part.max(BLOCK_CACHE_BYTES_MIN) as u64), bytes - part)
+    }
+
+    /// Returns the size in bytes.
+    pub(crate) fn bytes(self) -> usize {
+        self.0 as usize
     }
 }
 
@@ -268,7 +275,7 @@ impl Tree {
     pub(super) fn rotate_if_full(&self) -> fjall::Result<Option<u64>> {
         match self {
             Self::Journaled(tree) => tree.rotate_if_full().map(|()| None),
-            Self::Unjournaled(tree) => tree.rotate_if_full(unjournaled::MEMTABLE_BYTES),
+            Self::Unjournaled(tree) => tree.rotate_if_full(unjournaled::memtable_bytes()),
         }
     }
 

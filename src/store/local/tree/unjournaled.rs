@@ -27,8 +27,8 @@ use super::shutdown::ShutdownSignal;
 use super::snapshots::Views;
 use super::watermark::Watermark;
 use super::{
-    BlockCache, Hold, L0_STALL_TABLES, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, Trees,
-    blobs, compaction_strategy, corruption, require, target_table_bytes,
+    BlockCache, Descriptors, Hold, L0_STALL_TABLES, SEALED_MEMTABLES_MAX, Snapshot, Trees, blobs,
+    compaction_strategy, corruption, process_limits, require, target_table_bytes,
 };
 use crate::store::apply::ChangeSet;
 use crate::store::local::POINT_KEY;
@@ -50,9 +50,16 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use tokio::sync::Notify;
 
-/// The size of a full memtable. A larger size means fewer flushes and compactions but more memory.
-/// Tests use a smaller size.
-pub(in super::super) const MEMTABLE_BYTES: u64 = if cfg!(test) { 1 << 20 } else { 32 << 20 };
+/// The largest size of a full memtable. Tests use a smaller size.
+pub(in super::super) const MEMTABLE_BYTES: u64 = match cfg!(test) {
+    true => 1 << 20,
+    false => process_limits::MEMTABLE_BYTES_MAX as u64,
+};
+
+/// Returns the present size of a full memtable.
+pub(in super::super) fn memtable_bytes() -> u64 {
+    process_limits::memtable_bytes().min(MEMTABLE_BYTES)
+}
 
 /// Additional level 0 tables (about 2.5 GB) allowed during a major compaction, which blocks all
 /// other compactions, if the disk has space.
@@ -72,9 +79,6 @@ const BLOB_THRESHOLD_BYTES: u32 = 1024 + 64;
 const APPENDED_BLOB_THRESHOLD_BYTES: u32 = 64 << 10;
 /// Target size of a blob file. Smaller files let garbage be freed sooner.
 const BLOB_FILE_BYTES: u64 = 16 << 20;
-/// Approximate number of blob files that one compaction rewrites. It opens all of them, and needs
-/// space for the new files before it frees any.
-const REWRITTEN_FILES: usize = 200;
 /// Maximum fraction of the blob files that one compaction rewrites. Most compactions do not check
 /// free space, and the fraction is fixed when the tree is opened although the file count may grow.
 /// With fewer than four files, each stays until it is all garbage.
@@ -201,7 +205,9 @@ fn open(
     let blob_files = fs::read_dir(&folder).map_or(0, Iterator::count);
     let rewritten_part = match corruption::is_marked(data)? {
         true => 0.0,
-        false => (REWRITTEN_FILES as f32 / blob_files as f32).min(REWRITTEN_PART_MAX),
+        false => {
+            (Descriptors::of_process().rewritten as f32 / blob_files as f32).min(REWRITTEN_PART_MAX)
+        }
     };
     let separation = KvSeparationOptions::default()
         .separation_threshold(blob_threshold_bytes)
@@ -277,7 +283,7 @@ impl Tree {
     ) -> fjall::Result<Self> {
         let seqno = SequenceNumberCounter::default();
         let cache = Arc::new(Cache::with_capacity_bytes(blocks.0));
-        let files = Arc::new(DescriptorTable::new(OPEN_FILES_MAX));
+        let files = Arc::new(DescriptorTable::new(Descriptors::of_process().cached));
         let shutdown = ShutdownSignal::default();
         let (appended, watermark) = (data.join(APPENDED), data.join(WATERMARK));
         let is_new = is_empty(data)?;
@@ -427,7 +433,7 @@ impl Tree {
     /// run without blocking.
     pub(in super::super) fn has_capacity(&self) -> bool {
         let work = self.shared.work.lock();
-        if self.shared.written_bytes(&work) < MEMTABLE_BYTES {
+        if self.shared.written_bytes(&work) < memtable_bytes() {
             return true;
         }
         // After a failure, let the caller proceed so that it receives the error.

@@ -1,7 +1,4 @@
-//! Finds all names of an IP address, as Go's resolver does.
-//!
-//! The C library returns only the first name. A Kubernetes pod has one for each service that selects
-//! it, and only one of those may be in its certificate.
+//! Makes the DNS queries that the C library does not offer.
 
 use futures_util::future::select_ok;
 use simple_dns::rdata::RData;
@@ -25,22 +22,52 @@ const SERVER_DELAY: Duration = Duration::from_millis(500);
 /// The size of the largest DNS message.
 const MESSAGE_BYTES_MAX: usize = u16::MAX as usize;
 
-/// Returns the names of `address` in the hosts file, or else those in DNS.
+/// Returns the names of `address` in the hosts file, or else those in DNS, as Go's resolver does.
+///
+/// The C library returns only the first name. A Kubernetes pod has one for each service that selects
+/// it, and only one of those may be in its certificate.
 pub(super) async fn names_of(address: IpAddr) -> Vec<String> {
-    let read = async |path| tokio::fs::read(path).await.unwrap_or_default();
-    let names = in_hosts(&String::from_utf8_lossy(&read(HOSTS).await), address);
+    let names = in_hosts(&read(HOSTS).await, address);
     if !names.is_empty() {
         return names;
     }
-    let servers = name_servers(&String::from_utf8_lossy(&read(RESOLVER_CONFIG).await));
-    let queries = (0..).zip(servers).map(|(position, server)| {
+    let config = read(RESOLVER_CONFIG).await;
+    let found = ask(&config, &reverse_name(address), TYPE::PTR).await;
+    found.unwrap_or_default()
+}
+
+/// Returns the targets of the SRV records of `name`, each as `host:port`. If it has none, the search
+/// domains are appended in turn. Fails if no name server responds.
+pub(crate) async fn services(name: &str) -> io::Result<Vec<String>> {
+    let config = read(RESOLVER_CONFIG).await;
+    let searched =
+        lines(&config).filter_map(|mut words| (words.next()? == "search").then_some(words));
+    let searched = Vec::from_iter(searched.last().into_iter().flatten());
+    let searched = searched.iter().filter(|_| !name.ends_with('.'));
+    let names = searched.map(|domain| format!("{name}.{domain}"));
+    for name in [name.to_owned()].into_iter().chain(Vec::from_iter(names)) {
+        let targets = ask(&config, name.trim_end_matches('.'), TYPE::SRV).await?;
+        if !targets.is_empty() {
+            return Ok(targets);
+        }
+    }
+    Ok(Vec::new())
+}
+
+async fn read(path: &str) -> String {
+    let bytes = tokio::fs::read(path).await.unwrap_or_default();
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+/// Returns the first answer from the name servers in `config`.
+async fn ask(config: &str, name: &str, kind: TYPE) -> io::Result<Vec<String>> {
+    let queries = (0..).zip(name_servers(config)).map(|(position, server)| {
         Box::pin(async move {
             sleep(SERVER_DELAY * position).await;
-            timeout(QUERY_TIMEOUT, query(server, address)).await?
+            timeout(QUERY_TIMEOUT, query(server, name, kind)).await?
         })
     });
-    let found = select_ok(queries).await;
-    found.map(|(names, _)| names).unwrap_or_default()
+    Ok(select_ok(queries).await?.0)
 }
 
 /// Returns the words of each line of a configuration file, without comments.
@@ -89,13 +116,12 @@ fn reverse_name(address: IpAddr) -> String {
     }
 }
 
-/// Asks one server. Fails unless the server lists the names or knows that there are none.
-async fn query(server: SocketAddr, address: IpAddr) -> io::Result<Vec<String>> {
-    let name = reverse_name(address);
+/// Asks one server. Fails unless the server lists the records or knows that there are none.
+async fn query(server: SocketAddr, name: &str, kind: TYPE) -> io::Result<Vec<String>> {
     let mut request = Packet::new_query(rand::random());
     request.set_flags(PacketFlag::RECURSION_DESIRED);
-    let (kind, class) = (TYPE::PTR.into(), CLASS::IN.into());
-    let question = Question::new(Name::new_unchecked(&name), kind, class, false);
+    let asked = Name::new(name).map_err(|_| io::Error::other("the name is not valid"))?;
+    let question = Question::new(asked, kind.into(), CLASS::IN.into(), false);
     request.questions.push(question);
     let encoded = request.build_bytes_vec().map_err(io::Error::other)?;
     let mut received = over_udp(server, &encoded).await?;
@@ -104,15 +130,18 @@ async fn query(server: SocketAddr, address: IpAddr) -> io::Result<Vec<String>> {
         received = over_tcp(server, &encoded).await?;
     }
     let response = Packet::parse(&received).map_err(io::Error::other)?;
-    let is_asked = |it: &Question<'_>| it.qname.to_string().eq_ignore_ascii_case(&name);
+    let is_asked = |it: &Question<'_>| it.qname.to_string().eq_ignore_ascii_case(name);
     let is_answer = response.id() == request.id()
         && response.has_flags(PacketFlag::RESPONSE)
         && response.questions.first().is_some_and(is_asked);
     if !is_answer || !matches!(response.rcode(), RCODE::NoError | RCODE::NameError) {
-        return Err(io::ErrorKind::InvalidData.into());
+        return Err(io::Error::other(
+            "the name server did not answer the question",
+        ));
     }
     let names = response.answers.iter().filter_map(|it| match &it.rdata {
         RData::PTR(name) => Some(name.0.to_string()),
+        RData::SRV(service) => Some(format!("{}:{}", service.target, service.port)),
         _ => None,
     });
     Ok(names.collect())
@@ -203,7 +232,11 @@ mod tests {
                     stream.write_all(&response).await.unwrap();
                 }
             };
-            let asking = query(udp.local_addr().unwrap(), "10.1.2.3".parse().unwrap());
+            let asking = query(
+                udp.local_addr().unwrap(),
+                "3.2.1.10.in-addr.arpa",
+                TYPE::PTR,
+            );
             let (names, ()) = tokio::join!(asking, serve);
             assert_eq!(names.unwrap(), ["a.client.test", "a.peer.test"]);
         }

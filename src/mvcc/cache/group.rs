@@ -1,0 +1,40 @@
+//! Divides one amount of memory between the caches of a server's instances.
+
+use super::Cache;
+use parking_lot::Mutex;
+use std::sync::{Arc, Weak};
+
+/// The number of caches that are expected to grow at the same time.
+const GROWING_MAX: usize = 4;
+
+/// The caches of the open instances.
+#[derive(Debug, Default)]
+pub(crate) struct Caches(Mutex<Vec<Weak<Cache>>>);
+
+impl Caches {
+    /// Creates a cache, which has this capacity until the next division.
+    pub(crate) fn open(&self, capacity_bytes: usize, revision: i64) -> Arc<Cache> {
+        let cache = Arc::new(Cache::new(capacity_bytes, revision));
+        let mut caches = self.0.lock();
+        caches.retain(|it| it.strong_count() > 0);
+        caches.push(Arc::downgrade(&cache));
+        cache
+    }
+
+    /// Limits each cache to `each_bytes`, and all of them to about `total_bytes`. A cache may have an
+    /// equal part, or more while the others do not use theirs. Returns the bytes in use.
+    pub(crate) fn divide(&self, each_bytes: usize, total_bytes: usize) -> usize {
+        let caches = Vec::from_iter(self.0.lock().iter().filter_map(Weak::upgrade));
+        let used = || caches.iter().map(|it| it.used_bytes()).sum::<usize>();
+        let (before, count) = (used(), caches.len());
+        for cache in &caches {
+            let own = cache.used_bytes();
+            let bytes = match total_bytes.checked_sub(before) {
+                Some(free) => own + free / count.min(GROWING_MAX),
+                None => (own as u128 * total_bytes as u128 / before as u128) as usize,
+            };
+            cache.resize(bytes.max(total_bytes / count).min(each_bytes));
+        }
+        used()
+    }
+}

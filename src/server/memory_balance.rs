@@ -1,0 +1,70 @@
+//! Keeps the store, the caches and the clients within the memory limit while the server runs.
+
+use super::memory_limit;
+use super::settings::memory::MemoryPlan;
+use crate::memory::Share;
+use crate::mvcc::Resources;
+use crate::store::local::fit_memtables;
+use std::time::Duration;
+
+/// How often the server reads the limit and divides it again.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// Divides the memory by what the caches and the clients hold at present.
+pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
+    let Resources { memory, caches, .. } = resources;
+    fit_memtables(plan.limit_bytes);
+    let pinned = memory.used_bytes(Share::Calls) + memory.used_bytes(Share::Requests);
+    let cached = caches.divide(plan.cache_bytes(), plan.all_caches_bytes(pinned));
+    memory.resize(plan.client_bytes(cached));
+}
+
+/// Balances the memory until the future is dropped, and follows a limit that was detected.
+pub(super) async fn follow(mut plan: MemoryPlan, resources: Resources) {
+    let mut available = memory_limit::detect();
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        if let Some(bytes) = memory_limit::detect()
+            && available.replace(bytes) != Some(bytes)
+        {
+            tracing::info!(
+                available = bytes,
+                "the memory that this process may use has changed"
+            );
+            if plan.is_detected {
+                plan.limit_bytes = bytes;
+            }
+            log_plan(plan);
+        }
+        balance(&plan, &resources);
+    }
+}
+
+/// Logs how the memory limit is divided.
+pub(super) fn log_plan(plan: MemoryPlan) {
+    let (limit, fixed) = (plan.limit_bytes, plan.store_bytes());
+    let (caches, clients) = (plan.all_caches_bytes(0), plan.client_bytes(0));
+    let cache = caches.min(plan.cache_bytes());
+    tracing::info!(limit, fixed, cache, clients, "divided the memory limit");
+    if let Some(available) = memory_limit::detect().filter(|it| *it < limit) {
+        tracing::warn!(
+            limit,
+            available,
+            "--max-memory exceeds the memory that this process may use; lower it, or set it to auto"
+        );
+    }
+    if plan.is_overcommitted() {
+        tracing::warn!(
+            limit,
+            fixed,
+            "the store can exceed the memory limit under load; allow the server more memory, or \
+             restart it with a lower --cache-bytes"
+        );
+    } else if cache < plan.cache_bytes() {
+        tracing::warn!(
+            limit,
+            cache,
+            "the memory limit leaves less than --cache-bytes for the cache"
+        );
+    }
+}

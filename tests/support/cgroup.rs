@@ -1,0 +1,58 @@
+//! Memory limits that the kernel enforces.
+
+use std::fs;
+use tempfile::TempDir;
+
+/// A memory cgroup below that of the test. Its processes must have exited when it is dropped.
+pub struct Cgroup {
+    directory: TempDir,
+    limit_file: &'static str,
+}
+
+impl Cgroup {
+    /// Creates a cgroup. Prints a `SKIP` line and returns `None` if that is not permitted.
+    pub fn new(test: &str, limit_mib: u64) -> Option<Self> {
+        let own = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+        let created = own.lines().find_map(|line| {
+            let (parent, limit_file) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
+                [_, "memory", path] => (format!("memory{path}"), "memory.limit_in_bytes"),
+                [_, "", path] => (path.to_owned(), "memory.max"),
+                _ => return None,
+            };
+            let directory = TempDir::new_in(format!("/sys/fs/cgroup/{parent}")).ok()?;
+            let cgroup = Self {
+                directory,
+                limit_file,
+            };
+            cgroup
+                .directory
+                .path()
+                .join(limit_file)
+                .exists()
+                .then_some(cgroup)
+        });
+        match &created {
+            Some(cgroup) => cgroup.limit(limit_mib),
+            None => super::skip(test, "no permission to create a memory cgroup"),
+        }
+        created
+    }
+
+    /// Changes the limit.
+    pub fn limit(&self, mib: u64) {
+        let file = self.directory.path().join(self.limit_file);
+        fs::write(file, (mib << 20).to_string()).expect("the limit is above the memory in use");
+    }
+
+    /// Returns a shell command that moves the shell into this cgroup.
+    pub fn entry(&self) -> String {
+        format!("echo $$ >{}/cgroup.procs", self.directory.path().display())
+    }
+}
+
+impl Drop for Cgroup {
+    fn drop(&mut self) {
+        // The files of a cgroup cannot be removed one by one.
+        let _ = fs::remove_dir(self.directory.path());
+    }
+}
