@@ -8,6 +8,10 @@ groups:
         for: 2m
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
+      - alert: KvtoolRefusesConnections
+        expr: increase(kvtool_connections_refused_total[5m]) > 0
+        annotations:
+          summary: "{{ $labels.instance }} is at its connection limit. Raise its limit on open files."
       - alert: KvtoolNoLeader
         expr: etcd_server_has_leader == 0
         for: 1m

@@ -64,7 +64,7 @@ async fn run_kubernetes(program: &Program, limit_mib: u64) -> Option<Result<(), 
     }
     let mut bench = Command::new(env!("CARGO_BIN_EXE_kvtool"));
     bench.args(["bench", "kubernetes", "--endpoints", &server.endpoint()]);
-    bench.args(["--nodes", &(limit_mib / 2).to_string(), "--api-servers=3"]);
+    bench.args(["--nodes", &limit_mib.to_string(), "--api-servers=3"]);
     bench.args([
         "--duration=3s",
         "--compact-interval=1s",
@@ -89,7 +89,7 @@ async fn kubernetes_and_idle_clients_fit_where_they_fit_etcd() {
             return;
         };
         assert_eq!(outcome, Ok(()), "{limit_mib} MiB");
-        // The load is near the most that etcd survives, so its outcome is only reported.
+        // kvtool must serve this load even if etcd is killed, so that is only reported.
         if let Some(etcd) = &etcd {
             let is_served = run_kubernetes(etcd, limit_mib).await == Some(Ok(()));
             note(
@@ -109,7 +109,7 @@ async fn streams_that_take_all_their_memory_do_not_block_writes() {
     while let Some(stream) = watch(&connection).await {
         streams.push(stream);
     }
-    assert!((2000..4000).contains(&streams.len()), "{}", streams.len());
+    assert!((1500..3000).contains(&streams.len()), "{}", streams.len());
     write(&connection, "small", 1).await;
     write(&connection, "large", 1 << 20).await;
 }

@@ -106,7 +106,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn blocked_write_fails_only_while_memory_is_short() {
-        let (memory, (server, _client)) = (Memory::new(3 << 20), duplex(1));
+        let (memory, (server, _client)) = (Memory::new(1 << 20), duplex(1));
         let mut guard = StallGuard::new(server, &memory, None);
         let mut writing = Box::pin(guard.write_all(b"unread"));
         assert!(timeout(10 * STALL_TIMEOUT, &mut writing).await.is_err());

@@ -12,7 +12,7 @@ const MIB: usize = 1 << 20;
 const LIMIT_BYTES_MIN: usize = 128 * MIB;
 /// The memory for clients if the rest leaves less.
 const CLIENT_BYTES_MIN: usize = 16 * MIB;
-/// The most memory that an idle server and its key counts take.
+/// The most memory that an idle server, its key counts and its recent commits take.
 const BASE_BYTES_MAX: usize = 56 * MIB;
 /// The most memory that a Raft member's message queues take. FoundationDB's client library and its
 /// batches take as much.
@@ -92,7 +92,7 @@ impl MemoryPlan {
         let eighth = self.limit_bytes / 8;
         let tables = usize::from(self.has_tables) * 4 * memtable_bytes_within(self.limit_bytes);
         let queues = usize::from(self.has_queues) * eighth.min(QUEUE_BYTES_MAX);
-        (eighth + 8 * MIB).min(BASE_BYTES_MAX) + tables + queues + self.fixed_bytes
+        (eighth + 24 * MIB).min(BASE_BYTES_MAX) + tables + queues + self.fixed_bytes
     }
 
     /// Returns the memory that the key caches and the clients have together.
