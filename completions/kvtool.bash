@@ -814,7 +814,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__restore)
-            opts="-w -o -h -V --instance-credentials --to-time --to-revision --timeline --identity --output --help --version"
+            opts="-w -o -h -V --instance-credentials --to-time --to-revision --timeline --dry-run --identity --output --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

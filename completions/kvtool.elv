@@ -884,6 +884,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand -w 'Output format'
             cand --output 'Output format'
             cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
+            cand --dry-run 'List the base and the segments that the restore needs, and write nothing'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
             cand -V 'Print version'

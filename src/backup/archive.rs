@@ -2,6 +2,7 @@
 
 use super::ArchiveError;
 use super::location::{self, CredentialArgs};
+use super::patience::{Patience, WAIT_MAX};
 use super::segment::{Base, HEADER_BYTES_MAX, Header, sha256};
 use crate::error::UsageError;
 use anyhow::bail;
@@ -17,6 +18,7 @@ use std::io::Read;
 use std::ops::RangeInclusive;
 use std::os::unix::fs::DirBuilderExt;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The folders of an archive. The name of each object in them begins with a segment's number.
 pub(super) const LOG: &str = "log";
@@ -24,6 +26,8 @@ pub(super) const BASES: &str = "bases";
 /// Holds an empty object for each segment that may announce a base, and is written before it.
 pub(super) const INDEX: &str = "index";
 const NUMBER_DIGITS: usize = 12;
+/// How often an object is sent if the store keeps reporting a conflict but has no such object.
+const CONFLICTS_MAX: usize = 5;
 pub(super) const REQUESTS_AT_ONCE: usize = 16;
 
 type Result<T> = std::result::Result<T, ArchiveError>;
@@ -32,6 +36,7 @@ type Result<T> = std::result::Result<T, ArchiveError>;
 pub(crate) struct Archive {
     pub(crate) url: String,
     pub(super) store: Arc<dyn ObjectStore>,
+    patience: Arc<Patience>,
 }
 
 pub(super) fn path(folder: &str, number: u64) -> Path {
@@ -66,17 +71,23 @@ fn create_folders(url: &str) -> std::io::Result<()> {
 impl Archive {
     /// Opens an archive without sending a request.
     pub(crate) fn open(url: &str, credentials: CredentialArgs) -> anyhow::Result<Self> {
+        let is_remote = location::directory(url).is_none();
         Ok(Self {
             url: url.to_owned(),
             store: credentials.open(url)?,
+            patience: Patience::new(if is_remote { WAIT_MAX } else { Duration::ZERO }),
         })
     }
 
-    /// Like [`open`](Self::open), but creates a missing directory.
+    /// Like [`open`](Self::open), but creates a missing directory, and leaves it to the backup to
+    /// report errors and to try again.
     pub(crate) fn create(url: &str, credentials: CredentialArgs) -> anyhow::Result<Self> {
         let failed = |error| UsageError::new(format!("cannot create the archive {url}: {error}"));
         create_folders(url).map_err(failed)?;
-        Self::open(url, credentials)
+        Ok(Self {
+            patience: Patience::new(Duration::ZERO),
+            ..Self::open(url, credentials)?
+        })
     }
 
     /// Returns whether an operand names an archive rather than another source.
@@ -103,16 +114,27 @@ impl Archive {
         Ok(())
     }
 
+    /// Creates an object. Returns `false` if it exists.
     async fn put_if_absent(&self, path: &Path, payload: PutPayload) -> Result<bool> {
-        match self
-            .store
-            .put_opts(path, payload, PutMode::Create.into())
-            .await
-        {
-            Ok(_) => Ok(true),
-            Err(object_store::Error::AlreadyExists { .. }) => Ok(false),
-            Err(error) => Err(error.into()),
+        for _ in 0..CONFLICTS_MAX {
+            match self
+                .store
+                .put_opts(path, payload.clone(), PutMode::Create.into())
+                .await
+            {
+                Ok(_) => return Ok(true),
+                Err(object_store::Error::AlreadyExists { .. }) => {}
+                Err(error) => return Err(error.into()),
+            }
+            // S3 also reports a conflict when it has stored nothing and wants the request again.
+            match self.size_of(path).await {
+                Err(ArchiveError::Missing(_)) => {}
+                found => return found.map(|_| false),
+            }
         }
+        Err(ArchiveError::Store(format!(
+            "{path} keeps conflicting with another request"
+        )))
     }
 
     /// Stores a segment. Returns `false` if another one has its number. It is safe to repeat.
@@ -133,6 +155,14 @@ impl Archive {
         folder: &'static str,
         first: u64,
     ) -> impl Stream<Item = Result<(u64, ObjectMeta)>> + Unpin + use<> {
+        self.list_raw(folder, first).err_into()
+    }
+
+    fn list_raw(
+        &self,
+        folder: &'static str,
+        first: u64,
+    ) -> impl Stream<Item = object_store::Result<(u64, ObjectMeta)>> + Unpin + use<> {
         let prefix = Path::from(folder);
         let objects = match first.checked_sub(1) {
             Some(before) => self
@@ -140,7 +170,7 @@ impl Archive {
                 .list_with_offset(Some(&prefix), &path(folder, before)),
             None => self.store.list(Some(&prefix)),
         };
-        objects.err_into().try_filter_map(move |object| {
+        objects.try_filter_map(move |object| {
             let number = number_of(folder, object.location.as_ref());
             // Some stores ignore the offset.
             let number = number.filter(|number| *number >= first);
@@ -150,38 +180,41 @@ impl Archive {
 
     /// Returns the numbers of the objects that [`list`](Self::list) finds, in order.
     pub(super) async fn numbers(&self, folder: &'static str, first: u64) -> Result<Vec<u64>> {
-        let numbers = self.list(folder, first).map_ok(|(number, _)| number);
-        let mut numbers: Vec<_> = numbers.try_collect().await?;
+        let list = || {
+            self.list_raw(folder, first)
+                .map_ok(|(number, _)| number)
+                .try_collect()
+        };
+        let mut numbers: Vec<_> = self.patience.retry(list).await?;
         numbers.sort_unstable();
         Ok(numbers)
     }
 
     /// Returns whether `base` and its segments up to the number `last` exist.
     pub(super) async fn has_all_from(&self, base: &Base, last: u64) -> Result<bool> {
-        match self.check_exists(&base.object.as_str().into()).await {
+        match self.size_of(&base.object.as_str().into()).await {
             Err(ArchiveError::Missing(_)) => return Ok(false),
             checked => checked?,
-        }
+        };
         let segments = self.numbers(LOG, base.first_segment).await?.into_iter();
         Ok(segments
             .filter(|number| *number <= last)
             .eq(base.first_segment..=last))
     }
 
-    /// Fails if an object is missing.
-    pub(super) async fn check_exists(&self, path: &Path) -> Result<()> {
-        self.store
-            .head(path)
-            .await
-            .map(drop)
-            .map_err(|error| read_error(path, error))
+    /// Returns the size of an object, and fails if it is missing.
+    pub(super) async fn size_of(&self, path: &Path) -> Result<u64> {
+        let found = self.patience.retry(|| self.store.head(path)).await;
+        match found.map_err(|error| read_error(path, error)) {
+            // The response to HEAD has no body, so only another request shows the reason.
+            Err(error) if error.has_status("400") => Ok(self.get(path).await?.meta.size),
+            found => Ok(found?.size),
+        }
     }
 
     pub(super) async fn get(&self, path: &Path) -> Result<GetResult> {
-        self.store
-            .get(path)
-            .await
-            .map_err(|error| read_error(path, error))
+        let response = self.patience.get(&self.store, path).await;
+        response.map_err(|error| read_error(path, error))
     }
 
     /// Reads only the header of a segment.
@@ -256,6 +289,13 @@ fn parse(number: u64, bytes: &[u8]) -> Result<(Header, &[u8])> {
 fn read_error(path: &Path, error: object_store::Error) -> ArchiveError {
     match error {
         object_store::Error::NotFound { .. } => ArchiveError::Missing(path.to_string()),
+        // These are the codes of S3 and of Azure.
+        _ if ["InvalidObjectState", "BlobArchived"]
+            .iter()
+            .any(|it| error.to_string().contains(it)) =>
+        {
+            ArchiveError::Cold(path.to_string())
+        }
         error => error.into(),
     }
 }

@@ -3,9 +3,11 @@
 //! Without credentials, `object_store` asks the cloud's metadata address for some. This module
 //! allows that only with `--instance-credentials`.
 
+use super::credentials_file::Profile;
+use super::http::Connector;
 use crate::error::UsageError;
 use clap::Args;
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as S3};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as S3, Checksum};
 use object_store::azure::{AzureConfigKey as Azure, MicrosoftAzureBuilder};
 use object_store::gcp::{GoogleCloudStorageBuilder, GoogleConfigKey as Google};
 use object_store::local::LocalFileSystem;
@@ -18,9 +20,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub(super) const SCHEMES: [&str; 4] = ["file://", "s3://", "gs://", "az://"];
-/// How long a request may go without receiving anything. An upload of one segment or of one part
-/// of a base must fit in it.
-const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 type Variables = [(OsString, OsString)];
 type Store = Arc<dyn ObjectStore>;
@@ -31,7 +30,7 @@ pub(crate) struct CredentialArgs {
     /// Allow asking the cloud's metadata service for credentials
     ///
     /// Without this flag, the credentials for an archive come only from AWS_*, GOOGLE_* or AZURE_*
-    /// variables.
+    /// variables, or from AWS's credentials file.
     #[arg(long)]
     instance_credentials: bool,
 }
@@ -57,19 +56,35 @@ fn settings<'a, K: FromStr>(variables: &'a Variables, prefix: &str) -> Vec<(K, &
     settings.collect()
 }
 
-fn client_options() -> ClientOptions {
-    // Only an endpoint that the user has set can begin with `http://`.
-    let options = ClientOptions::new().with_allow_http(true);
-    options
-        .with_timeout_disabled()
-        .with_read_timeout(READ_TIMEOUT)
+fn variable<'a>(variables: &'a Variables, name: &str) -> Option<&'a str> {
+    let (_, value) = variables.iter().find(|(it, _)| it == name)?;
+    value.to_str().filter(|value| !value.is_empty())
 }
 
-/// Few retries keep errors quick. `backup run` has its own endless ones.
+/// Returns the profile in AWS's credentials file, if there is such a file. The one in the home
+/// directory gives way to the instance's credentials.
+fn profile(variables: &Variables, uses_instance: bool) -> Option<Profile> {
+    let named = variable(variables, "AWS_SHARED_CREDENTIALS_FILE").map(Into::into);
+    let usual = variable(variables, "HOME").map(|home| Path::new(home).join(".aws/credentials"));
+    Some(Profile {
+        file: named.or(usual.filter(|file| !uses_instance && file.exists()))?,
+        name: variable(variables, "AWS_PROFILE")
+            .unwrap_or("default")
+            .to_owned(),
+    })
+}
+
+fn client_options() -> ClientOptions {
+    // Only an endpoint that the user has set can begin with `http://`.
+    ClientOptions::new().with_allow_http(true)
+}
+
+/// Few retries keep errors quick. `backup run` and reads have further ones. A retry repeats the
+/// signature of its request, which S3 accepts for 15 minutes.
 fn retries() -> RetryConfig {
     RetryConfig {
         max_retries: 4,
-        retry_timeout: Duration::from_secs(15),
+        retry_timeout: Duration::from_secs(600),
         ..RetryConfig::default()
     }
 }
@@ -139,14 +154,28 @@ impl CredentialArgs {
         let has = |key| builder.get_config_value(&key).is_some();
         let has_key = has(S3::AccessKeyId) && has(S3::SecretAccessKey);
         let has_token = has(S3::WebIdentityTokenFile) && has(S3::RoleArn);
-        self.require(
-            has_key || has_token,
-            "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-        )?;
+        let has_checksum = has(S3::Checksum);
+        match profile(variables, self.instance_credentials) {
+            _ if has_key || has_token => {}
+            Some(profile) => {
+                profile.read()?;
+                builder = builder.with_credentials(Arc::new(profile));
+            }
+            None => self.require(
+                false,
+                "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_SHARED_CREDENTIALS_FILE",
+            )?,
+        }
+        // A bucket with Object Lock refuses an upload without a checksum.
+        let calculation = variable(variables, "AWS_REQUEST_CHECKSUM_CALCULATION");
+        if !has_checksum && !calculation.is_some_and(|it| it.eq_ignore_ascii_case("when_required"))
+        {
+            builder = builder.with_checksum_algorithm(Checksum::SHA256);
+        }
         check_endpoint(builder.get_config_value(&S3::Endpoint))?;
         check_endpoint(builder.get_config_value(&S3::S3Endpoint))?;
         let builder = builder.with_bucket_name(bucket).with_retry(retries());
-        Ok(Arc::new(builder.build()?))
+        Ok(Arc::new(builder.with_http_connector(Connector).build()?))
     }
 
     fn google(self, bucket: &str, variables: &Variables) -> Result<Store> {
@@ -159,7 +188,7 @@ impl CredentialArgs {
         let has_credentials = has_account || has(Google::ApplicationCredentials);
         self.require(has_credentials, "GOOGLE_APPLICATION_CREDENTIALS")?;
         let builder = builder.with_bucket_name(bucket).with_retry(retries());
-        Ok(Arc::new(builder.build()?))
+        Ok(Arc::new(builder.with_http_connector(Connector).build()?))
     }
 
     fn azure(self, container: &str, variables: &Variables) -> Result<Store> {
@@ -178,7 +207,7 @@ impl CredentialArgs {
         )?;
         check_endpoint(builder.get_config_value(&Azure::Endpoint))?;
         let builder = builder.with_container_name(container).with_retry(retries());
-        Ok(Arc::new(builder.build()?))
+        Ok(Arc::new(builder.with_http_connector(Connector).build()?))
     }
 }
 

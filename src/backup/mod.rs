@@ -4,22 +4,26 @@
 //! Some segments announce a base, which is a snapshot. A timeline is a part of the log without a
 //! break in the source's history. `docs/LAYOUT.md` has the format.
 //!
-//! Each large buffer is freed by the thread that has allocated it. Otherwise mimalloc reuses it so
-//! late that a backup or a restore grows by hundreds of megabytes.
+//! Each large buffer is freed by the thread that has allocated it. Otherwise mimalloc reuses it
+//! later, and a backup or a restore holds more memory.
 //!
 //! - `run`, `restore`, `verify`, `prune`: the operations.
 //! - `point`: finds the base and the segments for a time or a revision.
 //! - `catalog`: finds the bases and the restorable periods.
 //! - `base`, `archive`: read and write the objects.
 //! - `segment`, `encryption`: the formats.
-//! - `location`, `time`, `error`: URLs with their credentials, times, and errors.
+//! - `location`, `credentials_file`, `http`, `patience`: reach the store, and retry reads from it.
+//! - `time`, `error`: times and errors.
 
 mod archive;
 mod base;
 pub(crate) mod catalog;
+mod credentials_file;
 mod encryption;
 mod error;
+mod http;
 mod location;
+mod patience;
 mod point;
 pub(crate) mod prune;
 pub(crate) mod restore;

@@ -12,8 +12,9 @@ use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
 use crate::upstream::snapshot::hash_of;
 use anyhow::{Context, Result};
-use futures_util::StreamExt;
+use futures_util::{StreamExt, TryStreamExt};
 use serde::Serialize;
+use std::collections::HashMap;
 use std::fmt;
 use std::fs::File;
 use std::io::BufReader;
@@ -50,17 +51,48 @@ impl fmt::Display for Restored {
     }
 }
 
-/// Writes the state at `target` to the empty `file`, as an etcd snapshot.
-pub(crate) async fn restore(
-    archive: Archive,
-    identities: Identities,
+/// An object that a restore reads.
+#[derive(Debug, Serialize)]
+pub(crate) struct Needed {
+    pub(crate) object: String,
+    pub(crate) bytes: u64,
+}
+
+/// Returns the state at `target` and the objects that hold it, without reading their contents.
+pub(crate) async fn plan(
+    archive: &Archive,
     timeline: Option<u64>,
     target: Target,
-    file: File,
-) -> Result<Restored> {
-    let catalog = Catalog::read_existing(&archive).await?;
+) -> Result<(Restored, Vec<Needed>)> {
+    let (restored, point) = find(archive, timeline, target).await?;
+    let base = point.bases.last().context("the timeline has no base")?;
+    let mut needed = vec![Needed {
+        object: base.object.clone(),
+        bytes: archive.size_of(&base.object.as_str().into()).await?,
+    }];
+    let listed = archive.list(LOG, base.first_segment);
+    let sizes: HashMap<_, _> = listed
+        .map_ok(|(number, it)| (number, it.size))
+        .try_collect()
+        .await?;
+    for number in base.first_segment..=point.last_segment {
+        let object = path(LOG, number).to_string();
+        let Some(&bytes) = sizes.get(&number) else {
+            return Err(ArchiveError::Missing(object).into());
+        };
+        needed.push(Needed { object, bytes });
+    }
+    Ok((restored, needed))
+}
+
+async fn find(
+    archive: &Archive,
+    timeline: Option<u64>,
+    target: Target,
+) -> Result<(Restored, Point)> {
+    let catalog = Catalog::read_existing(archive).await?;
     let period = select(&catalog, timeline, target)?;
-    let point = Point::find(&archive, period, target).await?;
+    let point = Point::find(archive, period, target).await?;
     if matches!((target, timeline), (Target::Latest, None)) && catalog.periods.len() > 1 {
         progress::note(format_args!(
             "the newest timeline began at {} because {}; --timeline selects an older one",
@@ -75,6 +107,18 @@ pub(crate) async fn restore(
         time: point.time,
         bump_revision: highest.unwrap_or_default() - point.revision + BUMP_MARGIN,
     };
+    Ok((restored, point))
+}
+
+/// Writes the state at `target` to the empty `file`, as an etcd snapshot.
+pub(crate) async fn restore(
+    archive: Archive,
+    identities: Identities,
+    timeline: Option<u64>,
+    target: Target,
+    file: File,
+) -> Result<Restored> {
+    let (restored, point) = find(&archive, timeline, target).await?;
     let write = move || {
         let (base, snapshot) = newest_intact(&archive, &identities, &point.bases)?;
         let unknown = rebuild(

@@ -1,12 +1,24 @@
 //! Times as an archive stores them, and as people type and read them.
 
-use chrono::{DateTime, Local, MappedLocalTime, NaiveDateTime, TimeDelta, TimeZone, Utc};
+use crate::units::duration;
+use chrono::{
+    DateTime, FixedOffset, Local, MappedLocalTime, NaiveDateTime, TimeDelta, TimeZone, Utc,
+};
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use std::path::Path;
 use std::str::FromStr;
 use std::time::Duration;
 
 const FORMS: [&str; 4] = ["%F %T%.f", "%F %R", "%FT%T%.f", "%FT%R"];
+
+/// Where chrono looks for the file of a zone.
+const ZONE_DIRECTORIES: [&str; 4] = [
+    "/usr/share/zoneinfo",
+    "/share/zoneinfo",
+    "/etc/zoneinfo",
+    "/usr/share/lib/zoneinfo",
+];
 
 /// A moment. It is serialized in RFC 3339 and UTC, and displayed in the local zone.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -46,8 +58,34 @@ impl FromStr for Time {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        parse(text, Local::now()).map(Self)
+        let time = parse(text, Local::now()).map(Self)?;
+        // A text needs no zone if it has an offset, or if it counts back from now.
+        let in_zone = |hours| {
+            let zone = FixedOffset::east_opt(hours * 3600)?;
+            parse(text, time.0.with_timezone(&zone)).ok()
+        };
+        match std::env::var("TZ") {
+            Ok(zone) if !is_known_zone(&zone) && in_zone(0) != in_zone(1) => Err(
+                "this host does not know the time zone in TZ: add an offset such as +01:00 to the \
+                 time, or correct TZ",
+            ),
+            _ => Ok(time),
+        }
     }
+}
+
+/// Returns whether chrono understands this value of `TZ`. Otherwise it silently uses another zone.
+fn is_known_zone(zone: &str) -> bool {
+    let name = zone.strip_prefix(':').unwrap_or(zone);
+    // A rule such as `CET-1CEST` has an offset after its first name.
+    let rest = zone.trim_start_matches(|it: char| it.is_ascii_alphabetic());
+    let is_rule =
+        zone.len() >= rest.len() + 3 && rest.starts_with(|it| "+-0123456789".contains(it));
+    let has_file = |directory: &&str| Path::new(directory).join(name).is_file();
+    ["", "UTC", "Etc/UTC", "localtime"].contains(&name)
+        || is_rule
+        || zone.starts_with('<')
+        || ZONE_DIRECTORIES.iter().any(has_file)
 }
 
 /// Parses a time. `now` supplies the date and the zone if the text has none.
@@ -56,7 +94,7 @@ fn parse<Z: TimeZone>(text: &str, now: DateTime<Z>) -> Result<DateTime<Utc>, &'s
                    'yesterday 14:03' or '10m ago'";
     let text = Vec::from_iter(text.split_whitespace()).join(" ");
     if let Some(age) = text.strip_suffix("ago") {
-        let age = humantime::parse_duration(age.trim()).ok();
+        let age = duration::parse(age.trim()).ok();
         let age = age.and_then(|age| TimeDelta::from_std(age).ok());
         return age
             .and_then(|age| now.to_utc().checked_sub_signed(age))

@@ -16,7 +16,7 @@ pub(crate) mod password;
 mod temporary;
 mod text;
 
-pub(crate) use temporary::{TemporaryFile, roomiest_directory};
+pub(crate) use temporary::TemporaryFile;
 
 use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, IsTerminal, Read, Seek};

@@ -3,25 +3,10 @@
 use rustix::fs::fstatvfs;
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The disk space that stays free, unless that is over half of the free space.
 const RESERVED_BYTES: u64 = 1 << 30;
-
-/// Returns the directory for large temporary files: `TMPDIR`, or else the usual place that has the
-/// most free space. `/tmp` is often small or read-only in a container.
-pub(crate) fn roomiest_directory() -> PathBuf {
-    let free_bytes = |directory: &PathBuf| {
-        let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
-        Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24)
-    };
-    // Of candidates within the same 16 MiB, the last is chosen.
-    let usual = [".", "/var/tmp", "/tmp"].map(PathBuf::from).into_iter();
-    let usual = usual.filter(|_| std::env::var_os("TMPDIR").is_none());
-    usual
-        .max_by_key(free_bytes)
-        .unwrap_or_else(std::env::temp_dir)
-}
 
 /// A file that is written from start to end.
 pub(crate) struct TemporaryFile {

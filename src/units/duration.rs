@@ -1,13 +1,26 @@
-//! Durations in the syntax of etcd's flags: `300ms`, `5s`, `1m30s`, `1.5h`.
+//! Durations in the syntax of etcd's flags: `300ms`, `5s`, `1m30s`, `1.5h`, and as people write
+//! them: `2 weeks`, `1h 30min`.
 
 use std::time::Duration;
 
-/// Parses a duration such as `1m30s`. `0` needs no unit.
+/// Parses a duration such as `1m30s` or `2 weeks`. `0` needs no unit.
 ///
 /// # Errors
 ///
 /// Returns a message for a usage error if the text is malformed or the duration overflows.
 pub fn parse(text: &str) -> Result<Duration, String> {
+    // humantime takes `5M` for months, which is more likely a mistake for minutes.
+    let is_ambiguous = text
+        .split(|it: char| !it.is_alphabetic())
+        .any(|it| it == "M");
+    let spelled_out = humantime::parse_duration(text)
+        .ok()
+        .filter(|_| !is_ambiguous);
+    parse_compact(text).or_else(|problem| spelled_out.ok_or(problem))
+}
+
+/// Parses only the syntax of etcd's flags, with `d` for days.
+pub(crate) fn parse_compact(text: &str) -> Result<Duration, String> {
     if text == "0" {
         return Ok(Duration::ZERO);
     }
@@ -76,6 +89,8 @@ mod tests {
             ("1.5h", 5_400_000),
             ("2h3m4.5s", 7_384_500),
             ("1d", 86_400_000),
+            ("2 weeks", 1_209_600_000),
+            ("1h 30min", 5_400_000),
         ] {
             assert_eq!(parse(text), Ok(Duration::from_millis(millis)), "{text}");
         }
@@ -83,7 +98,7 @@ mod tests {
 
     #[test]
     fn rejects_invalid_durations() {
-        for text in ["", "5", "s", "5x", "-1s", "1..2s", "5s3", "1e400h"] {
+        for text in ["", "5", "s", "5x", "-1s", "1..2s", "5s3", "5M", "1e400h"] {
             let error = parse(text).unwrap_err();
             assert!(error.contains("duration"), "{text}: {error}");
         }

@@ -5,7 +5,9 @@ mod archive;
 mod damage;
 mod faults;
 mod kine;
+mod mock_s3;
 mod s3;
+mod stores;
 mod timelines;
 
 pub use archive::{Archive, start_from};

@@ -14,7 +14,7 @@ fn is_installed(program: &str) -> bool {
     is_found
 }
 
-fn archive_at(port: u16) -> Archive {
+pub fn archive_at(port: u16) -> Archive {
     let mut archive = Archive::new();
     archive.url = "s3://bucket/a/path".into();
     archive.variables = vec![

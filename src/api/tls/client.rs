@@ -95,6 +95,12 @@ impl Encryption {
         Ok(Self(TlsConnector::from(Arc::new(config))))
     }
 
+    /// Returns the configuration for an HTTP client of another library.
+    #[cfg(feature = "backup")]
+    pub(crate) fn config(&self) -> ClientConfig {
+        ClientConfig::clone(self.0.config())
+    }
+
     /// Performs the handshake with `host`, offering `protocol` through ALPN.
     ///
     /// # Errors

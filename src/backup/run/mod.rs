@@ -17,11 +17,11 @@ mod unversioned;
 
 pub(crate) use status::Status;
 
-use super::Archive;
 use super::archive::BASES;
 use super::catalog::Catalog;
 use super::encryption::Recipients;
 use super::segment::{Base, Cause, Header, Timeline};
+use super::{Archive, ArchiveError};
 use crate::client::Dialer;
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
@@ -60,7 +60,7 @@ pub(crate) struct Backup {
 
 impl Backup {
     /// Runs until it is stopped. Once it has reached both the source and the store, it retries
-    /// after every error except wrong usage.
+    /// after every error except wrong usage and expired credentials in its variables.
     pub(crate) async fn run(&self) -> Result<()> {
         if self.recipients.id.is_none() {
             progress::warn("the backup is not encrypted: --recipient turns encryption on");
@@ -78,6 +78,9 @@ impl Backup {
                     "{error}, so this one waits until that one stops"
                 ));
             } else if error.is::<UsageError>()
+                || error
+                    .downcast_ref()
+                    .is_some_and(ArchiveError::needs_restart)
                 || !self.status.has_started()
                 || self.stop.initialized()
             {

@@ -316,7 +316,7 @@ impl<'a> Recorder<'a> {
         let segment = self.backup.encode(&mut header, records).await?;
         let append = async || {
             // The number may be free only because that part of the log was pruned or deleted.
-            archive.check_exists(&path(LOG, header.number - 1)).await?;
+            archive.size_of(&path(LOG, header.number - 1)).await?;
             archive.append(&header, segment.clone()).await
         };
         let (mut backoff, mut has_failed) = (Backoff::endless(), false);
@@ -324,7 +324,7 @@ impl<'a> Recorder<'a> {
             match append().await {
                 Ok(true) => break,
                 Ok(false) => bail!(Overtaken),
-                Err(error) if error.is_data_loss() => bail!(error),
+                Err(error) if error.is_data_loss() || error.needs_restart() => bail!(error),
                 Err(error) => status.report(&error.into()),
             }
             has_failed = true;

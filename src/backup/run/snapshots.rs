@@ -6,20 +6,36 @@ use crate::backup::encryption::Recipients;
 use crate::backup::segment::{Base, Header};
 use crate::backup::{Time, base};
 use crate::error::Error;
-use crate::input::roomiest_directory;
 use crate::mvcc::snapshot::extension::Auth;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::pb::mvccpb::KeyValue;
 use crate::upstream::Upstream;
 use crate::upstream::snapshot::database;
 use anyhow::{Result, ensure};
+use rustix::fs::fstatvfs;
 use std::fs::File;
+use std::path::PathBuf;
 
 /// What the first header of a timeline says about its base.
 pub(super) struct Contents {
     revision: i64,
     pub(super) fingerprint: Option<String>,
     pub(super) auth: (bool, u64),
+}
+
+/// Returns the directory for large temporary files: `TMPDIR`, or else the usual place that has the
+/// most free space. `/tmp` is often small or read-only in a container.
+pub(super) fn roomiest_directory() -> PathBuf {
+    let free_bytes = |directory: &PathBuf| {
+        let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
+        Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24)
+    };
+    // Of candidates within the same 16 MiB, the last is chosen.
+    let usual = [".", "/var/tmp", "/tmp"].map(PathBuf::from).into_iter();
+    let usual = usual.filter(|_| std::env::var_os("TMPDIR").is_none());
+    usual
+        .max_by_key(free_bytes)
+        .unwrap_or_else(std::env::temp_dir)
 }
 
 /// Uploads a base of `revision` or a later one, for the segments after `last`.

@@ -50,7 +50,7 @@ pub(super) async fn auth_changes(
 ) -> Result<Option<Record>> {
     let known = Some(AuthState { enabled, revision });
     let Users::Changed(database) = source
-        .users(known, &crate::input::roomiest_directory())
+        .users(known, &super::snapshots::roomiest_directory())
         .await?
     else {
         return Ok(None);

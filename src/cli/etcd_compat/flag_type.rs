@@ -125,7 +125,7 @@ fn check_integer(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static
 /// Returns whether Go accepts the duration: it may be signed, has no days, and is at most 292
 /// years.
 fn is_duration(text: &str) -> bool {
-    let span = duration::parse(text.strip_prefix(['+', '-']).unwrap_or(text));
+    let span = duration::parse_compact(text.strip_prefix(['+', '-']).unwrap_or(text));
     let fits = span.is_ok_and(|span| i64::try_from(span.as_nanos()).is_ok());
     fits && !text.contains('d')
 }

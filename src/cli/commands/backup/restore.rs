@@ -1,11 +1,11 @@
 //! `kvtool backup restore`.
 
 use super::ArchiveArgs;
-use crate::backup::restore::{Restored, restore};
+use crate::backup::restore::{Needed, Restored, plan, restore};
 use crate::backup::{IdentityArgs, Target, Time};
 use crate::cli::commands::snapshot::create_output;
 use crate::error::UsageError;
-use crate::output::OutputArgs;
+use crate::output::{self, OutputArgs};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use serde::Serialize;
@@ -24,7 +24,8 @@ Examples:
 
 JSON and YAML fields:
   file, total_size (bytes), timeline, revision, time (up to which the file has all changes),
-  bump_revision (what Kubernetes needs for --bump-revision)")]
+  bump_revision (what Kubernetes needs for --bump-revision); with --dry-run, objects (object,
+  bytes) replace file, and total_size is their sum")]
 pub(super) struct RestoreArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
@@ -42,6 +43,9 @@ pub(super) struct RestoreArgs {
     /// Use only this timeline of the archive
     #[arg(long, value_name = "NUMBER")]
     timeline: Option<u64>,
+    /// List the base and the segments that the restore needs, and write nothing
+    #[arg(long)]
+    dry_run: bool,
     #[command(flatten)]
     identities: IdentityArgs,
     #[command(flatten)]
@@ -56,7 +60,42 @@ struct Report {
     restored: Restored,
 }
 
+#[derive(Serialize)]
+struct Plan {
+    objects: Vec<Needed>,
+    total_size: u64,
+    #[serde(flatten)]
+    restored: Restored,
+}
+
+async fn print_plan(args: &RestoreArgs, target: Target) -> Result<()> {
+    let (restored, objects) = plan(&args.archive.open()?, args.timeline, target).await?;
+    let plan = Plan {
+        total_size: objects.iter().map(|it| it.bytes).sum(),
+        objects,
+        restored,
+    };
+    args.output.print(&plan, |plan| {
+        let mut table = output::table(&["OBJECT", "SIZE"], &["SIZE"]);
+        for Needed { object, bytes } in &plan.objects {
+            table.add_row([object.clone(), output::bytes(*bytes)]);
+        }
+        let (size, restored) = (output::bytes(plan.total_size), &plan.restored);
+        format!(
+            "{}\nthe restore would read {size} for {restored}",
+            table.draw()
+        )
+    })
+}
+
 pub(super) async fn run(args: RestoreArgs) -> Result<()> {
+    let target = args.to_time.map(Target::Time);
+    let target = target
+        .or(args.to_revision.map(Target::Revision))
+        .unwrap_or_default();
+    if args.dry_run {
+        return print_plan(&args, target).await;
+    }
     let shown = args.file.display();
     // The file could be the database of a running etcd, or the secret key.
     if args.file.exists() || args.file == Path::new("-") {
@@ -65,18 +104,8 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
         )));
     }
     let (archive, identities) = (args.archive.open()?, args.identities.load()?);
-    let target = args
-        .to_time
-        .map(Target::Time)
-        .or(args.to_revision.map(Target::Revision));
     let (file, path) = create_output(&args.file)?;
-    let restoring = restore(
-        archive,
-        identities,
-        args.timeline,
-        target.unwrap_or_default(),
-        file.reopen()?,
-    );
+    let restoring = restore(archive, identities, args.timeline, target, file.reopen()?);
     let restored = restoring.await.context("nothing was restored")?;
     let failed = || format!("cannot write {shown}");
     tokio::fs::File::from_std(file.reopen()?)

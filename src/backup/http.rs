@@ -1,0 +1,173 @@
+//! Sends the HTTP requests of `object_store`.
+//!
+//! That library's own client limits the time of a whole upload, refuses a self-signed certificate
+//! that is marked as a CA, and cannot start on a host without CA certificates. This one gives up only
+//! on a transfer that makes no progress, and verifies certificates as kvtool's other clients do.
+
+use crate::api::tls::{Encryption, Trust, system_authorities};
+use bytes::Bytes;
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse,
+    HttpResponseBody, HttpService,
+};
+use object_store::{ClientConfigKey as Key, ClientOptions};
+use parking_lot::Mutex;
+use std::error::Error;
+use std::path::PathBuf;
+use std::time::Duration;
+use std::{env, fs, io};
+use tokio::sync::watch;
+use tokio::time::timeout;
+use tonic::async_trait;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a request may go without sending or receiving anything.
+const STALL_TIMEOUT: Duration = Duration::from_secs(60);
+/// An upload reports its progress in pieces of this size.
+const PIECE_BYTES: usize = 16 << 10;
+/// The kernel can still hold this much of an upload after it has taken the last piece.
+const BUFFERED_BYTES_MAX: usize = 4 << 20;
+/// The rate at which those bytes are expected to leave, in bytes per second.
+const SLOWEST_RATE: usize = 32 << 10;
+
+type BoxError = Box<dyn Error + Send + Sync>;
+
+/// Creates the HTTP clients of a store.
+#[derive(Debug)]
+pub(super) struct Connector;
+
+impl HttpConnector for Connector {
+    fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
+        let failed = |source| object_store::Error::Generic {
+            store: "HTTP",
+            source,
+        };
+        Ok(HttpClient::new(Client(build(options).map_err(failed)?)))
+    }
+}
+
+fn build(options: &ClientOptions) -> Result<reqwest::Client, BoxError> {
+    let value = |key| options.get_config_value(&key);
+    let is_on = |key| {
+        let text = value(key).unwrap_or_default().to_ascii_lowercase();
+        ["true", "1", "on", "yes", "y"].contains(&&*text)
+    };
+    let mut builder = reqwest::Client::builder()
+        .user_agent(concat!("kvtool/", env!("CARGO_PKG_VERSION")))
+        .connect_timeout(CONNECT_TIMEOUT)
+        .http1_only()
+        .https_only(!is_on(Key::AllowHttp));
+    if let Some(url) = value(Key::ProxyUrl) {
+        let excluded = value(Key::ProxyExcludes).and_then(|it| reqwest::NoProxy::from_string(&it));
+        builder = builder.proxy(reqwest::Proxy::all(url)?.no_proxy(excluded));
+    }
+    let mut pem = authorities()?;
+    pem.extend(value(Key::ProxyCaCertificate).unwrap_or_default().bytes());
+    let trust = match is_on(Key::AllowInvalidCertificates) {
+        true => Trust::Anyone,
+        // A store without TLS needs no CA.
+        false if pem.trim_ascii().is_empty() => return Ok(builder.tls_certs_only([]).build()?),
+        false => Trust::Authorities(pem),
+    };
+    let tls = Encryption::new(trust, None);
+    let tls = tls.map_err(|error| format!("check AWS_CA_BUNDLE and SSL_CERT_FILE: {error}"))?;
+    Ok(builder.tls_backend_preconfigured(tls.config()).build()?)
+}
+
+/// Returns the CAs that `AWS_CA_BUNDLE` names, or else those of the system.
+fn authorities() -> Result<Vec<u8>, BoxError> {
+    let variable = |name| env::var_os(name).filter(|it| !it.is_empty());
+    if let Some(file) = variable("AWS_CA_BUNDLE") {
+        let failed = |error| format!("cannot read AWS_CA_BUNDLE {}: {error}", file.display());
+        return Ok(fs::read(&file).map_err(failed)?);
+    }
+    let directories = variable("SSL_CERT_DIR").unwrap_or_default();
+    let entries = env::split_paths(&directories)
+        .flat_map(fs::read_dir)
+        .flatten();
+    let files = entries.flatten().map(|entry| entry.path());
+    let files: Vec<PathBuf> = files.chain(system_authorities()).collect();
+    Ok(Vec::from_iter(files.iter().flat_map(fs::read)).join(&b'\n'))
+}
+
+#[derive(Debug)]
+struct Client(reqwest::Client);
+
+#[async_trait]
+impl HttpService for Client {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let (mut head, body) = request.into_parts();
+        let bytes = body.content_length();
+        let (progress, mut moved) = watch::channel(());
+        let reporter = progress.clone();
+        let chunks = axum::body::Body::new(body).into_data_stream();
+        let pieces = chunks.map_ok(pieces).try_flatten();
+        let pieces = pieces.inspect(move |_| reporter.send_replace(()));
+        let body = match bytes {
+            0 => reqwest::Body::from(Bytes::new()),
+            _ => {
+                head.headers.insert("content-length", bytes.into());
+                reqwest::Body::wrap_stream(pieces)
+            }
+        };
+        let request = hyper::Request::from_parts(head, body).try_into();
+        let mut sending = Box::pin(self.0.execute(request.map_err(classify)?));
+        let draining = bytes.min(BUFFERED_BYTES_MAX) / SLOWEST_RATE;
+        let patience = STALL_TIMEOUT + Duration::from_secs(draining as u64);
+        let response = loop {
+            tokio::select! {
+                response = &mut sending => break response.map_err(classify)?,
+                has_moved = timeout(patience, moved.changed()) => drop(has_moved.map_err(stalled)?),
+            }
+        };
+        let (head, body) = hyper::Response::<reqwest::Body>::from(response).into_parts();
+        let chunks = reqwest::Response::from(hyper::Response::new(body)).bytes_stream();
+        // The time counts only while the caller waits, because it may read another response first.
+        let chunks = stream::try_unfold(chunks.boxed(), async |mut chunks| {
+            let chunk = timeout(STALL_TIMEOUT, chunks.try_next()).await;
+            Ok(chunk
+                .map_err(stalled)?
+                .map_err(classify)?
+                .map(|it| (it, chunks)))
+        });
+        let body = HttpResponseBody::new(Chunks(Mutex::new(chunks.boxed())));
+        Ok(HttpResponse::from_parts(head, body))
+    }
+}
+
+fn pieces(chunk: Bytes) -> impl Stream<Item = Result<Bytes, axum::Error>> {
+    let starts = (0..chunk.len()).step_by(PIECE_BYTES);
+    stream::iter(starts.map(move |at| Ok(chunk.slice(at..chunk.len().min(at + PIECE_BYTES)))))
+}
+
+/// A response body. The lock only makes it `Sync`, which `object_store` requires.
+struct Chunks(Mutex<stream::BoxStream<'static, Result<Bytes, HttpError>>>);
+
+impl http_body::Body for Chunks {
+    type Data = Bytes;
+    type Error = HttpError;
+
+    fn poll_frame(
+        self: std::pin::Pin<&mut Self>,
+        context: &mut std::task::Context<'_>,
+    ) -> std::task::Poll<Option<Result<http_body::Frame<Bytes>, HttpError>>> {
+        let chunk = self.0.lock().poll_next_unpin(context);
+        chunk.map_ok(http_body::Frame::data)
+    }
+}
+
+fn stalled(_: tokio::time::error::Elapsed) -> HttpError {
+    let error = io::Error::other("the transfer makes no progress");
+    HttpError::new(HttpErrorKind::Timeout, error)
+}
+
+/// Tells `object_store` whether to retry. Every request to an archive is safe to repeat.
+fn classify(error: reqwest::Error) -> HttpError {
+    let kind = match error.is_builder() || error.is_redirect() {
+        true => HttpErrorKind::Unknown,
+        false => HttpErrorKind::Request,
+    };
+    // The URL can contain a signature.
+    HttpError::new(kind, error.without_url())
+}

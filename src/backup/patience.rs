@@ -1,0 +1,127 @@
+//! Lets reads from an archive outlast throttling, outages and broken connections.
+
+use super::ArchiveError;
+use crate::output::progress;
+use crate::retry::Backoff;
+use crate::stats::Throttle;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use object_store::path::Path;
+use object_store::{GetOptions, GetRange, GetResult, GetResultPayload, ObjectStore, Result};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long a read keeps trying without any progress.
+pub(super) const WAIT_MAX: Duration = Duration::from_secs(600);
+
+/// The retries of one archive.
+#[derive(Debug, Default)]
+pub(super) struct Patience {
+    wait_max: Duration,
+    /// Until the store has responded once, a failure probably means a wrong address.
+    has_responded: AtomicBool,
+    warning: Throttle,
+}
+
+impl Patience {
+    pub(super) fn new(wait_max: Duration) -> Arc<Self> {
+        Arc::new(Self {
+            wait_max,
+            ..Self::default()
+        })
+    }
+
+    /// Repeats `request` while the store is unavailable.
+    pub(super) async fn retry<T, F>(&self, request: impl Fn() -> F) -> Result<T>
+    where
+        F: Future<Output = Result<T>>,
+    {
+        let (since, mut backoff) = (Instant::now(), Backoff::endless());
+        loop {
+            match request().await {
+                Ok(response) => {
+                    self.has_responded.store(true, Relaxed);
+                    return Ok(response);
+                }
+                Err(error) => self.check(error, since)?,
+            }
+            backoff.pause().await;
+        }
+    }
+
+    /// Returns `error` unless the read, which has been failing `since` then, should try again.
+    fn check(&self, error: object_store::Error, since: Instant) -> Result<()> {
+        let cause = ArchiveError::of(&error);
+        let may_pass =
+            cause.is_throttling() || (cause.is_transient() && self.has_responded.load(Relaxed));
+        if !may_pass || since.elapsed() >= self.wait_max {
+            return Err(error);
+        }
+        if self.warning.is_due() {
+            progress::warn(format_args!("{cause}; trying again"));
+        }
+        Ok(())
+    }
+
+    /// Requests an object. If its download is cut off, it goes on from that byte.
+    pub(super) async fn get(
+        self: &Arc<Self>,
+        store: &Arc<dyn ObjectStore>,
+        path: &Path,
+    ) -> Result<GetResult> {
+        let mut response = self
+            .retry(|| store.get_opts(path, GetOptions::default()))
+            .await?;
+        if let GetResultPayload::Stream(chunks) = &mut response.payload {
+            let rest = Download {
+                patience: self.clone(),
+                store: store.clone(),
+                path: path.clone(),
+                left: 0..response.meta.size,
+                chunks: std::mem::replace(chunks, stream::empty().boxed()),
+            };
+            *chunks = stream::try_unfold(rest, Download::next).boxed();
+        }
+        Ok(response)
+    }
+}
+
+/// A download in progress. Objects never change, and the caller verifies their hashes.
+struct Download {
+    patience: Arc<Patience>,
+    store: Arc<dyn ObjectStore>,
+    path: Path,
+    left: std::ops::Range<u64>,
+    chunks: stream::BoxStream<'static, Result<bytes::Bytes>>,
+}
+
+impl Download {
+    async fn next(mut self) -> Result<Option<(bytes::Bytes, Self)>> {
+        let (since, mut backoff) = (Instant::now(), Backoff::endless());
+        loop {
+            match self.chunks.try_next().await {
+                Ok(Some(chunk)) => {
+                    self.left.start += chunk.len() as u64;
+                    return Ok(Some((chunk, self)));
+                }
+                Err(error) if !self.left.is_empty() => self.patience.check(error, since)?,
+                _ => return Ok(None),
+            }
+            backoff.pause().await;
+            let Self {
+                patience,
+                store,
+                path,
+                left,
+                chunks,
+            } = &mut self;
+            let rest = || GetOptions::new().with_range(Some(GetRange::Bounded(left.clone())));
+            *chunks = patience
+                .retry(|| store.get_opts(path, rest()))
+                .await?
+                .into_stream();
+        }
+    }
+}
