@@ -129,8 +129,8 @@ pub(crate) async fn run_with(
     };
     let front = |tenancy, maker| Middleware::new(tenancy, metrics.calls.clone(), maker);
     let limit = |max| ConnectionLimit::new(max, &metrics.refused_connections);
-    let (main, auxiliary) = (limit(clients_max), || limit(auxiliary_max));
-    let of_http = auxiliary().borrowing_from(&main);
+    let (main, auxiliary) = (limit(clients_max).within(&memory), || limit(auxiliary_max));
+    let of_http = auxiliary().borrowing_from(&main).within(&memory);
     let with_transport = |limit| (limit, Transport::within(&limits, &memory));
     let (main, auxiliary) = (with_transport(main), || with_transport(auxiliary()));
     let (shared_metrics, tenants) = (metrics.clone(), tenancy.clone());

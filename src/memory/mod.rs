@@ -6,7 +6,7 @@
 //! | Share | Holds | When it is used up |
 //! |---|---|---|
 //! | Calls | Connections, streams that stay open, and watchers | New ones are rejected |
-//! | Requests | Other calls and their messages | New ones are rejected, large ones first |
+//! | Requests | Other calls, and the messages from clients | New ones are rejected, large ones first |
 //! | Queues | Events and responses that wait for their clients | Streams pause, and large responses are rejected |
 //! | Reads | The results of large reads, until they have been sent | Reads wait, and are then rejected |
 //!
@@ -24,8 +24,8 @@ use crate::stats::{Counter, Throttle};
 use reservation::Reads;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 /// The size of a pool without a limit. It is far above any machine's memory.
 const UNLIMITED_BYTES: usize = usize::MAX >> 8;
@@ -57,6 +57,7 @@ impl Share {
 #[derive(Debug, Default)]
 pub(crate) struct Memory {
     pool_bytes: AtomicUsize,
+    is_exhausted: AtomicBool,
     used: [Tally; Share::ALL.len()],
     reads: Reads,
     /// The number of requests that were rejected for lack of memory.
@@ -88,6 +89,16 @@ impl Memory {
     /// Changes the size of the pool. Clients keep what they already hold.
     pub(crate) fn resize(&self, bytes: usize) {
         self.pool_bytes.store(bytes.min(UNLIMITED_BYTES), Relaxed);
+    }
+
+    /// Returns whether further connections could get the server killed. Each may hold a little
+    /// memory even if its shares are used up.
+    pub(crate) fn is_exhausted(&self) -> bool {
+        self.is_exhausted.load(Relaxed)
+    }
+
+    pub(crate) fn set_exhausted(&self, is_exhausted: bool) {
+        self.is_exhausted.store(is_exhausted, Relaxed);
     }
 
     /// Returns the size of the pool, which is also the most that one share can take.

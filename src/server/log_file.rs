@@ -6,6 +6,7 @@ use flate2::write::GzEncoder;
 use serde::Deserialize;
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
@@ -50,9 +51,15 @@ pub(super) struct LogFile {
 
 impl LogFile {
     pub(super) fn open(path: &Path, rotation: Option<Rotation>) -> io::Result<Self> {
+        let mut options = File::options();
+        if rotation.is_some() {
+            // etcd does both only for a file that it rotates.
+            path.parent().map_or(Ok(()), fs::create_dir_all)?;
+            options.mode(0o600);
+        }
         Ok(Self {
             path: path.to_owned(),
-            file: File::options().create(true).append(true).open(path)?,
+            file: options.create(true).append(true).open(path)?,
             rotation,
         })
     }

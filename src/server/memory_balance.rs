@@ -8,15 +8,24 @@ use crate::store::local::fit_memtables;
 use std::time::Duration;
 
 /// How often the server reads the limit and divides it again.
-const INTERVAL: Duration = Duration::from_secs(1);
+const INTERVAL: Duration = Duration::from_millis(250);
 
 /// Divides the memory by what the caches and the clients hold at present.
 pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
     let Resources { memory, caches, .. } = resources;
     fit_memtables(plan.limit_bytes);
-    let pinned = memory.used_bytes(Share::Calls) + memory.used_bytes(Share::Requests);
+    let (limit, calls) = (plan.limit_bytes, memory.used_bytes(Share::Calls));
+    let pinned = calls + memory.used_bytes(Share::Requests);
     let cached = caches.divide(plan.cache_bytes(), plan.all_caches_bytes(pinned));
-    memory.resize(plan.client_bytes(cached));
+    // The plan assumes a store under full load. While most of the memory is really free, clients may
+    // have more. Only what calls hold is certain to be resident already.
+    let resident = memory_limit::resident_bytes();
+    let free = resident.and_then(|bytes| (limit / 16 * 9).checked_sub(bytes));
+    let pool = plan
+        .client_bytes(cached)
+        .max(free.map_or(0, |free| calls + free));
+    memory.resize(pool);
+    memory.set_exhausted(calls > pool && resident.is_some_and(|bytes| bytes > limit / 4 * 3));
 }
 
 /// Balances the memory until the future is dropped, and follows a limit that was detected.

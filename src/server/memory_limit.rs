@@ -8,12 +8,24 @@ pub(crate) fn detect() -> Option<usize> {
     detect_in(Path::new("/"))
 }
 
+/// Returns the memory of this process that the kernel cannot reclaim.
+pub(super) fn resident_bytes() -> Option<usize> {
+    kib_field(&fs::read_to_string("/proc/self/status").ok()?, "RssAnon:")
+}
+
+fn kib_field(text: &str, name: &str) -> Option<usize> {
+    let line = text.lines().find_map(|line| line.strip_prefix(name))?;
+    line.trim()
+        .strip_suffix("kB")?
+        .trim()
+        .parse::<usize>()
+        .ok()?
+        .checked_mul(1024)
+}
+
 fn detect_in(root: &Path) -> Option<usize> {
     let read = |path: &Path| fs::read_to_string(root.join(path)).unwrap_or_default();
-    let machine = read("proc/meminfo".as_ref()).lines().find_map(|line| {
-        let kib = line.strip_prefix("MemTotal:")?.trim().strip_suffix("kB")?;
-        kib.trim().parse::<usize>().ok()?.checked_mul(1024)
-    });
+    let machine = kib_field(&read("proc/meminfo".as_ref()), "MemTotal:");
     let cgroups = read("proc/self/cgroup".as_ref());
     let files = cgroups.lines().flat_map(limit_files);
     // A cgroup without a limit has the text `max`.

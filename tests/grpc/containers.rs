@@ -109,7 +109,7 @@ async fn streams_that_take_all_their_memory_do_not_block_writes() {
     while let Some(stream) = watch(&connection).await {
         streams.push(stream);
     }
-    assert!((1500..3000).contains(&streams.len()), "{}", streams.len());
+    assert!((3000..8000).contains(&streams.len()), "{}", streams.len());
     write(&connection, "small", 1).await;
     write(&connection, "large", 1 << 20).await;
 }
@@ -119,7 +119,7 @@ async fn json_list_borrows_the_memory_that_nothing_else_needs() {
     let directory = TempDir::new().unwrap();
     let server = Server::start(&Program::Kvtool, directory.path(), &["--max-memory=256MiB"]);
     let connection = Connection::open(server.port()).await;
-    for number in 0..8 {
+    for number in 0..20 {
         write(&connection, &format!("k/{number}"), 1 << 20).await;
     }
     let body = r#"{"key":"ay8=","range_end":"azA="}"#;
@@ -131,7 +131,11 @@ async fn json_list_borrows_the_memory_that_nothing_else_needs() {
     stream.write_all(request.as_bytes()).await.unwrap();
     let mut response = String::new();
     stream.read_to_string(&mut response).await.unwrap();
-    assert_eq!(response.matches(r#""value""#).count(), 8, "{response:.300}");
+    assert_eq!(
+        response.matches(r#""value""#).count(),
+        20,
+        "{response:.300}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -217,4 +221,39 @@ async fn many_snapshots_at_once_need_no_disk_space() {
         // The file consists of pages, and its hash follows.
         assert!(bytes > 8 << 20 && bytes % 4096 == 32, "{bytes}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn connections_are_closed_before_they_get_the_server_killed() {
+    raise_file_limit();
+    let Some(cgroup) = Cgroup::new("idle connections in a small container", 128) else {
+        return;
+    };
+    let directory = TempDir::new_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let server = Server::start_after(&cgroup.entry(), &Program::Kvtool, directory.path());
+    let writer = Connection::open(server.port()).await;
+    let mut idle = Vec::new();
+    while let Some(stream) = try_watch_alone(server.port()).await {
+        idle.push(stream);
+    }
+    // etcd is killed at about 1,500.
+    assert!(idle.len() > 1500, "{}", idle.len());
+    write(&writer, "key", 1 << 20).await;
+    assert!(server.wait_for_log("at its memory limit"));
+}
+
+/// Opens a connection with one watch stream, unless the server closes it.
+async fn try_watch_alone(port: u16) -> Option<(Call, RecvStream)> {
+    let stream = TcpStream::connect(("127.0.0.1", port)).await.ok()?;
+    stream.set_nodelay(true).ok()?;
+    let (requests, connection) = h2::client::handshake(stream).await.ok()?;
+    tokio::spawn(connection);
+    let mut requests = requests.ready().await.ok()?;
+    let (response, request) = requests
+        .send_request(head(WATCH).body(()).unwrap(), false)
+        .ok()?;
+    let mut call = Call { request, response };
+    call.send(create_watcher("idle"), false);
+    let (_, events) = call.first_data().await.ok()?;
+    Some((call, events))
 }

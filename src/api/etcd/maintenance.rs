@@ -233,12 +233,13 @@ mod tests {
         instance.put(put).await.unwrap();
         let take = async || {
             let parts = instance.stream_snapshot("3.7.0".to_owned()).await.unwrap();
-            messages(parts, "3.7.0".to_owned()).collect::<Vec<_>>()
+            messages(parts, "3.7.0".to_owned())
         };
         let (stalled, next) = (take().await, take().await);
-        assert_eq!(next.await.last().unwrap().as_ref().unwrap().blob.len(), 32);
+        let (next, stalled): (Vec<_>, Vec<_>) = (next.collect().await, stalled.collect().await);
+        assert_eq!(next.last().unwrap().as_ref().unwrap().blob.len(), 32);
         // The stalled client gets an error instead of a truncated snapshot.
-        assert!(stalled.await.last().unwrap().is_err());
+        assert!(stalled.last().unwrap().is_err());
         instance.close().await;
     }
 }

@@ -1,22 +1,19 @@
 //! Converts between JSON and protobuf messages using the protobuf JSON mapping.
 
+use super::piecewise::Piecewise;
 use crate::api::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
 use crate::mvcc::oversize::log_oversized_request;
 use bytes::{Bytes, BytesMut};
 use futures_util::{Stream, StreamExt, stream};
 use prost::Message;
-use prost_reflect::{
-    DeserializeOptions, DynamicMessage, Kind, MessageDescriptor, SerializeOptions,
-};
-use serde_json::{Deserializer, Serializer, Value};
+use prost_reflect::{DeserializeOptions, DynamicMessage, Kind, MessageDescriptor};
+use serde_json::{Deserializer, Value};
 use std::fmt::Display;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tonic::body::Body;
 use tonic::{Code, Status};
 
-/// Matches etcd's output: field names as in `proto/`, with default values omitted.
-const WRITTEN: SerializeOptions = SerializeOptions::new().use_proto_field_name(true);
 /// Unknown fields are ignored.
 const READ: DeserializeOptions = DeserializeOptions::new().deny_unknown_fields(false);
 
@@ -41,8 +38,9 @@ pub(crate) async fn translated(
 ) -> Result<Vec<u8>, Status> {
     let bytes = response.len();
     let translate = move || {
-        let message = DynamicMessage::decode(kind.clone(), response).map_err(internal)?;
-        text(&message)
+        let mut text = Vec::with_capacity(bytes + bytes / 2);
+        let written = serde_json::to_writer(&mut text, &Piecewise(kind.clone(), response));
+        written.map(|()| text).map_err(internal)
     };
     run_limited(bytes, translate).await
 }
@@ -67,13 +65,6 @@ async fn run_limited<T: Send + 'static>(
         translated
     });
     translating.await.map_err(internal)?
-}
-
-/// Serializes a message as JSON.
-fn text(message: &DynamicMessage) -> Result<Vec<u8>, Status> {
-    let mut text = Vec::new();
-    let written = message.serialize_with_options(&mut Serializer::new(&mut text), &WRITTEN);
-    written.map(|()| text).map_err(internal)
 }
 
 fn internal(error: impl Display) -> Status {
@@ -345,7 +336,8 @@ mod tests {
     fn line_breaks_are_removed_only_from_base64() {
         let read = |path, given: &str| {
             let kind = &routes::method(path).unwrap().request;
-            message(kind, given.as_bytes()).and_then(|message| text(&message))
+            let encoded = message(kind, given.as_bytes())?.encode_to_vec();
+            serde_json::to_vec(&Piecewise(kind.clone(), encoded.into())).map_err(internal)
         };
         for (path, given, meant) in [
             (

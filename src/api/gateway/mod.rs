@@ -9,6 +9,7 @@ mod cors;
 pub(crate) mod json;
 mod memory;
 mod metadata;
+mod piecewise;
 mod response;
 pub(crate) mod routes;
 mod websocket;

@@ -129,7 +129,8 @@ impl ConnectionBudget {
         let reserved = self.reserve(share_of(uri.path()), bytes)?;
         Ok(Arc::new(CallBudget {
             connection: self.clone(),
-            reserved: Mutex::new(reserved),
+            _reserved: reserved,
+            request: Mutex::default(),
             request_bytes: AtomicUsize::new(INCLUDED_BYTES),
             unanswered_bytes: AtomicUsize::new(0),
             unsent_bytes: AtomicUsize::new(0),
@@ -209,7 +210,9 @@ fn share_of(path: &str) -> Share {
 /// The memory of one call. It stays reserved until the call's last chunk has been written.
 pub(super) struct CallBudget {
     pub(super) connection: Arc<ConnectionBudget>,
-    reserved: Mutex<Reserved>,
+    _reserved: Reserved,
+    /// The memory for the part of a request that the call itself does not include.
+    request: Mutex<Option<Reserved>>,
     /// The size of the largest request so far. A stream keeps a buffer of this size.
     request_bytes: AtomicUsize,
     /// The number of bytes received since the last response chunk.
@@ -227,8 +230,10 @@ impl CallBudget {
     pub(super) fn hold_request(&self, bytes: usize) -> Result<(), Status> {
         let more = bytes.saturating_sub(self.request_bytes.load(Relaxed));
         if more > 0 {
-            let grown = self.reserved.lock().grow(more);
-            grown.map_err(|refusal| self.connection.reject(refusal))?;
+            match &mut *self.request.lock() {
+                Some(held) => held.grow(more).map_err(|it| self.connection.reject(it))?,
+                none => *none = Some(self.connection.reserve(Share::Requests, more)?),
+            }
             self.request_bytes.store(bytes, Relaxed);
         }
         Ok(())

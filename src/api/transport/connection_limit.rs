@@ -1,5 +1,6 @@
 //! The limit on the open connections of a set of ports.
 
+use crate::memory::{Memory, Share};
 use crate::stats::{Counter, Throttle};
 use futures_util::future::select_all;
 use std::sync::Arc;
@@ -19,6 +20,8 @@ pub(crate) struct ConnectionLimit {
     /// The permits of these ports, followed by those that they share with other ports.
     permits: Vec<Arc<Semaphore>>,
     max: usize,
+    /// The memory without which these ports take no connections.
+    memory: Option<Arc<Memory>>,
     /// Whether the last connection was refused.
     is_full: AtomicBool,
     refused: Arc<Counter>,
@@ -38,10 +41,17 @@ impl ConnectionLimit {
         Self {
             permits: vec![Arc::new(Semaphore::new(max))],
             max,
+            memory: None,
             is_full: AtomicBool::new(false),
             refused: refused.clone(),
             warning: Throttle::default(),
         }
+    }
+
+    /// Closes new connections while `memory` is exhausted.
+    pub(crate) fn within(mut self, memory: &Arc<Memory>) -> Self {
+        self.memory = Some(memory.clone());
+        self
     }
 
     /// Lets these ports also use the free permits of `other`.
@@ -63,6 +73,12 @@ impl ConnectionLimit {
 
     /// Returns the permit for a new connection to `url`, or `None` if the caller must close it.
     pub(super) async fn admit(&self, url: impl FnOnce() -> String) -> Option<OwnedSemaphorePermit> {
+        if let Some(memory) = self.memory.as_ref().filter(|it| it.is_exhausted()) {
+            // This logs the reason.
+            memory.reject(Share::Calls);
+            self.refused.add(1);
+            return None;
+        }
         let permits = || self.permits.iter().cloned();
         let mut permit = permits().find_map(|it| it.try_acquire_owned().ok());
         if permit.is_none() && !self.is_full.load(Relaxed) {

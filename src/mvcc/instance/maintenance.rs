@@ -26,6 +26,9 @@ use tokio_stream::wrappers::ReceiverStream;
 /// five seconds in total.
 const DELETION_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// A snapshot that waits in line for this long is logged.
+const SNAPSHOT_WAIT_WARNING: Duration = Duration::from_secs(10);
+
 /// The data behind `Maintenance.Status` and the health endpoints.
 #[derive(Debug, Clone)]
 pub struct InstanceStatus {
@@ -310,7 +313,16 @@ impl Instance {
     ) -> Result<impl Stream<Item = Result<snapshot::Part>> + Send + use<>> {
         self.check_rate(0)?;
         self.check_admin().await?;
-        let permits = self.acquire_snapshot_permits().await?;
+        let mut acquiring = std::pin::pin!(self.acquire_snapshot_permits());
+        let permits = match timeout(SNAPSHOT_WAIT_WARNING, &mut acquiring).await {
+            Ok(permits) => permits?,
+            Err(_) => {
+                tracing::warn!(
+                    "a snapshot is waiting for others to finish; their clients may be slow"
+                );
+                acquiring.await?
+            }
+        };
         let (store, layout) = (self.inner.store.clone(), self.inner.layout.clone());
         let about = self.snapshot_meta(version);
         let (parts, mut unsent) = mpsc::channel(snapshot::UNSENT_PARTS_MAX);
@@ -451,7 +463,7 @@ mod tests {
     async fn open_snapshots_are_limited() {
         let options = Options {
             request_timeout: Duration::from_millis(100),
-            snapshots: Arc::new(Semaphore::new(3)),
+            snapshots: Arc::new(Semaphore::new(5)),
             ..Options::default()
         };
         let store = Store::Memory(Memory::new());
@@ -462,9 +474,9 @@ mod tests {
         let (one, other) = (open("one").await, open("other").await);
         let take = async |instance: &Instance| instance.snapshot("3.7.0".to_owned()).await;
         let first = take(&one).await.unwrap();
-        let _second = take(&one).await.unwrap();
+        let _more = tokio::try_join!(take(&one), take(&one), take(&one)).unwrap();
         assert_eq!(take(&one).await.err(), Some(Error::TooManySnapshots));
-        let _third = take(&other)
+        let _last = take(&other)
             .await
             .expect("one instance should not use up all permits");
         assert_eq!(take(&other).await.err(), Some(Error::TooManySnapshots));

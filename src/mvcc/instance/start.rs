@@ -35,7 +35,7 @@ use tokio::sync::{Semaphore, watch};
 
 /// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
 /// server's permits.
-const OWN_SNAPSHOTS_MAX: usize = 2;
+const OWN_SNAPSHOTS_MAX: usize = 4;
 /// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
 /// keys.
 pub(super) const TENANT_WATCH_BYTES: usize = 256 << 20;
