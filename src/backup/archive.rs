@@ -2,7 +2,7 @@
 
 use super::ArchiveError;
 use super::location::{self, CredentialArgs};
-use super::patience::{Patience, WAIT_MAX};
+use super::retries::{Retries, WAIT_MAX};
 use super::segment::{Base, HEADER_BYTES_MAX, Header, sha256};
 use crate::error::UsageError;
 use anyhow::bail;
@@ -36,7 +36,7 @@ type Result<T> = std::result::Result<T, ArchiveError>;
 pub(crate) struct Archive {
     pub(crate) url: String,
     pub(super) store: Arc<dyn ObjectStore>,
-    patience: Arc<Patience>,
+    retries: Arc<Retries>,
 }
 
 pub(super) fn path(folder: &str, number: u64) -> Path {
@@ -75,7 +75,7 @@ impl Archive {
         Ok(Self {
             url: url.to_owned(),
             store: credentials.open(url)?,
-            patience: Patience::new(if is_remote { WAIT_MAX } else { Duration::ZERO }),
+            retries: Retries::new(if is_remote { WAIT_MAX } else { Duration::ZERO }),
         })
     }
 
@@ -85,7 +85,7 @@ impl Archive {
         let failed = |error| UsageError::new(format!("cannot create the archive {url}: {error}"));
         create_folders(url).map_err(failed)?;
         Ok(Self {
-            patience: Patience::new(Duration::ZERO),
+            retries: Retries::new(Duration::ZERO),
             ..Self::open(url, credentials)?
         })
     }
@@ -185,7 +185,7 @@ impl Archive {
                 .map_ok(|(number, _)| number)
                 .try_collect()
         };
-        let mut numbers: Vec<_> = self.patience.retry(list).await?;
+        let mut numbers: Vec<_> = self.retries.retry(list).await?;
         numbers.sort_unstable();
         Ok(numbers)
     }
@@ -204,7 +204,7 @@ impl Archive {
 
     /// Returns the size of an object, and fails if it is missing.
     pub(super) async fn size_of(&self, path: &Path) -> Result<u64> {
-        let found = self.patience.retry(|| self.store.head(path)).await;
+        let found = self.retries.retry(|| self.store.head(path)).await;
         match found.map_err(|error| read_error(path, error)) {
             // The response to HEAD has no body, so only another request shows the reason.
             Err(error) if error.has_status("400") => Ok(self.get(path).await?.meta.size),
@@ -213,7 +213,7 @@ impl Archive {
     }
 
     pub(super) async fn get(&self, path: &Path) -> Result<GetResult> {
-        let response = self.patience.get(&self.store, path).await;
+        let response = self.retries.get(&self.store, path).await;
         response.map_err(|error| read_error(path, error))
     }
 

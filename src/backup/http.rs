@@ -114,11 +114,11 @@ impl HttpService for Client {
         let request = hyper::Request::from_parts(head, body).try_into();
         let mut sending = Box::pin(self.0.execute(request.map_err(classify)?));
         let draining = bytes.min(BUFFERED_BYTES_MAX) / SLOWEST_RATE;
-        let patience = STALL_TIMEOUT + Duration::from_secs(draining as u64);
+        let stall_timeout = STALL_TIMEOUT + Duration::from_secs(draining as u64);
         let response = loop {
             tokio::select! {
                 response = &mut sending => break response.map_err(classify)?,
-                has_moved = timeout(patience, moved.changed()) => drop(has_moved.map_err(stalled)?),
+                has_moved = timeout(stall_timeout, moved.changed()) => drop(has_moved.map_err(stalled)?),
             }
         };
         let (head, body) = hyper::Response::<reqwest::Body>::from(response).into_parts();

@@ -12,7 +12,7 @@
 //! - `catalog`: finds the bases and the restorable periods.
 //! - `base`, `archive`: read and write the objects.
 //! - `segment`, `encryption`: the formats.
-//! - `location`, `credentials_file`, `http`, `patience`: reach the store, and retry reads from it.
+//! - `location`, `credentials_file`, `http`, `retries`: reach the store, and retry reads from it.
 //! - `time`, `error`: times and errors.
 
 mod archive;
@@ -23,10 +23,10 @@ mod encryption;
 mod error;
 mod http;
 mod location;
-mod patience;
 mod point;
 pub(crate) mod prune;
 pub(crate) mod restore;
+mod retries;
 pub(crate) mod run;
 mod segment;
 mod time;

@@ -18,14 +18,14 @@ pub(super) const WAIT_MAX: Duration = Duration::from_secs(600);
 
 /// The retries of one archive.
 #[derive(Debug, Default)]
-pub(super) struct Patience {
+pub(super) struct Retries {
     wait_max: Duration,
     /// Until the store has responded once, a failure probably means a wrong address.
     has_responded: AtomicBool,
     warning: Throttle,
 }
 
-impl Patience {
+impl Retries {
     pub(super) fn new(wait_max: Duration) -> Arc<Self> {
         Arc::new(Self {
             wait_max,
@@ -76,7 +76,7 @@ impl Patience {
             .await?;
         if let GetResultPayload::Stream(chunks) = &mut response.payload {
             let rest = Download {
-                patience: self.clone(),
+                retries: self.clone(),
                 store: store.clone(),
                 path: path.clone(),
                 left: 0..response.meta.size,
@@ -90,7 +90,7 @@ impl Patience {
 
 /// A download in progress. Objects never change, and the caller verifies their hashes.
 struct Download {
-    patience: Arc<Patience>,
+    retries: Arc<Retries>,
     store: Arc<dyn ObjectStore>,
     path: Path,
     left: std::ops::Range<u64>,
@@ -106,19 +106,19 @@ impl Download {
                     self.left.start += chunk.len() as u64;
                     return Ok(Some((chunk, self)));
                 }
-                Err(error) if !self.left.is_empty() => self.patience.check(error, since)?,
+                Err(error) if !self.left.is_empty() => self.retries.check(error, since)?,
                 _ => return Ok(None),
             }
             backoff.pause().await;
             let Self {
-                patience,
+                retries,
                 store,
                 path,
                 left,
                 chunks,
             } = &mut self;
             let rest = || GetOptions::new().with_range(Some(GetRange::Bounded(left.clone())));
-            *chunks = patience
+            *chunks = retries
                 .retry(|| store.get_opts(path, rest()))
                 .await?
                 .into_stream();
