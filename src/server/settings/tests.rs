@@ -184,7 +184,7 @@ fn invalid_settings_get_specific_errors() {
         ),
         (&["--grpc-keepalive-interval=-1s"], "not a duration"),
         (&["--etcd-version", "3.7"], "invalid version"),
-        (&["--auto-compaction-retention", "1y"], "not a duration"),
+        (&["--auto-compaction-retention", "1x"], "not a duration"),
         (
             &[
                 "--auto-compaction-mode=revision",
