@@ -57,7 +57,10 @@ async fn random_operations_match_etcd_without_a_cache() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn random_operations_match_etcd_with_a_small_cache() {
     let evicted = compare("differential with a small cache", Some(SMALL_CACHE_BYTES)).await;
-    assert!(evicted.is_none_or(|segments| segments > 0.0));
+    // The operations of some other seeds cause no eviction.
+    if support::env_number("KVTOOL_DIFF_SEED", DEFAULT_SEED) == DEFAULT_SEED {
+        assert!(evicted.is_none_or(|segments| segments > 0.0));
+    }
 }
 
 /// Compares kvtool, with the given cache size, against etcd. Returns the number of evicted cache

@@ -422,19 +422,20 @@ async fn expired(api: &Apiserver) {
         version(&list),
         list["metadata"]["continue"].as_str().unwrap(),
     );
-    let exact = format!("{MAPS}?resourceVersion={old}&resourceVersionMatch=Exact&limit=1");
-    let is_gone = async || {
-        let one = format!("{MAPS}/map-0000");
-        api.patch(
-            &one,
-            json!({"data": {"at": rand::random::<u32>().to_string()}}),
-        )
-        .await
-        .expect(200);
-        api.get(&exact).await.status == 410
+    let exact = |at| format!("{MAPS}?resourceVersion={at}&resourceVersionMatch=Exact&limit=1");
+    let change = async || {
+        let data = json!({"data": {"at": rand::random::<u32>().to_string()}});
+        let changed = api.patch(&format!("{MAPS}/map-0000"), data).await;
+        version(&changed.expect(200))
     };
-    eventually("what was before is gone", is_gone).await;
-    let gone = api.get(&exact).await.expect(410);
+    // A watch starts after its version, so it fails only once a later version is gone too.
+    let later = exact(change().await);
+    let is_gone = async || {
+        change().await;
+        api.get(&later).await.status == 410
+    };
+    eventually("the later version is gone", is_gone).await;
+    let gone = api.get(&exact(old.clone())).await.expect(410);
     assert_eq!(gone["reason"], "Expired");
     let next = format!("{MAPS}?limit={PAGE}&continue={more}");
     let gone = api.get(&next).await.expect(410);
