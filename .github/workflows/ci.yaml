@@ -30,7 +30,7 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends python3-venv systemd \
             default-jdk-headless maven npm
-      - run: .ci/run
+      - run: .ci/run --long
       - if: github.event_name == 'schedule'
         run: .ci/soak
 

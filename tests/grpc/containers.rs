@@ -6,7 +6,7 @@ use crate::support::cgroup::Cgroup;
 use crate::support::client::Client;
 use crate::support::mount::Mount;
 use crate::support::server::{Etcd, Program, Server};
-use crate::support::{long, note, repeat_on};
+use crate::support::{env_number, needs, note, repeat_on};
 use futures_util::future::join_all;
 use kvtool::pb::etcdserverpb::SnapshotRequest;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -81,10 +81,12 @@ async fn run_kubernetes(program: &Program, limit_mib: u64) -> Option<Result<(), 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kubernetes_and_idle_clients_fit_where_they_fit_etcd() {
+    // That stage has few tests, whose load would make the requests of a debug build time out.
+    needs("disk");
     raise_file_limit();
-    let limits: &[u64] = if long() { &[128, 256, 512] } else { &[128] };
+    let largest: u64 = env_number("KVTOOL_TEST_MEMORY_MIB", 128);
     let etcd = Etcd::reference("etcd in small containers").map(Program::Etcd);
-    for &limit_mib in limits {
+    for limit_mib in [128, 256, 512].into_iter().filter(|it| *it <= largest) {
         let Some(outcome) = run_kubernetes(&Program::Kvtool, limit_mib).await else {
             return;
         };
