@@ -891,7 +891,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write the state at a time or revision as a snapshot file')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'Show the restorable periods of an archive, and the gaps between them')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Read a whole archive and verify it')
-            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs, and merge segments')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
@@ -900,7 +900,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--recipients-file', '--recipients-file', [CompletionResultType]::ParameterName, 'Encrypt to the age public keys in this file, one per line')
             [CompletionResult]::new('--interval', '--interval', [CompletionResultType]::ParameterName, 'Time between two segments of changes')
             [CompletionResult]::new('--base-interval', '--base-interval', [CompletionResultType]::ParameterName, 'Longest time between two bases')
-            [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'Prune after each base, and keep this much time [default: keep all]')
+            [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'Keep this much time, and prune and merge as `backup prune` does [default: delete nothing]')
+            [CompletionResult]::new('--new-cluster-id', '--new-cluster-id', [CompletionResultType]::ParameterName, 'Let the cluster with this hexadecimal ID continue the archive of another one')
             [CompletionResult]::new('--listen-metrics', '--listen-metrics', [CompletionResultType]::ParameterName, 'Serve /metrics over HTTP at this address')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
@@ -970,7 +971,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
-            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show what would be deleted')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show what would be deleted and merged')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
@@ -982,7 +983,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write the state at a time or revision as a snapshot file')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'Show the restorable periods of an archive, and the gaps between them')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Read a whole archive and verify it')
-            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs, and merge segments')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
@@ -2544,7 +2545,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Write the state at a time or revision as a snapshot file')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'Show the restorable periods of an archive, and the gaps between them')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Read a whole archive and verify it')
-            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete what no restore of a recent time needs, and merge segments')
             break
         }
         'kvtool;help;backup;run' {

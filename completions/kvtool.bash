@@ -867,7 +867,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__run)
-            opts="-w -o -h -V --instance-credentials --recipient --recipients-file --interval --base-interval --keep --listen-metrics --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --help --version"
+            opts="-w -o -h -V --instance-credentials --recipient --recipients-file --interval --base-interval --keep --new-cluster-id --listen-metrics --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -901,6 +901,10 @@ _kvtool() {
                     return 0
                     ;;
                 --keep)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --new-cluster-id)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -843,7 +843,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand restore 'Write the state at a time or revision as a snapshot file'
             cand list 'Show the restorable periods of an archive, and the gaps between them'
             cand verify 'Read a whole archive and verify it'
-            cand prune 'Delete what no restore of a recent time needs'
+            cand prune 'Delete what no restore of a recent time needs, and merge segments'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'kvtool;backup;run'= {
@@ -851,7 +851,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --recipients-file 'Encrypt to the age public keys in this file, one per line'
             cand --interval 'Time between two segments of changes'
             cand --base-interval 'Longest time between two bases'
-            cand --keep 'Prune after each base, and keep this much time [default: keep all]'
+            cand --keep 'Keep this much time, and prune and merge as `backup prune` does [default: delete nothing]'
+            cand --new-cluster-id 'Let the cluster with this hexadecimal ID continue the archive of another one'
             cand --listen-metrics 'Serve /metrics over HTTP at this address'
             cand -o 'Output format'
             cand -w 'Output format'
@@ -917,7 +918,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand -w 'Output format'
             cand --output 'Output format'
             cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
-            cand --dry-run 'Show what would be deleted'
+            cand --dry-run 'Show what would be deleted and merged'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
             cand -V 'Print version'
@@ -928,7 +929,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand restore 'Write the state at a time or revision as a snapshot file'
             cand list 'Show the restorable periods of an archive, and the gaps between them'
             cand verify 'Read a whole archive and verify it'
-            cand prune 'Delete what no restore of a recent time needs'
+            cand prune 'Delete what no restore of a recent time needs, and merge segments'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'kvtool;backup;help;run'= {
@@ -2382,7 +2383,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand restore 'Write the state at a time or revision as a snapshot file'
             cand list 'Show the restorable periods of an archive, and the gaps between them'
             cand verify 'Read a whole archive and verify it'
-            cand prune 'Delete what no restore of a recent time needs'
+            cand prune 'Delete what no restore of a recent time needs, and merge segments'
         }
         &'kvtool;help;backup;run'= {
         }

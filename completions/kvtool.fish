@@ -743,13 +743,14 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_see
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "restore" -d 'Write the state at a time or revision as a snapshot file'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "list" -d 'Show the restorable periods of an archive, and the gaps between them'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "verify" -d 'Read a whole archive and verify it'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "prune" -d 'Delete what no restore of a recent time needs'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "prune" -d 'Delete what no restore of a recent time needs, and merge segments'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and not __fish_seen_subcommand_from run restore list verify prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l recipient -d 'Encrypt to this age public key (repeatable)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l recipients-file -d 'Encrypt to the age public keys in this file, one per line' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l interval -d 'Time between two segments of changes' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l base-interval -d 'Longest time between two bases' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l keep -d 'Prune after each base, and keep this much time [default: keep all]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l keep -d 'Keep this much time, and prune and merge as `backup prune` does [default: delete nothing]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l new-cluster-id -d 'Let the cluster with this hexadecimal ID continue the archive of another one' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l listen-metrics -d 'Serve /metrics over HTTP at this address' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -799,14 +800,14 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_su
 json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would be deleted'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would be deleted and merged'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "run" -d 'Keep an archive up to date with a running server'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "restore" -d 'Write the state at a time or revision as a snapshot file'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "list" -d 'Show the restorable periods of an archive, and the gaps between them'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Read a whole archive and verify it'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "prune" -d 'Delete what no restore of a recent time needs'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "prune" -d 'Delete what no restore of a recent time needs, and merge segments'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l until-quiet -d 'Cut over when the source has had no writes for this long' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2031,7 +2032,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "restore" -d 'Write the state at a time or revision as a snapshot file'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "list" -d 'Show the restorable periods of an archive, and the gaps between them'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "verify" -d 'Read a whole archive and verify it'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "prune" -d 'Delete what no restore of a recent time needs'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from backup" -f -a "prune" -d 'Delete what no restore of a recent time needs, and merge segments'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "list" -d 'List the partitions and groups'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "join" -d 'Add a group or update its URLs'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "leave" -d 'Move all partitions off a group and remove it'

@@ -13,6 +13,10 @@ groups:
         for: 15m
         annotations:
           summary: "The backup on {{ $labels.instance }} keeps failing. Read its log."
+      - alert: KvtoolBackupDamaged
+        expr: kvtool_backup_problems > 0
+        annotations:
+          summary: "Objects of the archive are lost. `kvtool backup list` names them."
       - alert: KvtoolBackupGap
         expr: >-
           max by (job) (kvtool_backup_timeline)

@@ -3,32 +3,28 @@
 use super::ArchiveError;
 use super::location::{self, CredentialArgs};
 use super::retries::{Retries, WAIT_MAX};
-use super::segment::{Base, HEADER_BYTES_MAX, Header, sha256};
 use crate::error::UsageError;
 use anyhow::bail;
-use bytes::Bytes;
 use futures_util::future::ready;
-use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
-use object_store::{
-    GetResult, GetResultPayload, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload,
-};
+use object_store::{GetResult, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload};
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
 use std::fs::DirBuilder;
-use std::io::Read;
-use std::ops::RangeInclusive;
 use std::os::unix::fs::DirBuilderExt;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// The folders of an archive. The name of each object in them begins with a segment's number.
 pub(super) const LOG: &str = "log";
+pub(super) const MERGED: &str = "merged";
 pub(super) const BASES: &str = "bases";
 /// Holds an empty object for each segment that may announce a base, and is written before it.
 pub(super) const INDEX: &str = "index";
 const NUMBER_DIGITS: usize = 12;
 /// How often an object is sent if the store keeps reporting a conflict but has no such object.
 const CONFLICTS_MAX: usize = 5;
-pub(super) const REQUESTS_AT_ONCE: usize = 16;
 
 type Result<T> = std::result::Result<T, ArchiveError>;
 
@@ -37,6 +33,41 @@ pub(crate) struct Archive {
     pub(crate) url: String,
     pub(super) store: Arc<dyn ObjectStore>,
     retries: Arc<Retries>,
+    /// The merged objects that the last listing has found, by their last segments.
+    pub(super) merged: Arc<Mutex<BTreeMap<u64, Span>>>,
+}
+
+/// An object that holds one segment, or several merged ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Span {
+    pub(super) first: u64,
+    pub(super) last: u64,
+}
+
+impl Span {
+    pub(super) fn single(number: u64) -> Self {
+        let (first, last) = (number, number);
+        Self { first, last }
+    }
+
+    /// Parses the name of a merged object.
+    pub(super) fn of(object: &str) -> Option<Self> {
+        let (last, first) = object.strip_prefix(MERGED)?.get(1..)?.split_once('-')?;
+        let (first, last) = (first.parse().ok()?, last.parse().ok()?);
+        Some(Self { first, last }).filter(|it| first < last && it.path().as_ref() == object)
+    }
+
+    pub(super) fn is_merged(self) -> bool {
+        self.first < self.last
+    }
+
+    /// The last number comes first, so that a listing can start at the object that holds a segment.
+    pub(super) fn path(self) -> Path {
+        match self.is_merged() {
+            true => format!("{}-{:0NUMBER_DIGITS$}", path(MERGED, self.last), self.first).into(),
+            false => path(LOG, self.last),
+        }
+    }
 }
 
 pub(super) fn path(folder: &str, number: u64) -> Path {
@@ -49,13 +80,14 @@ pub(super) fn number_of(folder: &str, object: &str) -> Option<u64> {
     let (number, rest) = name.split_at_checked(NUMBER_DIGITS)?;
     let is_ours = match folder {
         BASES => rest.trim_end_matches(".age").ends_with(".db.zst") && !rest.contains('/'),
+        MERGED => Span::of(object).is_some(),
         _ => rest.is_empty(),
     };
     number.parse().ok().filter(|_| is_ours)
 }
 
 /// Creates the folders of an archive in a directory, so that only their owner can read them.
-fn create_folders(url: &str) -> std::io::Result<()> {
+pub(super) fn create_folders(url: &str) -> std::io::Result<()> {
     let Some(directory) = location::directory(url) else {
         return Ok(());
     };
@@ -65,7 +97,7 @@ fn create_folders(url: &str) -> std::io::Result<()> {
             .mode(0o700)
             .create(directory.join(folder))
     };
-    [LOG, BASES, INDEX].into_iter().try_for_each(create)
+    [LOG, MERGED, BASES, INDEX].into_iter().try_for_each(create)
 }
 
 impl Archive {
@@ -76,6 +108,7 @@ impl Archive {
             url: url.to_owned(),
             store: credentials.open(url)?,
             retries: Retries::new(if is_remote { WAIT_MAX } else { Duration::ZERO }),
+            merged: Arc::default(),
         })
     }
 
@@ -115,7 +148,7 @@ impl Archive {
     }
 
     /// Creates an object. Returns `false` if it exists.
-    async fn put_if_absent(&self, path: &Path, payload: PutPayload) -> Result<bool> {
+    pub(super) async fn put_if_absent(&self, path: &Path, payload: PutPayload) -> Result<bool> {
         for _ in 0..CONFLICTS_MAX {
             match self
                 .store
@@ -127,9 +160,8 @@ impl Archive {
                 Err(error) => return Err(error.into()),
             }
             // S3 also reports a conflict when it has stored nothing and wants the request again.
-            match self.size_of(path).await {
-                Err(ArchiveError::Missing(_)) => {}
-                found => return found.map(|_| false),
+            if self.has(path).await? {
+                return Ok(false);
             }
         }
         Err(ArchiveError::Store(format!(
@@ -137,69 +169,58 @@ impl Archive {
         )))
     }
 
-    /// Stores a segment. Returns `false` if another one has its number. It is safe to repeat.
-    pub(super) async fn append(&self, header: &Header, segment: PutPayload) -> Result<bool> {
-        if header.base.is_some() {
-            self.put_if_absent(&path(INDEX, header.number), PutPayload::new())
-                .await?;
-        }
-        Ok(self
-            .put_if_absent(&path(LOG, header.number), segment)
-            .await?
-            || self.header(header.number).await?.hash == header.hash)
-    }
-
-    /// Lists the objects in `folder` with the number `first` or a higher one, in any order.
-    pub(super) fn list(
+    /// Lists the objects in `folder` with the number `first` or a higher one, in order, and keeps
+    /// the `details` of each.
+    pub(super) async fn list<T>(
         &self,
-        folder: &'static str,
+        folder: &str,
         first: u64,
-    ) -> impl Stream<Item = Result<(u64, ObjectMeta)>> + Unpin + use<> {
-        self.list_raw(folder, first).err_into()
-    }
-
-    fn list_raw(
-        &self,
-        folder: &'static str,
-        first: u64,
-    ) -> impl Stream<Item = object_store::Result<(u64, ObjectMeta)>> + Unpin + use<> {
+        details: impl Fn(ObjectMeta) -> T,
+    ) -> Result<Vec<(u64, T)>> {
         let prefix = Path::from(folder);
-        let objects = match first.checked_sub(1) {
-            Some(before) => self
-                .store
-                .list_with_offset(Some(&prefix), &path(folder, before)),
-            None => self.store.list(Some(&prefix)),
-        };
-        objects.try_filter_map(move |object| {
-            let number = number_of(folder, object.location.as_ref());
-            // Some stores ignore the offset.
-            let number = number.filter(|number| *number >= first);
-            ready(Ok(number.map(|number| (number, object))))
-        })
-    }
-
-    /// Returns the numbers of the objects that [`list`](Self::list) finds, in order.
-    pub(super) async fn numbers(&self, folder: &'static str, first: u64) -> Result<Vec<u64>> {
         let list = || {
-            self.list_raw(folder, first)
-                .map_ok(|(number, _)| number)
-                .try_collect()
+            let objects = match first.checked_sub(1) {
+                Some(before) => (self.store).list_with_offset(Some(&prefix), &path(folder, before)),
+                None => self.store.list(Some(&prefix)),
+            };
+            let wanted = objects.try_filter_map(|object| {
+                let number = number_of(folder, object.location.as_ref());
+                // Some stores ignore the offset.
+                let number = number.filter(|number| *number >= first);
+                ready(Ok(number.map(|number| (number, details(object)))))
+            });
+            wanted.try_collect()
         };
-        let mut numbers: Vec<_> = self.retries.retry(list).await?;
-        numbers.sort_unstable();
-        Ok(numbers)
+        let mut objects: Vec<_> = self.retries.retry(list).await?;
+        objects.sort_unstable_by_key(|(number, _)| *number);
+        Ok(objects)
     }
 
-    /// Returns whether `base` and its segments up to the number `last` exist.
-    pub(super) async fn has_all_from(&self, base: &Base, last: u64) -> Result<bool> {
-        match self.size_of(&base.object.as_str().into()).await {
-            Err(ArchiveError::Missing(_)) => return Ok(false),
-            checked => checked?,
-        };
-        let segments = self.numbers(LOG, base.first_segment).await?.into_iter();
-        Ok(segments
-            .filter(|number| *number <= last)
-            .eq(base.first_segment..=last))
+    /// Returns the numbers of the objects that [`list`](Self::list) finds.
+    pub(super) async fn numbers(&self, folder: &str, first: u64) -> Result<Vec<u64>> {
+        let objects = self.list(folder, first, drop).await?;
+        Ok(objects.into_iter().map(|(number, ())| number).collect())
+    }
+
+    /// Deletes objects, roughly in order, and calls `deleted` after each. They may be gone already.
+    pub(super) async fn delete(&self, paths: Vec<Path>, deleted: impl Fn()) -> Result<()> {
+        let mut deletions = self
+            .store
+            .delete_stream(stream::iter(paths).map(Ok).boxed());
+        while let Some(result) = deletions.next().await {
+            match result {
+                Ok(_) | Err(object_store::Error::NotFound { .. }) => deleted(),
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) async fn has(&self, path: &Path) -> Result<bool> {
+        match self.size_of(path).await {
+            Err(ArchiveError::Missing(_)) => Ok(false),
+            found => found.map(|_| true),
+        }
     }
 
     /// Returns the size of an object, and fails if it is missing.
@@ -216,74 +237,6 @@ impl Archive {
         let response = self.retries.get(&self.store, path).await;
         response.map_err(|error| read_error(path, error))
     }
-
-    /// Reads only the header of a segment.
-    pub(super) async fn header(&self, number: u64) -> Result<Header> {
-        let mut chunks = self.get(&path(LOG, number)).await?.into_stream();
-        let (mut bytes, mut lines) = (Vec::new(), 0);
-        while lines < 2
-            && bytes.len() < HEADER_BYTES_MAX
-            && let Some(chunk) = chunks.try_next().await?
-        {
-            lines += chunk.iter().filter(|byte| **byte == b'\n').take(2).count();
-            bytes.extend_from_slice(&chunk);
-        }
-        Ok(parse(number, &bytes)?.0)
-    }
-
-    /// Reads the headers of segments in order.
-    pub(super) fn headers(
-        &self,
-        numbers: impl IntoIterator<Item = u64>,
-    ) -> impl Stream<Item = Result<Header>> {
-        stream::iter(numbers)
-            .map(|number| self.header(number))
-            .buffered(REQUESTS_AT_ONCE)
-    }
-
-    /// Reads segments in order, and returns each header with the encoded records. The requests
-    /// overlap, but only one body is in memory at a time.
-    pub(super) fn segments(
-        &self,
-        numbers: RangeInclusive<u64>,
-    ) -> impl Stream<Item = Result<(Header, Bytes)>> {
-        let request =
-            move |number| async move { Ok((number, self.get(&path(LOG, number)).await?)) };
-        let responses = stream::iter(numbers)
-            .map(request)
-            .buffered(REQUESTS_AT_ONCE);
-        responses.and_then(async |(number, response): (u64, GetResult)| {
-            let bytes = read_body(response).await?;
-            let (header, records) = parse(number, &bytes)?;
-            if sha256(records) != header.records_sha256 {
-                return Err(hash_mismatch(path(LOG, number)));
-            }
-            Ok((header, bytes.slice_ref(records)))
-        })
-    }
-}
-
-/// Reads a response into a buffer that this thread allocates. This blocks for a file.
-async fn read_body(response: GetResult) -> Result<Bytes> {
-    let GetResultPayload::File(mut file, path) = response.payload else {
-        return Ok(response.bytes().await?);
-    };
-    let mut bytes = Vec::new();
-    match file.read_to_end(&mut bytes) {
-        Ok(_) => Ok(bytes.into()),
-        Err(error) => Err(ArchiveError::Store(format!("{}: {error}", path.display()))),
-    }
-}
-
-fn parse(number: u64, bytes: &[u8]) -> Result<(Header, &[u8])> {
-    let object = path(LOG, number);
-    match Header::parse(&object, bytes)? {
-        (header, records) if header.number == number => Ok((header, records)),
-        _ => Err(ArchiveError::corrupt(
-            object,
-            "it is a copy of another segment",
-        )),
-    }
 }
 
 fn read_error(path: &Path, error: object_store::Error) -> ArchiveError {
@@ -298,22 +251,4 @@ fn read_error(path: &Path, error: object_store::Error) -> ArchiveError {
         }
         error => error.into(),
     }
-}
-
-pub(super) fn hash_mismatch(object: impl std::fmt::Display) -> ArchiveError {
-    ArchiveError::corrupt(
-        object,
-        "it does not match its hash, so it was cut off or altered",
-    )
-}
-
-/// Fails unless `header` follows the segment with the hash `previous`, which it then replaces.
-pub(super) fn follow_chain(previous: &mut String, header: &Header) -> Result<()> {
-    if std::mem::replace(previous, header.hash.clone()) == header.previous {
-        return Ok(());
-    }
-    Err(ArchiveError::corrupt(
-        path(LOG, header.number),
-        "it does not continue the segment before it, so one of them is from another archive",
-    ))
 }

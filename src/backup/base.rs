@@ -1,6 +1,6 @@
 //! Uploads and downloads bases.
 
-use super::archive::{BASES, hash_mismatch, path};
+use super::archive::{BASES, path};
 use super::encryption::{Identities, Recipients};
 use super::segment::{Base, hex};
 use super::{Archive, ArchiveError};
@@ -134,7 +134,7 @@ impl Download {
         match self.failure {
             Some(error) => Err(error),
             None if hex(self.hash.finish()) == base.sha256 => Ok(()),
-            None => Err(hash_mismatch(&base.object)),
+            None => Err(ArchiveError::hash_mismatch(&base.object)),
         }
     }
 }

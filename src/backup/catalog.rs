@@ -1,10 +1,12 @@
 //! Finds the bases of an archive and the periods that they cover, without reading the whole log.
 
-use super::archive::{BASES, INDEX, LOG, path};
+use super::archive::{BASES, INDEX, LOG, MERGED, number_of, path};
+use super::log::{REQUESTS_AT_ONCE, gaps, missing};
 use super::segment::{Base, Header};
 use super::{Archive, ArchiveError};
-use futures_util::{StreamExt, TryStreamExt};
-use std::collections::HashSet;
+use futures_util::{StreamExt, stream};
+use std::collections::{BTreeMap, HashSet};
+use std::pin::pin;
 
 type Result<T> = std::result::Result<T, ArchiveError>;
 
@@ -36,10 +38,15 @@ impl Period {
                     self.end = header;
                     break;
                 }
-                Ok(_) => ArchiveError::corrupt(
-                    path(LOG, last),
-                    "the base of its timeline is unknown, or it is from another archive",
-                ),
+                Ok(header) => {
+                    let reason =
+                        "the base of its timeline is unknown, or it is from another archive";
+                    let problem = ArchiveError::corrupt(path(LOG, last), reason);
+                    if (self.end.number + 1..last).contains(&header.timeline.first_segment) {
+                        last = header.timeline.first_segment;
+                    }
+                    problem
+                }
                 Err(error) if error.is_data_loss() => error,
                 Err(error) => return Err(error),
             };
@@ -66,30 +73,20 @@ impl Catalog {
         let mut index = archive.numbers(INDEX, 0).await?;
         // The last entry of the index may be one ahead of the log.
         let known = index.last().map_or(0, |number| number.saturating_sub(1));
-        let last_segment = archive.numbers(LOG, known).await?.pop().unwrap_or(known);
-        // A backup may have started a timeline between the two listings.
-        index.extend(
-            archive
-                .numbers(INDEX, index.last().map_or(0, |it| it + 1))
-                .await?,
-        );
+        let last_single = archive.numbers(LOG, known).await?.pop().unwrap_or(known);
+        let last_merged = archive.list_merged(0).await?.pop();
+        let last_segment = last_single.max(last_merged.map_or(0, |(span, _)| span.last));
+        // A backup may have started a timeline between the listings.
+        let next = index.last().map_or(0, |it| it + 1);
+        index.extend(archive.numbers(INDEX, next).await?);
         index.retain(|number| *number <= last_segment);
-        let (mut periods, mut problems) = (Vec::<Period>::new(), Vec::new());
-        let mut headers = archive.headers(index);
-        while let Some(header) = headers.next().await {
-            let end = match header {
-                Err(error) if error.is_data_loss() => {
-                    problems.push(error);
-                    continue;
-                }
-                header => header?,
-            };
-            let Some(base) = end.base.clone() else {
-                continue;
-            };
+        let (mut announcing, mut problems) = read_index(archive, &index).await?;
+        add_unindexed(archive, &mut announcing, last_segment).await?;
+        let mut periods = Vec::<Period>::new();
+        for end in announcing.into_values() {
             let same = periods.pop_if(|period| period.end.timeline == end.timeline);
             let mut bases = same.map_or(Vec::new(), |period| period.bases);
-            bases.push(base);
+            bases.extend(end.base.clone());
             periods.push(Period {
                 bases,
                 end,
@@ -117,7 +114,7 @@ impl Catalog {
         }
         Err(match catalog.problems.pop() {
             Some(problem) => problem.into(),
-            None if catalog.last_segment > 0 => ArchiveError::Missing(format!("{INDEX}/")).into(),
+            None if catalog.last_segment > 0 => ArchiveError::Missing(format!("{BASES}/")).into(),
             None => crate::error::UsageError::new(format!(
                 "{} holds no backup: check the URL, or start one with `kvtool backup run`",
                 archive.url
@@ -128,36 +125,40 @@ impl Catalog {
 
     /// Lists all objects, and adds the missing ones to the problems. Returns the archive's size.
     pub(crate) async fn find_missing(&mut self, archive: &Archive) -> Result<u64> {
-        let (mut bytes, mut segments, mut bases) = (0, Vec::new(), HashSet::new());
-        let mut objects = archive.list(BASES, 0);
-        while let Some((_, object)) = objects.try_next().await? {
-            bytes += object.size;
-            bases.insert(String::from(object.location));
+        let bases = archive.list(BASES, 0, |it| (it.location, it.size)).await?;
+        let spans = archive.spans(self.first_segment()).await?;
+        let names: HashSet<&str> = bases.iter().map(|(_, it)| it.0.as_ref()).collect();
+        let find = |catalog: &Self| {
+            let absent = self.bases().filter(|it| !names.contains(&*it.object));
+            let absent = absent.map(|base| ArchiveError::Missing(base.object.clone()));
+            let first = self.first_segment().max(catalog.first_segment());
+            let gaps = gaps(&spans, first..=self.last_segment);
+            let absent = absent.filter(|problem| !catalog.has_pruned(problem));
+            Vec::from_iter(absent.chain(gaps.iter().map(missing)))
+        };
+        if !find(self).is_empty() {
+            let problems = find(&Self::read(archive).await?);
+            self.problems.extend(problems);
         }
-        let announced = self.periods.iter().flat_map(|period| &period.bases);
-        let missing = announced.filter(|base| !bases.contains(&base.object));
-        self.problems
-            .extend(missing.map(|base| ArchiveError::Missing(base.object.clone())));
+        let sizes = bases.iter().map(|(_, (_, bytes))| bytes);
+        Ok(sizes.chain(spans.iter().map(|(_, bytes)| bytes)).sum())
+    }
 
-        let mut expected = self.first_segment();
-        let mut objects = archive.list(LOG, expected);
-        while let Some((number, object)) = objects.try_next().await? {
-            bytes += object.size;
-            segments.extend((number <= self.last_segment).then_some(number));
+    /// Returns whether `problem` is about an object that was deleted before this catalog was read,
+    /// and that no restore needs any longer.
+    pub(super) fn has_pruned(&self, problem: &ArchiveError) -> bool {
+        let ArchiveError::Missing(object) = problem else {
+            return false;
+        };
+        match number_of(LOG, object).or(number_of(MERGED, object)) {
+            _ if self.periods.is_empty() => false,
+            Some(number) => number < self.first_segment(),
+            None => self.bases().all(|base| base.object != *object),
         }
-        segments.sort_unstable();
-        for number in segments {
-            let (first, last) = (path(LOG, expected), path(LOG, number.saturating_sub(1)));
-            match number.saturating_sub(expected) {
-                0 => {}
-                1 => self.problems.push(ArchiveError::Missing(first.into())),
-                _ => self
-                    .problems
-                    .push(ArchiveError::Missing(format!("{first} to {last}"))),
-            }
-            expected = number + 1;
-        }
-        Ok(bytes)
+    }
+
+    pub(super) fn bases(&self) -> impl Iterator<Item = &Base> {
+        self.periods.iter().flat_map(|period| &period.bases)
     }
 
     /// Returns the first segment that a restore can need.
@@ -166,4 +167,52 @@ impl Catalog {
             .first()
             .map_or(0, |period| period.start().first_segment)
     }
+}
+
+/// Returns the headers in `index` that announce a base, and the errors for those that are lost.
+async fn read_index(
+    archive: &Archive,
+    index: &[u64],
+) -> Result<(BTreeMap<u64, Header>, Vec<ArchiveError>)> {
+    let (mut announcing, mut problems) = (BTreeMap::new(), Vec::new());
+    let read = |number| async move { (number, archive.header(number).await) };
+    let headers = stream::iter(index.iter().copied()).map(read);
+    let mut headers = headers.buffered(REQUESTS_AT_ONCE);
+    while let Some((number, header)) = headers.next().await {
+        match header {
+            Ok(header) => announcing.extend(header.base.is_some().then_some((number, header))),
+            // Pruning deletes the entry before its segment.
+            Err(ArchiveError::Missing(_)) if !archive.has(&path(INDEX, number)).await? => {}
+            Err(error) if error.is_data_loss() => problems.push(error),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok((announcing, problems))
+}
+
+/// Searches the log for the announcements of bases that exist but are not in the index. Thus the
+/// loss of an entry costs nothing, and pruning can still turn back after it has deleted one.
+async fn add_unindexed(
+    archive: &Archive,
+    announcing: &mut BTreeMap<u64, Header>,
+    last_segment: u64,
+) -> Result<()> {
+    let name_in = |header: &Header| header.base.as_ref().map(|base| base.object.clone());
+    let known: HashSet<_> = announcing.values().filter_map(name_in).collect();
+    let bases = archive.list(BASES, 0, |it| String::from(it.location));
+    let bases = bases.await?.into_iter();
+    for (first, _) in bases.filter(|(_, name)| !known.contains(name)) {
+        let mut headers = pin!(archive.headers(first..=last_segment));
+        while let Some(header) = headers.next().await {
+            match header {
+                Ok(header) if header.base.is_none() => continue,
+                // It announces another base if a backup was killed just after the upload.
+                Ok(header) => drop(announcing.insert(header.number, header)),
+                Err(error) if error.is_data_loss() => {}
+                Err(error) => return Err(error),
+            }
+            break;
+        }
+    }
+    Ok(())
 }

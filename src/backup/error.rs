@@ -43,6 +43,11 @@ impl ArchiveError {
         }
     }
 
+    pub(super) fn hash_mismatch(object: impl Display) -> Self {
+        let reason = "it does not match its hash, so it was cut off or altered";
+        Self::corrupt(object, reason)
+    }
+
     /// Returns whether an object is missing, corrupt or cold, so that a retry cannot help.
     pub(super) fn is_data_loss(&self) -> bool {
         matches!(

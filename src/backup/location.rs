@@ -4,6 +4,7 @@
 //! allows that only with `--instance-credentials`.
 
 use super::credentials_file::Profile;
+use super::external_account::ExternalAccount;
 use super::http::Connector;
 use crate::error::UsageError;
 use clap::Args;
@@ -23,7 +24,7 @@ pub(super) const SCHEMES: [&str; 4] = ["file://", "s3://", "gs://", "az://"];
 
 type Variables = [(OsString, OsString)];
 type Store = Arc<dyn ObjectStore>;
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 #[derive(Debug, Clone, Copy, Args)]
 pub(crate) struct CredentialArgs {
@@ -187,6 +188,13 @@ impl CredentialArgs {
         let has_account = has(Google::ServiceAccount) || has(Google::ServiceAccountKey);
         let has_credentials = has_account || has(Google::ApplicationCredentials);
         self.require(has_credentials, "GOOGLE_APPLICATION_CREDENTIALS")?;
+        check_endpoint(builder.get_config_value(&Google::BaseUrl))?;
+        if let Some(file) = builder.get_config_value(&Google::ApplicationCredentials)
+            && !has_account
+            && let Some(account) = ExternalAccount::open(&file, &client_options())?
+        {
+            builder = builder.with_credentials(Arc::new(account));
+        }
         let builder = builder.with_bucket_name(bucket).with_retry(retries());
         Ok(Arc::new(builder.with_http_connector(Connector).build()?))
     }

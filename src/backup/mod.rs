@@ -7,12 +7,14 @@
 //! Each large buffer is freed by the thread that has allocated it. Otherwise mimalloc reuses it
 //! later, and a backup or a restore holds more memory.
 //!
-//! - `run`, `restore`, `verify`, `prune`: the operations.
+//! - `run`, `restore`, `verify`, `prune`, `merge`: the operations.
 //! - `point`: finds the base and the segments for a time or a revision.
 //! - `catalog`: finds the bases and the restorable periods.
-//! - `base`, `archive`: read and write the objects.
-//! - `segment`, `encryption`: the formats.
-//! - `location`, `credentials_file`, `http`, `retries`: reach the store, and retry reads from it.
+//! - `base`, `log`, `archive`: read and write the objects.
+//! - `segment`, `merged`, `encryption`: the formats.
+//! - `location`, `http`, `retries`: reach the store, and retry reads from it.
+//! - `credentials_file`, `external_account`: the credentials that `object_store` cannot read.
+//! - `fuzzing`: the fuzz harnesses for the formats.
 //! - `time`, `error`: times and errors.
 
 mod archive;
@@ -21,8 +23,13 @@ pub(crate) mod catalog;
 mod credentials_file;
 mod encryption;
 mod error;
+mod external_account;
+pub(crate) mod fuzzing;
 mod http;
 mod location;
+mod log;
+mod merge;
+mod merged;
 mod point;
 pub(crate) mod prune;
 pub(crate) mod restore;

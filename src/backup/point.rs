@@ -1,13 +1,14 @@
 //! Finds the revision, the bases and the segments for a time or a revision.
 
-use super::archive::follow_chain;
 use super::catalog::{Catalog, Period};
+use super::log::follow_chain;
 use super::segment::{Base, Mark, Timeline};
 use super::{Archive, ArchiveError, Time};
 use crate::error::UsageError;
 use crate::output::progress;
 use anyhow::{Result, bail};
 use futures_util::StreamExt;
+use std::pin::pin;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -103,7 +104,7 @@ impl Point {
         };
         let (mut previous, mut reached) = (base.previous.clone(), (base.revision, base.time));
         point.last_segment = base.first_segment.saturating_sub(1);
-        let mut headers = archive.headers(base.first_segment..=period.end.number);
+        let mut headers = pin!(archive.headers(base.first_segment..=period.end.number));
         while !target.is_reached_by(reached.0, reached.1)
             && let Some(header) = headers.next().await
         {

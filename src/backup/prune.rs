@@ -1,90 +1,230 @@
-//! Deletes what no restore of a recent time needs.
+//! Deletes what no restore of a recent time needs, and the old bases that the log makes redundant.
 
-use super::archive::{BASES, INDEX, LOG, number_of};
+use super::archive::{BASES, INDEX, LOG, MERGED, create_folders, number_of, path};
 use super::catalog::Catalog;
+use super::log::follow_chain;
 use super::segment::Base;
-use super::{Archive, ArchiveError, Time, base, location};
+use super::{Archive, Time, base, location, merge};
 use crate::output::progress;
-use anyhow::{Context, Result};
-use futures_util::future::ready;
-use futures_util::{StreamExt, TryStreamExt, stream};
+use anyhow::{Context, Result, ensure};
+use futures_util::TryStreamExt;
+use object_store::path::Path;
 use serde::Serialize;
-use std::path::Path;
+use std::pin::pin;
 use std::time::Duration;
 
-#[derive(Debug, Serialize)]
+/// This part of the kept time has all of its bases, and older bases are at most that far apart.
+const SPACING_DIVISOR: u32 = 7;
+/// Opening a segment takes about as long as applying this many bytes of its records.
+const SEGMENT_COST_BYTES: u64 = 4 << 10;
+/// A smaller base is restored so quickly that a longer log does not matter.
+const BASE_BYTES_MIN: u64 = 8 << 20;
+
+#[derive(Debug, Default, Serialize)]
 pub(crate) struct Pruned {
+    /// What was deleted, apart from the segments that were merged.
     pub(crate) objects: u64,
     pub(crate) bytes: u64,
+    /// How many of those objects were bases within the kept time.
+    pub(crate) thinned_bases: u64,
+    pub(crate) merged_segments: u64,
     /// The earliest state that remains.
     pub(crate) first_revision: i64,
     pub(crate) first_time: Time,
 }
 
-/// Deletes the objects that no restore of the last `keep` needs. The latest state always remains.
+/// Deletes and merges objects, so that the last `keep` can still be restored.
 pub(crate) async fn prune(archive: &Archive, keep: Duration, is_dry_run: bool) -> Result<Pruned> {
-    let first = first_kept(archive, keep).await?;
-    let mut pruned = Pruned {
-        objects: 0,
-        bytes: 0,
-        first_revision: first.revision,
-        first_time: first.time,
-    };
-    // The index goes first, so that an interrupted run leaves no base that lacks its segments.
-    for folder in [INDEX, BASES, LOG] {
-        let objects = archive.list(folder, 0);
-        let old = objects.try_filter(|(number, _)| ready(*number < first.first_segment));
-        let old = old.map_ok(|(_, object)| (object.location, object.size));
-        let mut old: Vec<_> = old.try_collect().await?;
-        pruned.objects += old.len() as u64;
-        pruned.bytes += old.iter().map(|(_, bytes)| bytes).sum::<u64>();
-        if is_dry_run {
-            continue;
-        }
-        // A backup that has fallen behind must find its last segment gone before the next one is.
-        old.sort_unstable();
-        let bar = progress::counted("deleting", "objects");
-        bar.set_length(old.len() as u64);
-        let paths = stream::iter(old).map(|(path, _)| Ok(path));
-        let mut deletions = archive.store.delete_stream(paths.boxed());
-        while let Some(deleted) = deletions.next().await {
-            match deleted {
-                Ok(_) | Err(object_store::Error::NotFound { .. }) => bar.inc(1),
-                Err(error) => return Err(ArchiveError::from(error).into()),
-            }
-        }
-        if let Some(directory) = location::directory(&archive.url) {
-            remove_partial_files(directory, folder, first.first_segment)?;
-        }
+    let (mut pruned, first_segment) = delete_unneeded(archive, keep, is_dry_run).await?;
+    let (merges, _) = merge::plan(archive, first_segment).await?;
+    let sizes = merges.iter().map(|it| it.span.last - it.span.first + 1);
+    pruned.merged_segments = sizes.sum();
+    if is_dry_run {
+        return Ok(pruned);
     }
-    Ok(pruned)
+    create_folders(&archive.url)?;
+    let bar = progress::counted("merging", "objects");
+    bar.set_length(merges.len() as u64);
+    let mut loss = None;
+    for merge in merges {
+        match merge.run(archive).await {
+            Err(error) if error.is_data_loss() => loss = Some(error),
+            result => result?,
+        }
+        bar.inc(1);
+    }
+    loss.map_or(Ok(pruned), Err)
+        .context("some segments could not be merged")
 }
 
-/// Returns the oldest base that must stay, and verifies it if older ones are to be deleted.
-async fn first_kept(archive: &Archive, keep: Duration) -> Result<Base> {
+/// Deletes what has expired, and thins out the bases. The latest state always remains. Also returns
+/// the first segment that remains.
+pub(super) async fn delete_unneeded(
+    archive: &Archive,
+    keep: Duration,
+    is_dry_run: bool,
+) -> Result<(Pruned, u64)> {
     let catalog = Catalog::read_existing(archive).await?;
     // The last state of a timeline stays the best one for the times in the gap after it.
-    let bases = Vec::from_iter(catalog.periods.iter().flat_map(|period| &period.bases));
-    let older = bases
-        .iter()
-        .take_while(|base| base.time.age() >= keep)
-        .count();
-    let first = bases[older.saturating_sub(1)].clone();
+    let bases = Vec::from_iter(catalog.bases());
+    let older = bases.iter().take_while(|it| it.time.age() >= keep).count();
+    let first = bases[older.saturating_sub(1)];
+    let mut pruner = Pruner {
+        archive,
+        is_dry_run,
+        pruned: Pruned {
+            first_revision: first.revision,
+            first_time: first.time,
+            ..Pruned::default()
+        },
+    };
     let refusal = "nothing was deleted, because the oldest base to keep cannot be verified";
-    match catalog.problems.into_iter().next() {
+    match catalog.problems.first() {
         // The unreadable segment may announce an older base that the kept time needs.
-        Some(problem) if older == 0 => return Err(problem).context(refusal),
-        _ if older <= 1 => return Ok(first),
-        _ => {}
+        Some(problem) if older == 0 => return Err(problem.clone()).context(refusal),
+        _ if older <= 1 => {}
+        _ => pruner.verify(first, first).await.context(refusal)?,
     }
-    let archive = archive.clone();
-    let check = move || base::check(&archive, &first).map(|()| first);
-    tokio::task::spawn_blocking(check).await?.context(refusal)
+    pruner.expire(first).await?;
+    let mut failure = None;
+    for period in &catalog.periods {
+        let expired = (period.bases).partition_point(|it| it.first_segment < first.first_segment);
+        for (kept, others) in redundant(&period.bases[expired..], keep / SPACING_DIVISOR) {
+            failure = pruner.thin(kept, others).await.err().or(failure);
+        }
+    }
+    match failure {
+        Some(error) => Err(error.context("cannot thin out the old bases")),
+        None => Ok((pruner.pruned, first.first_segment)),
+    }
+}
+
+/// Returns each base that can stand in for later ones, with those.
+fn redundant(mut bases: &[Base], spacing: Duration) -> Vec<(&Base, &[Base])> {
+    let mut found = Vec::new();
+    while let [kept, later @ ..] = bases {
+        let is_redundant = |pair: &&[Base]| {
+            let (base, next) = (&pair[0], &pair[1]);
+            let logged = next.logged_bytes.saturating_sub(kept.logged_bytes);
+            let segments = next.first_segment.saturating_sub(kept.first_segment);
+            let cost = logged.saturating_add(segments.saturating_mul(SEGMENT_COST_BYTES));
+            base.time.age() >= spacing
+                && next.time.since(kept.time) <= spacing
+                // With etcd 3.4, only the bases have the changes of users.
+                && base.auth.is_some()
+                && base.auth == kept.auth
+                && logged <= kept.log_bytes_max()
+                // A restore then takes at most three times as long as that of the base alone.
+                && cost / 2 <= kept.bytes.max(BASE_BYTES_MIN)
+        };
+        let others;
+        (others, bases) = later.split_at(later.windows(2).take_while(is_redundant).count());
+        found.extend((!others.is_empty()).then_some((kept, others)));
+    }
+    found
+}
+
+struct Pruner<'a> {
+    archive: &'a Archive,
+    is_dry_run: bool,
+    pruned: Pruned,
+}
+
+impl Pruner<'_> {
+    /// Reads `kept` and the log up to the base `last`, before the bases in between are deleted.
+    async fn verify(&self, kept: &Base, last: &Base) -> Result<()> {
+        if !self.is_dry_run && !self.archive.has(&path(INDEX, kept.announced_in)).await? {
+            self.archive.add_to_index(kept.announced_in).await?;
+        }
+        let (archive, base) = (self.archive.clone(), kept.clone());
+        tokio::task::spawn_blocking(move || base::check(&archive, &base)).await??;
+        let mut previous = kept.previous.clone();
+        let mut segments = pin!(
+            self.archive
+                .segments(kept.first_segment..=last.announced_in)
+        );
+        while let Some(segment) = segments.try_next().await? {
+            follow_chain(&mut previous, &segment.header)?;
+        }
+        Ok(())
+    }
+
+    /// Deletes everything before the base `first`. The log goes last, so that an interrupted run
+    /// leaves no base that lacks its segments.
+    async fn expire(&mut self, first: &Base) -> Result<()> {
+        for folder in [INDEX, BASES, MERGED, LOG] {
+            let is_old = |it: object_store::ObjectMeta| {
+                let number = number_of(folder, it.location.as_ref())?;
+                (number < first.first_segment).then_some((it.location, it.size))
+            };
+            // A backup that has fallen behind must find its last segment gone before the next one is.
+            let objects = self.archive.list(folder, 0, is_old).await?.into_iter();
+            let old = Vec::from_iter(objects.filter_map(|(_, object)| object));
+            let is_empty = old.is_empty();
+            self.delete(old).await?;
+            if folder == INDEX && !is_empty {
+                self.confirm(first).await?;
+            }
+            if let Some(directory) = location::directory(&self.archive.url)
+                && !self.is_dry_run
+            {
+                remove_partial_files(directory, folder, first.first_segment)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes `others`, whose states can also be restored from `kept`.
+    async fn thin(&mut self, kept: &Base, others: &[Base]) -> Result<()> {
+        if !self.is_dry_run {
+            self.verify(kept, others.last().unwrap_or(kept)).await?;
+        }
+        let mut objects = Vec::new();
+        for base in others {
+            let object = Path::from(base.object.as_str());
+            let bytes = self.archive.size_of(&object).await.unwrap_or_default();
+            objects.push((object, bytes));
+        }
+        let entries = others.iter().map(|it| (path(INDEX, it.announced_in), 0));
+        self.delete(entries.collect()).await?;
+        self.confirm(kept).await?;
+        self.pruned.thinned_bases += others.len() as u64;
+        self.delete(objects).await
+    }
+
+    /// Fails if another program has begun to delete `kept`. Each one first deletes the index entries
+    /// of its own bases and then calls this, so two that rely on each other's cannot both go on.
+    async fn confirm(&self, kept: &Base) -> Result<()> {
+        for object in [path(INDEX, kept.announced_in), kept.object.as_str().into()] {
+            ensure!(
+                self.is_dry_run || self.archive.has(&object).await?,
+                "another command is pruning the archive: try again later"
+            );
+        }
+        Ok(())
+    }
+
+    async fn delete(&mut self, objects: Vec<(Path, u64)>) -> Result<()> {
+        let (paths, sizes): (Vec<_>, Vec<u64>) = objects.into_iter().unzip();
+        self.pruned.objects += paths.len() as u64;
+        self.pruned.bytes += sizes.iter().sum::<u64>();
+        if self.is_dry_run {
+            return Ok(());
+        }
+        let bar = progress::counted("deleting", "objects");
+        bar.set_length(paths.len() as u64);
+        Ok(self.archive.delete(paths, || bar.inc(1)).await?)
+    }
 }
 
 /// Removes the files `NAME#N` that a killed backup has left. Listings of the store omit them.
-fn remove_partial_files(directory: &Path, folder: &str, first_kept: u64) -> std::io::Result<()> {
-    for entry in directory.join(folder).read_dir()? {
+fn remove_partial_files(
+    directory: &std::path::Path,
+    folder: &str,
+    first_kept: u64,
+) -> std::io::Result<()> {
+    // An archive of format 1 has no folder for merged objects.
+    for entry in directory.join(folder).read_dir().into_iter().flatten() {
         let file = format!("{folder}/{}", entry?.file_name().display());
         let number = file
             .split_once('#')
@@ -94,4 +234,45 @@ fn remove_partial_files(directory: &Path, folder: &str, first_kept: u64) -> std:
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HOUR: u64 = 3600;
+
+    /// Returns the ages in hours of the bases that remain of a week of hourly ones.
+    fn remaining(base_mib: u64, hourly_mib: u64, auth: fn(u64) -> Option<(bool, u64)>) -> Vec<u64> {
+        let now = Time::now().millis() - 1000;
+        let base = |hour: u64| Base {
+            bytes: base_mib << 20,
+            revision: 168 - hour as i64,
+            time: Time::from_millis(now - ((168 - hour) * HOUR * 1000) as i64),
+            first_segment: hour * 60,
+            logged_bytes: (hour * hourly_mib) << 20,
+            auth: auth(hour),
+            ..Base::default()
+        };
+        let bases = Vec::from_iter((0..168).map(base));
+        let thinned = redundant(&bases, Duration::from_secs(24 * HOUR));
+        let gone = Vec::from_iter(thinned.iter().flat_map(|it| it.1).map(|it| it.revision));
+        let ages = bases.iter().map(|base| base.revision);
+        Vec::from_iter(ages.filter(|it| !gone.contains(it)).map(|it| it as u64))
+    }
+
+    #[test]
+    fn old_bases_are_thinned_while_the_log_between_them_is_short() {
+        let same = |_| Some((false, 1));
+        let last_day = Vec::from_iter((1..=24).rev());
+        let daily = [vec![168, 144, 120, 96, 72, 48], last_day].concat();
+        assert_eq!(remaining(1000, 1, same), daily);
+        // The first limit is the time of a restore, and the second the size of its result.
+        assert_eq!(remaining(100, 60, same)[..3], [168, 165, 162]);
+        assert_eq!(remaining(1000, 400, same)[..3], [168, 166, 164]);
+        assert_eq!(remaining(100, 150, same).len(), 168);
+        assert_eq!(remaining(1000, 1, |_| None).len(), 168);
+        let changed = |hour| Some((hour >= 5, 1));
+        assert_eq!(remaining(1000, 1, changed)[..3], [168, 163, 139]);
+    }
 }

@@ -1,10 +1,11 @@
 //! Builds the snapshot of a point from a base and the segments after it.
 
-use super::archive::{LOG, follow_chain, path};
+use super::archive::{LOG, path};
 use super::catalog::Catalog;
 use super::encryption::Identities;
+use super::log::{follow_chain, gaps, missing};
 use super::point::{Point, intact_until, select};
-use super::segment::{Base, Record};
+use super::segment::{Base, Record, Segment};
 use super::{Archive, ArchiveError, Target, Time, base};
 use crate::mvcc::snapshot::UNKNOWN_LEASE_SECONDS;
 use crate::mvcc::snapshot::extension::Extension;
@@ -12,7 +13,7 @@ use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
 use crate::upstream::snapshot::hash_of;
 use anyhow::{Context, Result};
-use futures_util::{StreamExt, TryStreamExt};
+use futures_util::StreamExt;
 use serde::Serialize;
 use std::collections::HashMap;
 use std::fmt;
@@ -70,18 +71,16 @@ pub(crate) async fn plan(
         object: base.object.clone(),
         bytes: archive.size_of(&base.object.as_str().into()).await?,
     }];
-    let listed = archive.list(LOG, base.first_segment);
-    let sizes: HashMap<_, _> = listed
-        .map_ok(|(number, it)| (number, it.size))
-        .try_collect()
-        .await?;
-    for number in base.first_segment..=point.last_segment {
-        let object = path(LOG, number).to_string();
-        let Some(&bytes) = sizes.get(&number) else {
-            return Err(ArchiveError::Missing(object).into());
-        };
-        needed.push(Needed { object, bytes });
+    let numbers = base.first_segment..=point.last_segment;
+    let spans = archive.spans(base.first_segment).await?;
+    if let Some(gap) = gaps(&spans, numbers.clone()).first() {
+        return Err(missing(gap).into());
     }
+    let sizes: HashMap<_, _> = spans.into_iter().collect();
+    needed.extend(archive.locate(numbers).map(|(span, _)| Needed {
+        object: span.path().into(),
+        bytes: sizes.get(&span).copied().unwrap_or_default(),
+    }));
     Ok((restored, needed))
 }
 
@@ -187,8 +186,10 @@ pub(super) fn rebuild(
     let (mut previous, mut reached) = (base.previous.clone(), base.revision);
     let mut segments = pin!(archive.segments(base.first_segment..=point.last_segment));
     while let Some(segment) = Handle::current().block_on(segments.next()) {
-        let segment = segment.and_then(|it| follow_chain(&mut previous, &it.0).map(|()| it));
-        let (header, records) = segment.map_err(|error| intact_until(error, reached))?;
+        let segment = segment.and_then(|it| follow_chain(&mut previous, &it.header).map(|()| it));
+        let Segment {
+            header, records, ..
+        } = segment.map_err(|error| intact_until(error, reached))?;
         let records = identities.decode(&records[..], point.timeline.recipients.is_some())?;
         let mut records = BufReader::new(records);
         let corrupt = |error| ArchiveError::corrupt(path(LOG, header.number), error);

@@ -6,6 +6,7 @@ use super::{ArchiveError, Time};
 use crate::mvcc::snapshot::extension::Auth;
 use crate::pb::mvccpb::KeyValue;
 use aws_lc_rs::digest::{SHA256, digest};
+use bytes::Bytes;
 use prost::Message;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -13,7 +14,9 @@ use std::fmt::Display;
 use std::io::{self, BufRead, Read};
 
 const MAGIC: &str = "kvtool-backup";
-const FORMAT: u32 = 1;
+/// Format 2 has the same segments as format 1. Its number keeps older programs, which cannot read
+/// merged objects, from taking them for lost.
+pub(super) const FORMAT: u32 = 2;
 /// The limit on the first two lines. A header with the most marks has a tenth of this size.
 pub(super) const HEADER_BYTES_MAX: usize = 4 << 20;
 
@@ -86,7 +89,7 @@ pub(super) struct Mark {
 }
 
 /// A snapshot in the archive.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Base {
     pub(super) object: String,
     pub(super) sha256: String,
@@ -100,6 +103,62 @@ pub(crate) struct Base {
     pub(super) previous: String,
     /// The field `logged_bytes` of the segment before that one.
     pub(super) logged_bytes: u64,
+    /// Whether auth is enabled in the snapshot, and its revision. Format 1 does not record it.
+    #[serde(default)]
+    pub(super) auth: Option<(bool, u64)>,
+    /// The number of the segment that announces the base, once that has been read.
+    #[serde(skip)]
+    pub(super) announced_in: u64,
+}
+
+impl Base {
+    /// Returns how much log may follow this base before the next one. A restored snapshot holds all
+    /// of it, and must fit in etcd's quota.
+    pub(super) fn log_bytes_max(&self) -> u64 {
+        self.bytes.max(256 << 20)
+    }
+}
+
+/// A segment as it is stored.
+#[derive(Debug, Clone)]
+pub(super) struct Segment {
+    pub(super) header: Header,
+    /// The two lines that hold the header.
+    pub(super) lines: Bytes,
+    /// The encoded records, which are empty if only the header was read.
+    pub(super) records: Bytes,
+}
+
+impl Segment {
+    /// Parses the header of the segment `number`, and takes all further bytes for its records.
+    pub(super) fn parse(
+        object: impl Display,
+        number: u64,
+        bytes: &Bytes,
+    ) -> Result<Self, ArchiveError> {
+        let (mut header, records) = Header::parse(&object, bytes)?;
+        if header.number != number {
+            let reason = "it is a copy of another segment";
+            return Err(ArchiveError::corrupt(object, reason));
+        }
+        if let Some(base) = &mut header.base {
+            base.announced_in = number;
+        }
+        let length = bytes.len() - records.len();
+        Ok(Self {
+            header,
+            lines: bytes.slice(..length),
+            records: bytes.slice(length..),
+        })
+    }
+
+    /// Fails unless the records match their hash.
+    pub(super) fn verified(self, object: impl Display) -> Result<Self, ArchiveError> {
+        match sha256(&self.records) == self.header.records_sha256 {
+            true => Ok(self),
+            false => Err(ArchiveError::hash_mismatch(object)),
+        }
+    }
 }
 
 /// Whole revisions, or an observation of what has no revisions.
@@ -146,7 +205,7 @@ impl Record {
         if records.take(length).read_to_end(&mut record)? as u64 != length {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        Ok(Some(Self::decode(bytes::Bytes::from(record))?))
+        Ok(Some(Self::decode(Bytes::from(record))?))
     }
 }
 
@@ -160,7 +219,7 @@ impl Header {
     }
 
     /// Verifies the header at the start of `object`, and returns it with the bytes after it.
-    pub(super) fn parse(object: impl Display, bytes: &[u8]) -> Result<(Self, &[u8]), ArchiveError> {
+    fn parse(object: impl Display, bytes: &[u8]) -> Result<(Self, &[u8]), ArchiveError> {
         let corrupt = |reason| ArchiveError::corrupt(&object, reason);
         let [first, line, rest] = Vec::from_iter(bytes.splitn(3, |byte| *byte == b'\n'))[..] else {
             return Err(corrupt("its header is incomplete"));
@@ -170,7 +229,7 @@ impl Header {
             return Err(corrupt("it is not a segment"));
         };
         match format.parse() {
-            Ok(FORMAT) if hash == sha256(line) => {}
+            Ok(1..=FORMAT) if hash == sha256(line) => {}
             Ok(format) if format > FORMAT => return Err(ArchiveError::NewerFormat(format)),
             _ => return Err(corrupt("its header does not match its hash")),
         }
@@ -182,11 +241,12 @@ impl Header {
 }
 
 pub(super) fn hex(bytes: impl AsRef<[u8]>) -> String {
-    bytes
+    let digits = bytes
         .as_ref()
         .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+        .flat_map(|byte| [byte >> 4, byte & 15]);
+    let digits = digits.filter_map(|digit| char::from_digit(digit.into(), 16));
+    digits.collect()
 }
 
 pub(super) fn sha256(bytes: &[u8]) -> String {

@@ -1,11 +1,11 @@
 //! Verifies an archive without its source.
 
-use super::archive::follow_chain;
 use super::catalog::{Catalog, Period};
 use super::encryption::Identities;
+use super::log::follow_chain;
 use super::point::Point;
 use super::restore::rebuild;
-use super::segment::{Base, Cause};
+use super::segment::{Base, Cause, Segment};
 use super::{Archive, ArchiveError, Target, base};
 use crate::input::TemporaryFile;
 use crate::mvcc::check::quoted;
@@ -32,6 +32,9 @@ pub(crate) struct Verified {
     pub(crate) rebuilt_bases: u64,
     pub(crate) problems: BTreeSet<String>,
     pub(crate) not_verified: Vec<String>,
+    /// The objects that were lost, unless pruning has deleted them in the meantime.
+    #[serde(skip)]
+    missing: BTreeSet<String>,
 }
 
 pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<Verified> {
@@ -52,6 +55,10 @@ pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<V
                     })?,
             }
         }
+        if !verified.missing.is_empty() {
+            let later = Handle::current().block_on(Catalog::read(&archive))?;
+            verified.add_lost(&later);
+        }
         Ok(verified)
     };
     tokio::task::spawn_blocking(check_bases).await?
@@ -70,10 +77,23 @@ impl Verified {
         else {
             return Err(error);
         };
-        if self.problems.len() < PROBLEMS_MAX {
+        if let ArchiveError::Missing(object) = problem {
+            self.missing.insert(object.clone());
+        } else if self.problems.len() < PROBLEMS_MAX {
             self.problems.insert(problem.to_string());
         }
         Ok(None)
+    }
+
+    /// Records the missing objects as problems, if the `later` catalog still needs them.
+    fn add_lost(&mut self, later: &Catalog) {
+        let missing = std::mem::take(&mut self.missing).into_iter();
+        let lost = missing.map(ArchiveError::Missing);
+        let lost = lost.filter(|problem| !later.has_pruned(problem));
+        let lost = later.problems.iter().cloned().chain(lost);
+        let room = PROBLEMS_MAX.saturating_sub(self.problems.len());
+        self.problems
+            .extend(lost.take(room).map(|it| it.to_string()));
     }
 
     async fn check_log(&mut self, archive: &Archive, catalog: &Catalog) -> Result<()> {
@@ -87,7 +107,7 @@ impl Verified {
         let mut segments = pin!(archive.segments(numbers));
         while let Some(segment) = segments.next().await {
             bar.inc(1);
-            let Some((header, _)) = self.record(segment)? else {
+            let Some(Segment { header, .. }) = self.record(segment)? else {
                 previous = None;
                 continue;
             };

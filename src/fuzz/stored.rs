@@ -1,11 +1,13 @@
 //! Harnesses for the parsers of files, Raft entries and stored records.
 
 use crate::bolt::{BoltError, Database, Writer};
+use crate::input::Input;
 use crate::mvcc::keyspace::{
     BlobRef, Change, CountsChunk, CountsRecord, Current, Layout, LeaseRecord, PeerRecord, Revision,
     StagedBlob, State, Value, WriterRecord,
 };
 use crate::server::takeover::wal::Log;
+use crate::source;
 use crate::store::{Batch, BatchId, Guard, Op, raft};
 use bytes::Bytes;
 use std::fmt::Debug;
@@ -58,6 +60,30 @@ pub fn wal(input: &[u8]) -> bool {
 /// Returns the start of a log that etcd 3.7 wrote.
 pub(super) fn wal_seeds() -> Vec<Vec<u8>> {
     vec![include_bytes!("testdata/etcd.wal").to_vec()]
+}
+
+/// Reads the output of `kvtool dump` in any of its formats.
+pub(super) fn dump(input: &[u8]) -> bool {
+    let mut records = 0;
+    let count = |_| {
+        records += 1;
+        Ok(())
+    };
+    let opened = Input::new(Cursor::new(input.to_vec()));
+    let is_read = opened.is_ok_and(|input| source::dump::read(input, count).is_ok());
+    is_read && records > 0
+}
+
+pub(super) fn dump_seeds() -> Vec<Vec<u8>> {
+    let record = r#"{"key":"a","value":"\u00e4","mod_revision":2,"lease":"7","lease_ttl":60}"#;
+    let lines = format!("{record}\n{record}\n");
+    let utf16 = "\u{feff}".encode_utf16().chain(lines.encode_utf16());
+    vec![
+        utf16.flat_map(u16::to_le_bytes).collect(),
+        lines.into(),
+        format!("{{\"revision\": 2, \"records\": [\n{record},\n{record}]}}").into(),
+        b"revision: 2\nrecords:\n- key: \"a\"\n  value: \"b\"\n  version: 1\n".into(),
+    ]
 }
 
 /// Decodes the batch in a Raft log entry.

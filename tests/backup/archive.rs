@@ -142,7 +142,10 @@ impl Archive {
 
     pub fn spawn(&self, source: &Server, flags: &[&str]) -> Server {
         let metrics = SocketAddr::from(([127, 0, 0, 1], free_port()));
-        let mut command = self.command(&["backup", "run", &self.url, "--interval=100ms"]);
+        let mut command = self.command(&["backup", "run", &self.url]);
+        if !flags.iter().any(|flag| flag.starts_with("--interval")) {
+            command.arg("--interval=100ms");
+        }
         command.args([
             "--endpoints",
             &source.endpoint(),

@@ -106,3 +106,19 @@ async fn running_backup_notices_deleted_objects() {
     assert!(backup.wait_for_log("of timeline 3"));
     assert_eq!(archive.restore(&[]).1["revision"], 4);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn loss_of_the_index_costs_nothing() {
+    let (source, archive, mut backup) = filled(&["--base-interval=300ms"]).await;
+    assert!(backup.wait_for_log("stored a base") && backup.terminate().success());
+    let listing = archive.json("list", &[]);
+    for entry in archive.files("index") {
+        fs::remove_file(entry).unwrap();
+        assert_eq!(archive.json("list", &[]), listing);
+    }
+    archive.json("verify", &[]);
+    assert!(archive.run(&source.server, &[]).terminate().success());
+    assert_eq!(archive.restore(&["--to-revision=2"]).1["timeline"], 1);
+    assert_ne!(archive.json("prune", &["--keep=1ms"])["objects"], 0);
+    assert_eq!(archive.restore(&[]).1["revision"], 4);
+}

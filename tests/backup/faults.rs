@@ -1,8 +1,9 @@
 //! Kills the backup, the source and the store under random requests, and compares restored servers
-//! with a model.
+//! with a model. etcd is backed up to a real S3 server, and kvtool to one that misbehaves.
 
 use super::archive::catch_up;
-use super::s3::SeaweedFs;
+use super::mock_s3::MockS3;
+use super::s3::{SeaweedFs, archive_at};
 use super::*;
 use crate::support::{env_number, long, note};
 use bytes::Bytes;
@@ -126,11 +127,24 @@ async fn every_revision_is_restored_after_kills() {
     );
     let programs = programs("backup of etcd under kills");
     for program in &programs {
-        let mut store = SeaweedFs::find();
+        let is_etcd = matches!(program, Program::Etcd(_));
+        let (mut store, mock) = (
+            is_etcd.then(SeaweedFs::find).flatten(),
+            MockS3::start().await,
+        );
         store.iter_mut().for_each(SeaweedFs::start);
-        let archive = store.as_ref().map_or_else(Archive::new, SeaweedFs::archive);
+        mock.bucket().flaky = Some(Random::new(seed));
+        mock.bucket().conflicted = Some(Default::default());
+        mock.bucket().cuts = true;
+        let archive = (store.as_ref()).map_or_else(|| archive_at(mock.port), SeaweedFs::archive);
         let mut source = Source::start(program).await;
-        let flags = ["--base-interval=2s", "--recipient", PUBLIC_KEY];
+        let flags = [
+            "--interval=20ms",
+            "--base-interval=2s",
+            "--keep=1d",
+            "--recipient",
+            PUBLIC_KEY,
+        ];
         let mut backup = archive.run(&source.server, &flags);
         let mut model = Model {
             states: vec![BTreeMap::new(); 2],
@@ -158,6 +172,7 @@ async fn every_revision_is_restored_after_kills() {
         assert!(backup.terminate().success());
 
         let key = format!("--identity={}", archive.save(SECRET_KEY));
+        archive.json("prune", &["--keep=1d"]);
         archive.json("verify", &[&key]);
         let last = model.states.len() - 1;
         let restored = start_from(program, &archive.restore(&[&key]).0, &[]);

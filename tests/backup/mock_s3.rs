@@ -1,5 +1,7 @@
 //! An S3 server in memory that misbehaves on request, in the ways that S3's documentation allows.
+//! It also understands enough of Google's XML API and token services.
 
+use crate::support::random::Random;
 use axum::body::{Body, Bytes};
 use axum::extract::{DefaultBodyLimit, Query, State};
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
@@ -29,6 +31,14 @@ pub struct Bucket {
     pub cold: HashSet<String>,
     /// A session token that is no longer valid.
     pub expired: Option<&'static str>,
+    /// If set, it selects requests that fail, some of them after they have taken effect.
+    pub flaky: Option<Random>,
+    /// If set, the number of objects that can still be created or deleted.
+    pub changes_left: Option<usize>,
+    /// Other contents, which the bucket gets after that many further requests.
+    pub replacement: Option<(usize, BTreeMap<String, Bytes>)>,
+    /// If set, requests need the access token that Google's services issue for this subject token.
+    pub subject: Option<&'static str>,
 }
 
 type Parameters = BTreeMap<String, String>;
@@ -69,10 +79,12 @@ async fn serve(
     Query(query): Query<Parameters>,
     body: Bytes,
 ) -> Response {
-    let key = uri
+    let path = uri
         .path()
-        .trim_start_matches("/bucket")
-        .trim_start_matches('/');
+        .replace("%2F", "/")
+        .replace("%2D", "-")
+        .replace("%2E", ".");
+    let key = path.trim_start_matches("/bucket").trim_start_matches('/');
     let mut bucket = store.bucket();
     if bucket.expired.is_some_and(|it| {
         headers
@@ -85,13 +97,25 @@ async fn serve(
         bucket.throttled -= 1;
         return refuse(503, "SlowDown");
     }
+    if let Some(response) = bucket.authorize(key, &headers, &body) {
+        return response;
+    }
+    match bucket.replacement.take() {
+        Some((0, objects)) => bucket.objects = objects,
+        other => bucket.replacement = other.map(|(left, objects)| (left - 1, objects)),
+    }
+    let fault = bucket.flaky.as_mut().map(|random| random.below(40));
+    if fault == Some(0) {
+        return refuse(503, "SlowDown");
+    }
     let mut response = match method {
+        Method::POST if query.contains_key("delete") => bucket.delete(&body),
         Method::PUT => bucket.put(key, &query, &headers, body),
         Method::POST if query.contains_key("uploads") => {
             "<Result><UploadId>1</UploadId></Result>".into_response()
         }
         Method::POST => {
-            let parts = Vec::from_iter(bucket.parts.remove(key).unwrap().into_values());
+            let parts = Vec::from_iter(bucket.parts[key].values().cloned());
             bucket.objects.insert(key.to_owned(), parts.concat().into());
             "<Result><ETag>1</ETag></Result>".into_response()
         }
@@ -99,16 +123,59 @@ async fn serve(
         Method::GET if bucket.cold.contains(key) => refuse(403, "InvalidObjectState"),
         _ => bucket.get(key, &headers),
     };
+    if fault == Some(1) {
+        return refuse(500, "InternalError");
+    }
     response.headers_mut().insert("etag", 1.into());
     response
 }
 
 impl Bucket {
+    /// Answers a request for a token, or one that lacks the right token.
+    fn authorize(&self, key: &str, headers: &HeaderMap, body: &[u8]) -> Option<Response> {
+        let subject = self.subject?;
+        let has = |token: &str| headers.get("authorization").is_some_and(|it| it == token);
+        let json = match key {
+            "token" if body.ends_with(format!("&subject_token={subject}").as_bytes()) => {
+                format!(r#"{{"access_token": "for-{subject}", "expires_in": 1}}"#)
+            }
+            "impersonate" if has(&format!("Bearer for-{subject}")) => {
+                r#"{"accessToken": "account"}"#.to_owned()
+            }
+            _ if has(&format!("Bearer for-{subject}")) || has("Bearer account") => return None,
+            _ => return Some(refuse(401, "AuthenticationRequired")),
+        };
+        Some(json.into_response())
+    }
+
+    fn may_change(&mut self) -> bool {
+        let is_allowed = self.changes_left != Some(0);
+        self.changes_left = self.changes_left.map(|left| left.saturating_sub(1));
+        is_allowed
+    }
+
+    fn delete(&mut self, body: &[u8]) -> Response {
+        let mut text = "<DeleteResult>".to_owned();
+        for element in str::from_utf8(body).unwrap().split("<Key>").skip(1) {
+            let (key, _) = element.split_once("</Key>").unwrap();
+            if self.objects.contains_key(key) && !self.may_change() {
+                return refuse(403, "AccessDenied");
+            }
+            self.objects.remove(key);
+            text += &format!("<Deleted><Key>{key}</Key></Deleted>");
+        }
+        (text + "</DeleteResult>").into_response()
+    }
+
     fn put(&mut self, key: &str, query: &Parameters, headers: &HeaderMap, body: Bytes) -> Response {
         if self.needs_checksums && !headers.contains_key("x-amz-checksum-sha256") {
             return refuse(400, "InvalidRequest");
         }
-        if let Some(number) = query.get("partNumber") {
+        let conditions = ["if-none-match", "x-goog-if-generation-match"];
+        let is_conditional = conditions.iter().any(|name| headers.contains_key(*name));
+        if !self.may_change() {
+            return refuse(403, "AccessDenied");
+        } else if let Some(number) = query.get("partNumber") {
             let parts = self.parts.entry(key.to_owned()).or_default();
             parts.insert(number.parse().unwrap(), body);
         } else if self
@@ -117,7 +184,7 @@ impl Bucket {
             .is_some_and(|it| it.insert(key.to_owned()))
         {
             return refuse(409, "ConditionalRequestConflict");
-        } else if headers.contains_key("if-none-match") && self.objects.contains_key(key) {
+        } else if is_conditional && self.objects.contains_key(key) {
             return refuse(412, "PreconditionFailed");
         } else {
             self.objects.insert(key.to_owned(), body);

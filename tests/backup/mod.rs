@@ -6,6 +6,7 @@ mod damage;
 mod faults;
 mod kine;
 mod mock_s3;
+mod pruning;
 mod s3;
 mod stores;
 mod timelines;
@@ -208,50 +209,33 @@ async fn nothing_is_stored_in_clear_by_mistake() {
     assert!(archive.json("verify", &[])["not_verified"][0].is_string());
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn pruning_keeps_every_state_of_the_kept_time() {
-    let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
-    let mut backup = archive.run(&source.server, &["--base-interval=300ms"]);
-    let mut times = Vec::new();
-    for _ in 0..4 {
-        let bases = backup.logged("stored a base");
-        source.put("a", "b").await;
-        eventually("two bases", || backup.logged("stored a base") > bases + 1);
-        times.push(SystemTime::now());
-    }
-    assert!(backup.terminate().success());
-    let files = archive.files("log");
-    assert_eq!(archive.json("prune", &["--keep=1h"])["objects"], 0);
-    assert_ne!(
-        archive.json("prune", &["--keep=1ms", "--dry-run"])["objects"],
-        0
-    );
-    assert_eq!(archive.files("log"), files);
+/// Returns the stored sample of a format, and the flag with its secret key.
+fn sample(format: u32) -> (Archive, String) {
+    let mut archive = Archive::new();
+    let root = env!("CARGO_MANIFEST_DIR");
+    archive.url = format!("{root}/tests/released/formats/backup-{format}");
+    let key = format!("--identity={}", archive.save(SECRET_KEY));
+    (archive, key)
+}
 
-    let keep = times[1].elapsed().unwrap();
-    let pruned = archive.json("prune", &[&format!("--keep={}ms", keep.as_millis())]);
-    let first = humantime::parse_rfc3339(pruned["first_time"].as_str().unwrap()).unwrap();
-    assert!(first.elapsed().unwrap() + Duration::from_millis(2) >= keep);
-    archive.refuses(&["--to-revision=2"], 4, "before the earliest");
-    for revision in pruned["first_revision"].as_i64().unwrap()..=5 {
-        archive.restore(&[&format!("--to-revision={revision}")]);
+#[test]
+fn archive_of_format_2_is_read() {
+    let (archive, key) = sample(2);
+    assert_eq!(archive.json("verify", &[&key])["rebuilt_bases"], 2);
+    // Revision 3 is in a merged object, and revision 12 in a single segment.
+    for revision in [3, 12] {
+        let (at, number) = (format!("--at={revision}"), revision - 1);
+        let (_, output, _) = archive.kvtool(&["dump", "--backup", &archive.url, &key, &at]);
+        let expected = format!(
+            r#"{{"key":"a","value":"{number}","create_revision":2,"mod_revision":{revision},"version":{number}}}"#
+        );
+        assert_eq!(output.trim_end(), expected);
     }
-    archive.json("verify", &[]);
-
-    let newest = archive.files("bases").pop().unwrap();
-    let _backup = archive.run(&source.server, &["--base-interval=300ms", "--keep=1ms"]);
-    eventually("the backup prunes", || !newest.exists());
 }
 
 #[test]
 fn archive_of_format_1_is_read() {
-    let mut archive = Archive::new();
-    archive.url = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/tests/released/formats/backup-1"
-    )
-    .into();
-    let key = format!("--identity={}", archive.save(SECRET_KEY));
+    let (archive, key) = sample(1);
     assert_eq!(archive.json("verify", &[&key])["rebuilt_bases"], 1);
     let dump = |at| {
         archive

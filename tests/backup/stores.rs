@@ -97,6 +97,40 @@ async fn expired_token_is_replaced_from_a_file_and_ends_a_backup_that_has_it_in_
     catch_up(&backup, &source).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn external_account_exchanges_its_rotating_token() {
+    let (store, mut source) = (MockS3::start().await, Source::start(&Program::Kvtool).await);
+    let (mut archive, url) = (Archive::new(), format!("http://127.0.0.1:{}", store.port));
+    archive.url = "gs://bucket/path".into();
+    let token = archive.save("one\n");
+    let mut account = serde_json::json!({
+        "type": "external_account",
+        "audience": "//iam.googleapis.com/pool",
+        "subject_token_type": "urn:ietf:params:oauth:token-type:jwt",
+        "token_url": format!("{url}/token"),
+        "credential_source": {"file": token},
+    });
+    let file = archive.save(&account.to_string());
+    archive.variables = vec![
+        ("GOOGLE_BASE_URL", url.clone()),
+        ("GOOGLE_APPLICATION_CREDENTIALS", file.clone()),
+    ];
+    store.bucket().subject = Some("one");
+    let mut backup = archive.run(&source.server, &[]);
+    fs::write(&token, "two").unwrap();
+    store.bucket().subject = Some("two");
+    source.put("key", "1").await;
+    catch_up(&backup, &source).await;
+    backup.kill();
+
+    account["service_account_impersonation_url"] = format!("{url}/impersonate").into();
+    fs::write(&file, account.to_string()).unwrap();
+    assert_restores(&archive, &source).await;
+    account["credential_source"] = serde_json::json!({"url": url});
+    fs::write(&file, account.to_string()).unwrap();
+    archive.refuses(&[], 2, "does not read its token from a file");
+}
+
 #[test]
 fn local_time_is_refused_if_the_zone_is_unknown() {
     let mut archive = Archive::new();

@@ -122,3 +122,20 @@ async fn backup_of_another_server_cannot_take_an_archive_in_use() {
     catch_up(&backup, &source).await;
     assert_eq!(archive.restore(&[]).1["timeline"], 1);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn another_cluster_continues_a_stopped_archive_only_on_request() {
+    let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
+    assert!(archive.run(&source.server, &[]).terminate().success());
+    source.data = tempfile::tempdir().unwrap();
+    let flags = ["--initial-cluster-token=other"];
+    source.restart(&Program::Kvtool, &flags).await;
+    let mut refused = archive.spawn(&source.server, &["--new-cluster-id=1"]);
+    assert_eq!(refused.wait_exit().code(), Some(2));
+    assert_eq!(archive.restore(&[]).1["timeline"], 1);
+    let log = refused.log();
+    let (_, advice) = log.split_once("add --new-cluster-id ").unwrap();
+    let id = advice.split(' ').next().unwrap();
+    let _backup = archive.run(&source.server, &["--new-cluster-id", id]);
+    assert_eq!(archive.restore(&[]).1["timeline"], 2);
+}

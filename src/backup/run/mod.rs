@@ -1,6 +1,7 @@
 //! Keeps an archive up to date with its source.
 //!
-//! - `recorder`: continues a timeline over one connection, and writes its segments.
+//! - `recorder`: continues a timeline over one connection, with the next three.
+//! - `reader`, `writer`, `upkeep`: read the source, write segments, and look after the archive.
 //! - `changes`, `unversioned`: read the revisions, and the leases, users and roles.
 //! - `snapshots`: stores bases.
 //! - `other`: waits for another backup of the same archive.
@@ -10,10 +11,13 @@
 mod changes;
 mod other;
 mod pending;
+mod reader;
 mod recorder;
 mod snapshots;
 mod status;
 mod unversioned;
+mod upkeep;
+mod writer;
 
 pub(crate) use status::Status;
 
@@ -32,10 +36,8 @@ use crate::retry::Backoff;
 use crate::upstream::Upstream;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
-use futures_util::TryStreamExt;
 use object_store::PutPayload;
 use other::Overtaken;
-use recorder::Recorder;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::SetOnce;
@@ -43,6 +45,8 @@ use tonic::Code;
 
 /// An idle backup writes a segment this often, to record that the source has not changed.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
+/// The pause after a snapshot has failed. The source pays for each attempt.
+const SNAPSHOT_PAUSE: Duration = Duration::from_secs(10);
 
 pub(crate) struct Backup {
     pub(crate) archive: Archive,
@@ -51,8 +55,10 @@ pub(crate) struct Backup {
     /// The times between segments and between bases.
     pub(crate) interval: Duration,
     pub(crate) base_interval: Duration,
-    /// How far back restores must reach, if the archive is pruned after each base.
+    /// How far back restores must reach, if the archive is pruned and merged.
     pub(crate) keep: Option<Duration>,
+    /// The ID of a cluster that may take over the archive of another one.
+    pub(crate) new_cluster: Option<u64>,
     pub(crate) status: Arc<Status>,
     /// Asks the backup to store the source's current revision and to return.
     pub(crate) stop: SetOnce<()>,
@@ -109,6 +115,9 @@ impl Backup {
         let catalog = Catalog::read(&self.archive).await?;
         self.refuse_clear_text().await?;
         let period = catalog.periods.last();
+        if let Some(period) = period {
+            self.refuse_other_cluster(&period.end, &source)?;
+        }
         let mut last = period.map(|it| it.end.clone()).unwrap_or_default();
         last.number = catalog.last_segment;
         let mut resumed = self.base_to_resume(&catalog, &source).await;
@@ -121,24 +130,35 @@ impl Backup {
                     _ = self.stop.wait() => bail!(Interrupted),
                 },
             };
-            let recorder = Recorder::new(self, source.clone(), last, base);
-            resumed = match recorder.run().await {
+            resumed = match recorder::record(self, source.clone(), &mut last, base).await {
                 Ok(()) => return Ok(()),
                 Err(error) => Err(error),
             };
-            last = recorder.stored.into_inner();
         }
     }
 
     /// Fails if this backup has no keys, but the archive has encrypted data.
     async fn refuse_clear_text(&self) -> Result<()> {
-        let bases = self.archive.list(BASES, 0);
-        let is_encrypted =
-            bases.try_any(async |(_, base)| base.location.extension() == Some("age"));
-        if self.recipients.id.is_none() && is_encrypted.await? {
+        let is_encrypted = |it: object_store::ObjectMeta| it.location.extension() == Some("age");
+        let bases = self.archive.list(BASES, 0, is_encrypted).await?;
+        if self.recipients.id.is_none() && bases.iter().any(|(_, is_encrypted)| *is_encrypted) {
             bail!(UsageError::new(
                 "the archive is encrypted: give its public key with --recipient, or use another URL"
             ));
+        }
+        Ok(())
+    }
+
+    /// Fails if this backup starts with another cluster than that of the segment `last`. It would
+    /// replace the latest state of that cluster, and later prune all of its states.
+    fn refuse_other_cluster(&self, last: &Header, source: &Upstream<'_>) -> Result<()> {
+        let (old, new) = (last.timeline.cluster, source.cluster);
+        if old != new && self.new_cluster != Some(new) && !self.status.has_started() {
+            bail!(UsageError::new(format!(
+                "the archive belongs to the cluster {old:x}, but the source is the cluster {new:x}: \
+                 check --endpoints and the URL, or add --new-cluster-id {new:x} if the source \
+                 replaces that cluster"
+            )));
         }
         Ok(())
     }
@@ -206,7 +226,9 @@ impl Backup {
             ..Header::default()
         };
         let segment = self.encode(&mut header, Vec::new()).await?;
-        if !self.archive.append(&header, segment).await? {
+        if !self.archive.append(&header, segment).await?
+            || self.archive.is_merged_up_to(header.number).await?
+        {
             bail!(Overtaken);
         }
         self.status.record(&header, Some(&base));

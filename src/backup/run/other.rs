@@ -38,7 +38,7 @@ impl Backup {
             );
         }
         while started.elapsed() < wait {
-            match self.archive.header(last.number + 1).await {
+            match self.archive.single_header(last.number + 1).await {
                 Err(ArchiveError::Missing(_)) => sleep(WAITING_POLL).await,
                 Ok(next) if next.timeline == last.timeline => bail!(UsageError::new(IN_USE)),
                 Ok(_) => bail!(Overtaken),
@@ -61,7 +61,7 @@ impl Backup {
         let mut last = period.end;
         let (mut written_at, mut current_at) = (Instant::now(), Instant::now());
         while current_at.elapsed() < self.interval + TAKEOVER_DELAY {
-            match self.archive.header(last.number + 1).await {
+            match self.archive.single_header(last.number + 1).await {
                 Err(ArchiveError::Missing(_)) => {}
                 header => {
                     last = header?;

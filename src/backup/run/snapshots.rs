@@ -75,6 +75,8 @@ pub(super) async fn store(
         first_segment,
         previous: last.hash.clone(),
         logged_bytes: last.logged_bytes,
+        auth: Some(contents.auth),
+        announced_in: 0,
     };
     Ok((base, contents))
 }

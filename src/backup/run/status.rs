@@ -21,6 +21,8 @@ struct State {
     base_time: Time,
     is_active: bool,
     errors: u64,
+    /// The number of losses, once the archive has been checked.
+    problems: Option<usize>,
     warned_at: Option<Instant>,
 }
 
@@ -43,6 +45,10 @@ impl Status {
 
     pub(super) fn set_active(&self, is_active: bool) {
         self.0.lock().is_active = is_active;
+    }
+
+    pub(super) fn set_problems(&self, problems: usize) {
+        self.0.lock().problems = Some(problems);
     }
 
     /// Notes the archive's last segment, and its newest base if that has changed.
@@ -100,6 +106,10 @@ impl Status {
             "Whether this process records the source.",
             state.is_active.into(),
         );
+        if let Some(problems) = state.problems {
+            let help = "Missing or corrupt parts of the archive.";
+            gauge("problems", help, problems as f64);
+        }
         if timeline > 0 {
             gauge("revision", "Newest restorable revision.", revision as f64);
             gauge(

@@ -43,21 +43,24 @@ pub(super) async fn lease_changes(
     Ok(Some(record))
 }
 
-/// Returns the source's users and roles, unless its auth state is the `known` one.
+/// Returns the source's users and roles unless its auth state is the `known` one, and updates that.
 pub(super) async fn auth_changes(
     source: &mut Upstream<'_>,
-    (enabled, revision): (bool, u64),
+    known: &mut (bool, u64),
 ) -> Result<Option<Record>> {
-    let known = Some(AuthState { enabled, revision });
+    let (enabled, revision) = *known;
+    let state = Some(AuthState { enabled, revision });
     let Users::Changed(database) = source
-        .users(known, &super::snapshots::roomiest_directory())
+        .users(state, &super::snapshots::roomiest_directory())
         .await?
     else {
         return Ok(None);
     };
+    let (auth, observation) = (Auth::read(&database)?, observation(source).await?);
+    *known = (auth.enabled, auth.revision);
     Ok(Some(Record {
-        auth: Some(Auth::read(&database)?),
-        ..observation(source).await?
+        auth: Some(auth),
+        ..observation
     }))
 }
 

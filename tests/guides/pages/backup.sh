@@ -19,4 +19,5 @@ etcdctl get $key | grep ConfigMap
 fill "10m ago" "$before"
 fill BUMP 1000000002
 block "Restore a cluster" "revision 2 of timeline 1" "restored 1 keys"
-block "Verify and monitor" "would delete 0 objects" kvtool_backup_age_seconds
+block "Keep the archive small" "would delete 0 objects"
+block "Verify and monitor" kvtool_backup_age_seconds

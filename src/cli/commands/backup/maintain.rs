@@ -56,10 +56,11 @@ pub(super) struct VerifyArgs {
     output: OutputArgs,
 }
 
-/// Delete what no restore of a recent time needs
+/// Delete what no restore of a recent time needs, and merge segments
 ///
-/// The last base before the kept time stays, with everything after it, so the latest state is never
-/// deleted. The command needs no key, and is safe while a backup runs.
+/// The last base before the kept time stays, with every state after it, so the latest state is never
+/// deleted. Old bases are thinned out where the log between them is short. The command needs no key,
+/// and is safe while a backup or a restore runs.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -67,14 +68,15 @@ Examples:
   kvtool backup prune s3://backups/prod --keep 36h
 
 JSON and YAML fields:
-  objects, bytes (both deleted), first_revision, first_time (the earliest remaining state)")]
+  objects, bytes (both deleted), thinned_bases, merged_segments, first_revision, first_time (the
+  earliest remaining state)")]
 pub(super) struct PruneArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
     /// How far back restores must still reach
     #[arg(long, value_name = "DURATION", value_parser = positive_duration)]
     keep: Duration,
-    /// Show what would be deleted
+    /// Show what would be deleted and merged
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -199,15 +201,16 @@ pub(super) async fn verify(args: VerifyArgs) -> Result<()> {
 pub(super) async fn prune(args: PruneArgs) -> Result<()> {
     let pruned = backup::prune::prune(&args.archive.open()?, args.keep, args.dry_run).await?;
     args.output.print(&pruned, |pruned| {
+        let (deleted, merged) = match args.dry_run {
+            true => ("would delete", "merge"),
+            false => ("deleted", "merged"),
+        };
         format!(
-            "{} {} objects ({}), leaving everything from revision {} at {}",
-            if args.dry_run {
-                "would delete"
-            } else {
-                "deleted"
-            },
+            "{deleted} {} objects ({}) and {merged} {} segments, leaving everything from revision {} \
+             at {}",
             pruned.objects,
             bytes(pruned.bytes),
+            pruned.merged_segments,
             pruned.first_revision,
             pruned.first_time
         )

@@ -47,9 +47,12 @@ pub(super) struct RunArgs {
     /// Longest time between two bases
     #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = positive_duration)]
     base_interval: Duration,
-    /// Prune after each base, and keep this much time [default: keep all]
+    /// Keep this much time, and prune and merge as `backup prune` does [default: delete nothing]
     #[arg(long, value_name = "DURATION", value_parser = positive_duration)]
     keep: Option<Duration>,
+    /// Let the cluster with this hexadecimal ID continue the archive of another one
+    #[arg(long, value_name = "ID", value_parser = |text: &str| u64::from_str_radix(text, 16))]
+    new_cluster_id: Option<u64>,
     /// Serve /metrics over HTTP at this address
     #[arg(long, value_name = "IP:PORT")]
     listen_metrics: Option<SocketAddr>,
@@ -67,6 +70,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         interval: args.interval,
         base_interval: args.base_interval,
         keep: args.keep,
+        new_cluster: args.new_cluster_id,
         status: Arc::default(),
         stop: Default::default(),
     };

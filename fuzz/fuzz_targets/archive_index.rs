@@ -1,0 +1,6 @@
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|input: &[u8]| {
+    let target = kvtool::fuzz::TARGETS.iter().find(|it| it.name == "archive_index");
+    (target.expect("a harness").run)(input);
+});

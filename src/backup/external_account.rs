@@ -1,0 +1,143 @@
+//! Gets Google's access tokens by workload identity federation, which `object_store` lacks.
+
+use super::http::Connector;
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
+use object_store::client::{HttpClient, HttpConnector};
+use object_store::gcp::GcpCredential;
+use object_store::{ClientOptions, CredentialProvider};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::Mutex;
+use tonic::async_trait;
+
+const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
+/// The lifetime of a token unless its response names another. Half of it is used.
+const LIFETIME_SECONDS: u64 = 3600;
+
+type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
+
+/// A credential configuration of the type `external_account`, whose own token is in a file.
+#[derive(Debug)]
+pub(super) struct ExternalAccount {
+    config: Value,
+    client: HttpClient,
+    /// The access token, and when to replace it.
+    token: Mutex<Option<(Arc<GcpCredential>, Instant)>>,
+}
+
+/// Returns the string that a JSON pointer selects.
+fn text<'a>(json: &'a Value, pointer: &str) -> Result<&'a str> {
+    let found = json.pointer(pointer).and_then(Value::as_str);
+    found.ok_or_else(|| format!("the field {} is missing", &pointer[1..]).into())
+}
+
+fn read(file: &str) -> Result<String> {
+    let text = std::fs::read_to_string(file);
+    let text = text.map_err(|error| format!("cannot read {file}: {error}"))?;
+    Ok(text.trim_start_matches('\u{feff}').trim().to_owned())
+}
+
+impl ExternalAccount {
+    /// Returns `None` if `file` has credentials of another type. It sends no request.
+    pub(super) fn open(file: &str, options: &ClientOptions) -> Result<Option<Self>> {
+        let config: Value = serde_json::from_str(&read(file)?).unwrap_or_default();
+        if config["type"] != "external_account" {
+            return Ok(None);
+        }
+        if !config["credential_source"]["file"].is_string() {
+            Err(format!(
+                "the external account in {file} does not read its token from a file: create it with \
+                 `gcloud iam workload-identity-pools create-cred-config --credential-source-file`"
+            ))?;
+        }
+        let account = Self {
+            config,
+            client: Connector.connect(options)?,
+            token: Mutex::default(),
+        };
+        account.exchange_form()?;
+        Ok(Some(account))
+    }
+
+    /// Returns the request for Google's Security Token Service. It reads the file again each time,
+    /// because Kubernetes replaces the token in it.
+    fn exchange_form(&self) -> Result<String> {
+        let field = |pointer| text(&self.config, pointer);
+        let mut subject = read(field("/credential_source/file")?)?;
+        if field("/credential_source/format/type").is_ok_and(|format| format == "json") {
+            let name = field("/credential_source/format/subject_token_field_name")?;
+            subject = text(&serde_json::from_str(&subject)?, &format!("/{name}"))?.to_owned();
+        }
+        let fields = [
+            (
+                "grant_type",
+                "urn:ietf:params:oauth:grant-type:token-exchange",
+            ),
+            (
+                "requested_token_type",
+                "urn:ietf:params:oauth:token-type:access_token",
+            ),
+            ("scope", SCOPE),
+            ("audience", field("/audience")?),
+            ("subject_token_type", field("/subject_token_type")?),
+            ("subject_token", &subject),
+        ];
+        let pair =
+            |(name, value)| format!("{name}={}", utf8_percent_encode(value, NON_ALPHANUMERIC));
+        Ok(fields.map(pair).join("&"))
+    }
+
+    async fn post(&self, request: hyper::http::request::Builder, body: String) -> Result<Value> {
+        let response = self.client.execute(request.body(body.into())?).await?;
+        let (status, body) = (response.status(), response.into_body().bytes().await?);
+        if !status.is_success() {
+            let body = String::from_utf8_lossy(&body);
+            Err(format!(
+                "Google issued no token (status code: {status}): {body}"
+            ))?;
+        }
+        Ok(serde_json::from_slice(&body)?)
+    }
+
+    /// Returns a new access token and its lifetime in seconds.
+    async fn fetch(&self) -> Result<(String, u64)> {
+        let request = hyper::Request::post(text(&self.config, "/token_url")?)
+            .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
+        let response = self.post(request, self.exchange_form()?).await?;
+        let token = text(&response, "/access_token")?;
+        let Ok(url) = text(&self.config, "/service_account_impersonation_url") else {
+            let seconds = response["expires_in"].as_u64().unwrap_or(LIFETIME_SECONDS);
+            return Ok((token.to_owned(), seconds.min(LIFETIME_SECONDS)));
+        };
+        let request = hyper::Request::post(url)
+            .header(CONTENT_TYPE, "application/json")
+            .header(AUTHORIZATION, format!("Bearer {token}"));
+        let body = json!({"scope": [SCOPE], "lifetime": format!("{LIFETIME_SECONDS}s")});
+        let response = self.post(request, body.to_string()).await?;
+        Ok((text(&response, "/accessToken")?.into(), LIFETIME_SECONDS))
+    }
+}
+
+#[async_trait]
+impl CredentialProvider for ExternalAccount {
+    type Credential = GcpCredential;
+
+    async fn get_credential(&self) -> object_store::Result<Arc<GcpCredential>> {
+        let mut token = self.token.lock().await;
+        if let Some((credential, _)) = token.as_ref().filter(|(_, end)| Instant::now() < *end) {
+            return Ok(credential.clone());
+        }
+        let failed = |source| object_store::Error::Generic {
+            store: "GCS",
+            source,
+        };
+        let (bearer, seconds) = self.fetch().await.map_err(failed)?;
+        let end = Instant::now() + Duration::from_secs(seconds) / 2;
+        Ok(token
+            .insert((GcpCredential { bearer }.into(), end))
+            .0
+            .clone())
+    }
+}

@@ -1,0 +1,235 @@
+//! Appends, finds and reads segments, whether they are single or merged.
+//!
+//! A merged object is created before its single segments are deleted. So whoever misses a single
+//! segment and then lists the merged objects finds it there.
+
+use super::archive::{INDEX, LOG, MERGED, Span, path};
+use super::segment::{Base, HEADER_BYTES_MAX, Header, Segment};
+use super::{Archive, ArchiveError, merged};
+use bytes::Bytes;
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use object_store::{GetResult, GetResultPayload, PutPayload};
+use std::cmp::Reverse;
+use std::io::Read;
+use std::ops::RangeInclusive;
+use std::pin::pin;
+
+pub(super) const REQUESTS_AT_ONCE: usize = 16;
+
+type Result<T> = std::result::Result<T, ArchiveError>;
+type Numbers = RangeInclusive<u64>;
+
+impl Archive {
+    /// Stores a segment. Returns `false` if another one has its number. It is safe to repeat.
+    pub(super) async fn append(&self, header: &Header, segment: PutPayload) -> Result<bool> {
+        if header.base.is_some() {
+            self.add_to_index(header.number).await?;
+        }
+        let object = path(LOG, header.number);
+        Ok(self.put_if_absent(&object, segment).await?
+            || self.single_header(header.number).await?.hash == header.hash)
+    }
+
+    pub(super) async fn add_to_index(&self, number: u64) -> Result<()> {
+        let entry = path(INDEX, number);
+        self.put_if_absent(&entry, PutPayload::new()).await?;
+        Ok(())
+    }
+
+    /// Returns whether the log has been merged up to the segment `number`. That frees the segment's
+    /// name, so a backup that was paused can append it although another one has overtaken it.
+    pub(super) async fn is_merged_up_to(&self, number: u64) -> Result<bool> {
+        Ok(!self.list_merged(number).await?.is_empty())
+    }
+
+    /// Lists the merged objects that reach the segment `first`, with their sizes, and remembers them.
+    pub(super) async fn list_merged(&self, first: u64) -> Result<Vec<(Span, u64)>> {
+        let details =
+            |it: object_store::ObjectMeta| Some((Span::of(it.location.as_ref())?, it.size));
+        let objects = self.list(MERGED, first, details).await?;
+        let objects = Vec::from_iter(objects.into_iter().filter_map(|(_, object)| object));
+        let mut known = self.merged.lock();
+        known.split_off(&first);
+        known.extend(objects.iter().map(|(span, _)| (span.last, *span)));
+        Ok(objects)
+    }
+
+    /// Lists all objects with segments from `first` on, with their sizes. They are in order, and a
+    /// merged one precedes the single segments that it holds.
+    pub(super) async fn spans(&self, first: u64) -> Result<Vec<(Span, u64)>> {
+        let singles = self.list(LOG, first, |it| it.size).await?.into_iter();
+        let mut spans = Vec::from_iter(singles.map(|(number, size)| (Span::single(number), size)));
+        spans.extend(self.list_merged(first).await?);
+        spans.sort_unstable_by_key(|(span, _)| (span.first, Reverse(span.last)));
+        Ok(spans)
+    }
+
+    /// Returns whether `base` and its segments up to the number `last` exist.
+    pub(super) async fn has_all_from(&self, base: &Base, last: u64) -> Result<bool> {
+        let first = base.first_segment;
+        Ok(self.has(&base.object.as_str().into()).await?
+            && gaps(&self.spans(first).await?, first..=last).is_empty())
+    }
+
+    /// Returns the objects from which `numbers` are read, each with the numbers that it supplies.
+    pub(super) fn locate(&self, numbers: Numbers) -> impl Iterator<Item = (Span, Numbers)> {
+        let (mut next, end) = numbers.into_inner();
+        std::iter::from_fn(move || {
+            let first = Some(next).filter(|_| next <= end)?;
+            let known = self.merged.lock();
+            // Objects overlap only if two programs have merged at once.
+            let mut candidates = known.range(first..).take(8).map(|(_, span)| *span);
+            let span = candidates.find(|span| span.first <= first);
+            let span = span.unwrap_or(Span::single(first));
+            next = span.last.saturating_add(1);
+            Some((span, first..=span.last.min(end)))
+        })
+    }
+
+    /// Requests an object, or the merged one that has replaced it.
+    async fn request(&self, span: Span) -> Result<(Span, GetResult)> {
+        match self.get(&span.path()).await {
+            Err(missing @ ArchiveError::Missing(_)) if !span.is_merged() => {
+                let mut merged = self.list_merged(span.last).await?.into_iter();
+                let (span, _) = merged
+                    .find(|(it, _)| it.first <= span.first)
+                    .ok_or(missing)?;
+                Ok((span, self.get(&span.path()).await?))
+            }
+            response => Ok((span, response?)),
+        }
+    }
+
+    /// Reads the header of a segment that is too new to be merged.
+    pub(super) async fn single_header(&self, number: u64) -> Result<Header> {
+        let span = Span::single(number);
+        let bytes = read_headers(span, self.get(&span.path()).await?).await?;
+        Ok(Segment::parse(span.path(), number, &bytes)?.header)
+    }
+
+    pub(super) async fn header(&self, number: u64) -> Result<Header> {
+        let header = pin!(self.headers(number..=number)).try_next().await?;
+        header.ok_or_else(|| ArchiveError::Missing(path(LOG, number).into()))
+    }
+
+    /// Reads the headers of segments in order.
+    pub(super) fn headers(&self, numbers: Numbers) -> impl Stream<Item = Result<Header>> {
+        let read = move |(span, wanted)| async move {
+            let (span, response) = self.request(span).await?;
+            Ok((span, wanted, read_headers(span, response).await?))
+        };
+        let objects = stream::iter(self.locate(numbers)).map(read);
+        let objects = objects.buffered(REQUESTS_AT_ONCE);
+        split(objects, false).map_ok(|segment| segment.header)
+    }
+
+    /// Reads segments in order, and compares them with their hashes. The requests overlap, but only
+    /// one object is in memory at a time.
+    pub(super) fn segments(&self, numbers: Numbers) -> impl Stream<Item = Result<Segment>> {
+        self.read(self.locate(numbers))
+    }
+
+    /// Like [`segments`](Self::segments), but for objects that the caller has chosen.
+    pub(super) fn read(
+        &self,
+        objects: impl IntoIterator<Item = (Span, Numbers)>,
+    ) -> impl Stream<Item = Result<Segment>> {
+        let request = move |(span, wanted)| async move { Ok((self.request(span).await?, wanted)) };
+        let responses = stream::iter(objects).map(request);
+        let read = |((span, response), wanted)| async move {
+            Ok((span, wanted, read_body(response).await?))
+        };
+        split(responses.buffered(REQUESTS_AT_ONCE).and_then(read), true)
+    }
+}
+
+/// Returns the wanted segments of each object.
+fn split(
+    objects: impl Stream<Item = Result<(Span, Numbers, Bytes)>>,
+    has_records: bool,
+) -> impl Stream<Item = Result<Segment>> {
+    let segments = objects.map_ok(move |(span, wanted, bytes)| {
+        let segments = match span.is_merged() {
+            true => merged::decode(span, &bytes, has_records),
+            false => {
+                vec![Segment::parse(span.path(), span.first, &bytes).and_then(
+                    |it| match has_records {
+                        true => it.verified(span.path()),
+                        false => Ok(it),
+                    },
+                )]
+            }
+        };
+        // An error at the end also stands for the segments after it.
+        let end = (segments.len() as u64 - 1).saturating_add(span.first);
+        let wanted = end.min(*wanted.start())..=*wanted.end();
+        let numbered = (span.first..=span.last).zip(segments);
+        stream::iter(
+            numbered.filter_map(move |(number, it)| wanted.contains(&number).then_some(it)),
+        )
+    });
+    segments.try_flatten()
+}
+
+/// Reads as much of an object as its headers take.
+async fn read_headers(span: Span, response: GetResult) -> Result<Bytes> {
+    let (mut chunks, mut bytes, mut lines) = (response.into_stream(), Vec::new(), 0);
+    while let Some(chunk) = chunks.try_next().await? {
+        lines += chunk.iter().filter(|byte| **byte == b'\n').take(2).count();
+        bytes.extend_from_slice(&chunk);
+        let has_all = match span.is_merged() {
+            true => merged::has_table(&bytes),
+            false => lines >= 2 || bytes.len() >= HEADER_BYTES_MAX,
+        };
+        if has_all {
+            break;
+        }
+    }
+    Ok(bytes.into())
+}
+
+/// Reads a response into a buffer that this thread allocates. This blocks for a file.
+async fn read_body(response: GetResult) -> Result<Bytes> {
+    let GetResultPayload::File(mut file, path) = response.payload else {
+        return Ok(response.bytes().await?);
+    };
+    let mut bytes = Vec::new();
+    match file.read_to_end(&mut bytes) {
+        Ok(_) => Ok(bytes.into()),
+        Err(error) => Err(ArchiveError::Store(format!("{}: {error}", path.display()))),
+    }
+}
+
+/// Returns the ranges of `numbers` that none of the ordered `spans` holds.
+pub(super) fn gaps(spans: &[(Span, u64)], numbers: Numbers) -> Vec<Numbers> {
+    let (mut next, last) = numbers.into_inner();
+    let mut gaps = Vec::new();
+    for (span, _) in spans.iter().filter(|(span, _)| span.first <= last) {
+        if span.first > next {
+            gaps.push(next..=span.first - 1);
+        }
+        next = next.max(span.last + 1);
+    }
+    gaps.extend((next <= last).then_some(next..=last));
+    gaps
+}
+
+/// Returns the error for a gap in the log.
+pub(super) fn missing(gap: &Numbers) -> ArchiveError {
+    let (first, last) = (path(LOG, *gap.start()), path(LOG, *gap.end()));
+    ArchiveError::Missing(match first == last {
+        true => first.into(),
+        false => format!("{first} to {last}"),
+    })
+}
+
+/// Fails unless `header` follows the segment with the hash `previous`, which it then replaces.
+pub(super) fn follow_chain(previous: &mut String, header: &Header) -> Result<()> {
+    if std::mem::replace(previous, header.hash.clone()) == header.previous {
+        return Ok(());
+    }
+    Err(ArchiveError::corrupt(
+        path(LOG, header.number),
+        "it does not continue the segment before it, so one of them is from another archive",
+    ))
+}

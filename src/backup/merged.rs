@@ -1,0 +1,94 @@
+//! The format of a merged object: a line with the format and the size of a table, the compressed
+//! table, and the records of consecutive segments. The table has the two lines of each segment's
+//! header, and a line with the size of its records.
+//!
+//! The segments are unchanged, so merging needs no key and keeps the chain of hashes.
+
+use super::ArchiveError;
+use super::archive::Span;
+use super::segment::{FORMAT, Segment};
+use bytes::Bytes;
+use std::io::{self, Read};
+
+const MAGIC: &str = "kvtool-merged";
+/// The limit on the segments of one object together, and so on its table.
+pub(super) const BYTES_MAX: u64 = 16 << 20;
+const LINE_BYTES_MAX: usize = 64;
+
+/// Returns the pieces of the object that holds `segments`.
+pub(super) fn encode(segments: Vec<Segment>) -> io::Result<Vec<Bytes>> {
+    let mut table = Vec::new();
+    for segment in &segments {
+        table.extend(&segment.lines);
+        table.extend(format!("{}\n", segment.records.len()).bytes());
+    }
+    let table = zstd::encode_all(&table[..], zstd::DEFAULT_COMPRESSION_LEVEL)?;
+    let line = format!("{MAGIC} {FORMAT} {}\n", table.len());
+    let records = segments.into_iter().map(|segment| segment.records);
+    Ok([line.into(), table.into()]
+        .into_iter()
+        .chain(records)
+        .collect())
+}
+
+/// Splits off a line of at most `LINE_BYTES_MAX`.
+fn line(bytes: &[u8]) -> Option<(&str, usize)> {
+    let length = bytes
+        .iter()
+        .take(LINE_BYTES_MAX)
+        .position(|it| *it == b'\n')?;
+    Some((str::from_utf8(&bytes[..length]).ok()?, length + 1))
+}
+
+/// Returns the format of the object that begins with `bytes`, and the position of its table.
+fn front(bytes: &[u8]) -> Option<(u32, std::ops::Range<usize>)> {
+    let (line, start) = line(bytes)?;
+    let (format, size) = line.strip_prefix(MAGIC)?.trim_start().split_once(' ')?;
+    let end = start.checked_add(size.parse().ok()?)?;
+    Some((format.parse().ok()?, start..end))
+}
+
+/// Returns whether the rest of an object that begins with `bytes` cannot belong to its table.
+pub(super) fn has_table(bytes: &[u8]) -> bool {
+    bytes.len() >= front(bytes).map_or(LINE_BYTES_MAX, |(_, table)| table.end)
+}
+
+/// Returns the segments of an object up to the first corrupt header, and an error for that one.
+pub(super) fn decode(
+    span: Span,
+    bytes: &Bytes,
+    has_records: bool,
+) -> Vec<Result<Segment, ArchiveError>> {
+    let (object, mut segments) = (span.path(), Vec::new());
+    let corrupt = || ArchiveError::corrupt(&object, "its table is incomplete or malformed");
+    let mut read = || {
+        let (format, at) = front(bytes).ok_or_else(corrupt)?;
+        if format > FORMAT {
+            return Err(ArchiveError::NewerFormat(format));
+        }
+        let packed = bytes.get(at.clone()).ok_or_else(corrupt)?;
+        let (mut table, mut records) = (Vec::new(), bytes.slice(at.end..));
+        zstd::Decoder::new(packed)
+            .and_then(|decoder| decoder.take(BYTES_MAX * 2).read_to_end(&mut table))
+            .map_err(|_| corrupt())?;
+        let mut table = Bytes::from(table);
+        for number in span.first..=span.last {
+            let mut segment = Segment::parse(&object, number, &table)?;
+            table = std::mem::take(&mut segment.records);
+            let (size, length) = line(&table).ok_or_else(corrupt)?;
+            let size: usize = size.parse().map_err(|_| corrupt())?;
+            table = table.slice(length..);
+            segments.push(match has_records {
+                true => {
+                    segment.records = records.split_to(size.min(records.len()));
+                    segment.verified(&object)
+                }
+                false => Ok(segment),
+            });
+        }
+        Ok(())
+    };
+    let problem = read().err();
+    segments.extend(problem.map(Err));
+    segments
+}

@@ -1,0 +1,152 @@
+//! Reads the source, and sends what it finds to the writer.
+
+use super::changes::Changes;
+use super::writer::{Link, Update};
+use super::{Backup, SNAPSHOT_PAUSE, unversioned};
+use crate::backup::Time;
+use crate::backup::segment::Record;
+use crate::upstream::continuity::{HEALTH_INTERVAL, Mismatch};
+use crate::upstream::{Upstream, logged_in};
+use anyhow::{Result, bail, ensure};
+use std::collections::HashSet;
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+
+/// How often the source's revision is read. This is the resolution of a restore to a time.
+const REVISION_POLL: Duration = Duration::from_millis(100);
+/// The pause between reads of the leases or the auth status, unless a read takes longer than that.
+const UNVERSIONED_POLL: Duration = Duration::from_millis(500);
+/// How long the source may be ahead without sending an event, before the backup reconnects.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
+/// The silence after which kine's newest revisions are taken to have no events.
+const KINE_SILENCE: Duration = Duration::from_secs(3);
+
+pub(super) struct Reader<'a> {
+    pub(super) backup: &'a Backup,
+    pub(super) source: &'a Upstream<'a>,
+    pub(super) link: &'a Link,
+}
+
+impl Reader<'_> {
+    /// Runs until the source fails, or until all that it had at a request to stop has been read.
+    pub(super) async fn run(&self, changes: Changes) -> Result<()> {
+        let polls =
+            async { tokio::try_join!(self.poll_revision(), self.poll_leases(), self.poll_auth()) };
+        tokio::select! {
+            result = self.read_changes(changes) => result,
+            result = polls => result.map(drop),
+            result = self.check_source() => result,
+        }
+    }
+
+    async fn read_changes(&self, mut watch: Changes) -> Result<()> {
+        let mut source = self.source.clone();
+        // Leases are looked up again from time to time, because a client can reuse an ID.
+        let (mut leases, mut cleared_at) = (HashSet::new(), Instant::now());
+        loop {
+            let changes = watch.next().await?;
+            if cleared_at.elapsed() > UNVERSIONED_POLL {
+                (leases, cleared_at) = (HashSet::new(), Instant::now());
+            }
+            let ids = changes.iter().map(|kv| kv.lease);
+            let ids = Vec::from_iter(ids.filter(|id| *id != 0 && leases.insert(*id)));
+            let record = Record {
+                changes,
+                ttls: unversioned::ttls(&source.live_leases(&ids).await?),
+                ..Record::default()
+            };
+            self.link.send(Update::Record(record)).await;
+        }
+    }
+
+    /// Records when the source had which revision. After a request to stop, it returns once the
+    /// revision of that moment has been read.
+    async fn poll_revision(&self) -> Result<()> {
+        let (mut source, progress) = (self.source.clone(), &self.link.progress);
+        let (mut had, mut heard_at, mut stop_at) = (0, Instant::now(), None);
+        loop {
+            let (has, is_stopping) = (progress.borrow().revision, self.backup.stop.initialized());
+            let mut revision = logged_in(&mut source, async |it| it.revision().await).await?;
+            let time = Time::now();
+            ensure!(
+                revision >= has || source.is_kine(),
+                "the revision of the source went back"
+            );
+            if has != had || revision <= has || progress.borrow().is_full {
+                (had, heard_at) = (has, Instant::now());
+            }
+            if is_stopping {
+                stop_at.get_or_insert(revision);
+            }
+            let is_silent = source.is_kine() && heard_at.elapsed() > KINE_SILENCE;
+            let is_done = stop_at.is_some_and(|wanted| has >= wanted || is_silent);
+            if is_silent {
+                // A mark would wait forever for a revision that has no event.
+                revision = has;
+            } else if heard_at.elapsed() > SILENCE_MAX {
+                bail!("the source is at revision {revision}, but sends no events after {has}");
+            }
+            self.link.send(Update::Mark(revision, time)).await;
+            if is_done {
+                return Ok(());
+            }
+            sleep(REVISION_POLL).await;
+        }
+    }
+
+    async fn poll_leases(&self) -> Result<()> {
+        let (mut source, mut known) = (self.source.clone(), None);
+        let read = async || unversioned::lease_changes(&mut source, &mut known).await;
+        self.poll("leases", read).await
+    }
+
+    async fn poll_auth(&self) -> Result<()> {
+        let (mut source, mut known) = (self.source.clone(), self.link.progress.borrow().last.auth);
+        let read = async || unversioned::auth_changes(&mut source, &mut known).await;
+        self.poll("users and roles", read).await
+    }
+
+    /// Calls `read` regularly, and once more after a request to stop. Its failures do not hold up
+    /// the backup of the keys.
+    async fn poll(
+        &self,
+        what: &str,
+        mut read: impl AsyncFnMut() -> Result<Option<Record>>,
+    ) -> Result<()> {
+        // kine has neither, and logs an error for each such request.
+        while !self.source.is_kine() {
+            let (started, is_last) = (Instant::now(), self.backup.stop.initialized());
+            let result = read()
+                .await
+                .map_err(|error| error.context(format!("cannot read the {what}")));
+            let mut pause = started.elapsed().max(UNVERSIONED_POLL);
+            match result {
+                Ok(Some(record)) => self.link.send(Update::Record(record)).await,
+                Ok(None) => {}
+                Err(error) if is_last || Mismatch::of(&error).is_some() => return Err(error),
+                Err(error) => {
+                    self.backup.status.report(&error);
+                    pause = SNAPSHOT_PAUSE;
+                }
+            }
+            if is_last {
+                break;
+            }
+            let _ = tokio::time::timeout(pause, self.backup.stop.wait()).await;
+        }
+        Ok(())
+    }
+
+    /// Fails once the source has been restored or fenced.
+    async fn check_source(&self) -> Result<()> {
+        let mut source = self.source.clone();
+        loop {
+            self.link
+                .send(Update::RaftIndex(source.seen.raft_index))
+                .await;
+            sleep(HEALTH_INTERVAL).await;
+            let revision = self.link.progress.borrow().revision;
+            source.check_health(revision).await?;
+        }
+    }
+}
