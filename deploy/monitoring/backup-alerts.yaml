@@ -16,7 +16,7 @@ groups:
       - alert: KvtoolBackupDamaged
         expr: kvtool_backup_problems > 0
         annotations:
-          summary: "Objects of the archive are lost. `kvtool backup list` names them."
+          summary: "Objects of the archive are lost. `kvtool backup verify` names them."
       - alert: KvtoolBackupGap
         expr: >-
           max by (job) (kvtool_backup_timeline)

@@ -140,6 +140,9 @@ impl Catalog {
             let problems = find(&Self::read(archive).await?);
             self.problems.extend(problems);
         }
+        let empty = bases.iter().filter(|(_, (_, bytes))| *bytes == 0);
+        let empty = empty.map(|(_, (object, _))| ArchiveError::corrupt(object, "it is empty"));
+        self.problems.extend(empty);
         let sizes = bases.iter().map(|(_, (_, bytes))| bytes);
         Ok(sizes.chain(spans.iter().map(|(_, bytes)| bytes)).sum())
     }

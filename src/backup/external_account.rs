@@ -1,5 +1,6 @@
 //! Gets Google's access tokens by workload identity federation, which `object_store` lacks.
 
+use super::Time;
 use super::http::Connector;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use object_store::client::{HttpClient, HttpConnector};
@@ -116,7 +117,14 @@ impl ExternalAccount {
             .header(AUTHORIZATION, format!("Bearer {token}"));
         let body = json!({"scope": [SCOPE], "lifetime": format!("{LIFETIME_SECONDS}s")});
         let response = self.post(request, body.to_string()).await?;
-        Ok((text(&response, "/accessToken")?.into(), LIFETIME_SECONDS))
+        let end = text(&response, "/expireTime")
+            .ok()
+            .and_then(|it| it.parse::<Time>().ok());
+        let seconds = end.map_or(LIFETIME_SECONDS, |end| end.since(Time::now()).as_secs());
+        Ok((
+            text(&response, "/accessToken")?.into(),
+            seconds.min(LIFETIME_SECONDS),
+        ))
     }
 }
 

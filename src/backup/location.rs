@@ -156,8 +156,14 @@ impl CredentialArgs {
         let has_key = has(S3::AccessKeyId) && has(S3::SecretAccessKey);
         let has_token = has(S3::WebIdentityTokenFile) && has(S3::RoleArn);
         let has_checksum = has(S3::Checksum);
+        let has_token_file = has(S3::WebIdentityTokenFile);
+        let sts = builder.get_config_value(&S3::StsEndpoint);
+        if has_token && !has_key && sts.is_some_and(|it| !it.starts_with("https://")) {
+            Err("AWS_ENDPOINT_URL_STS must be an https:// URL")?;
+        }
         match profile(variables, self.instance_credentials) {
             _ if has_key || has_token => {}
+            None if has_token_file => self.require(false, "AWS_ROLE_ARN for the web identity")?,
             Some(profile) => {
                 profile.read()?;
                 builder = builder.with_credentials(Arc::new(profile));

@@ -3,13 +3,14 @@
 //! A merged object is created before its single segments are deleted. So whoever misses a single
 //! segment and then lists the merged objects finds it there.
 
-use super::archive::{INDEX, LOG, MERGED, Span, path};
+use super::archive::{BASES, INDEX, LOG, MERGED, Span, path};
 use super::segment::{Base, HEADER_BYTES_MAX, Header, Segment};
 use super::{Archive, ArchiveError, merged};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use object_store::{GetResult, GetResultPayload, PutPayload};
 use std::cmp::Reverse;
+use std::collections::HashMap;
 use std::io::Read;
 use std::ops::RangeInclusive;
 use std::pin::pin;
@@ -69,6 +70,25 @@ impl Archive {
         let first = base.first_segment;
         Ok(self.has(&base.object.as_str().into()).await?
             && gaps(&self.spans(first).await?, first..=last).is_empty())
+    }
+
+    /// Returns the bases and the log from the segment `first` on, each with a text that changes when
+    /// the object is altered.
+    pub(super) async fn stamps(&self, first: u64) -> Result<HashMap<String, String>> {
+        let stamp = |it: object_store::ObjectMeta| {
+            let stamp = format!("{} {} {:?}", it.size, it.last_modified, it.e_tag);
+            (it.location.into(), stamp)
+        };
+        let mut stamps = HashMap::new();
+        for folder in [BASES, MERGED, LOG] {
+            stamps.extend(
+                self.list(folder, first, stamp)
+                    .await?
+                    .into_iter()
+                    .map(|it| it.1),
+            );
+        }
+        Ok(stamps)
     }
 
     /// Returns the objects from which `numbers` are read, each with the numbers that it supplies.
@@ -219,7 +239,7 @@ pub(super) fn missing(gap: &Numbers) -> ArchiveError {
     let (first, last) = (path(LOG, *gap.start()), path(LOG, *gap.end()));
     ArchiveError::Missing(match first == last {
         true => first.into(),
-        false => format!("{first} to {last}"),
+        false => format!("{first} to {last} (single or in {MERGED}/)"),
     })
 }
 

@@ -1,6 +1,6 @@
 //! Replaces runs of single segments with merged objects.
 
-use super::archive::{INDEX, LOG, Span, path};
+use super::archive::{BASES, INDEX, LOG, Span, path};
 use super::{Archive, ArchiveError, merged};
 use futures_util::TryStreamExt;
 
@@ -23,11 +23,18 @@ pub(super) struct Merge {
 /// Returns the merges of the segments from `first` on, and where the next search can begin.
 pub(super) async fn plan(archive: &Archive, first: u64) -> Result<(Vec<Merge>, u64)> {
     let spans = archive.spans(first).await?;
-    Ok(divide(&spans, &archive.numbers(INDEX, first).await?, first))
+    let index = archive.numbers(INDEX, first).await?;
+    Ok(divide(
+        &spans,
+        &index,
+        &archive.numbers(BASES, first).await?,
+        first,
+    ))
 }
 
-/// The segments in the `index` stay single, because every command reads their headers.
-fn divide(spans: &[(Span, u64)], index: &[u64], first: u64) -> (Vec<Merge>, u64) {
+/// The segments in the `index` stay single, because every command reads their headers. The first
+/// segments of the `bases` begin an object, so that no loss before a base affects the states after it.
+fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (Vec<Merge>, u64) {
     let newest = spans.last().map_or(0, |(span, _)| span.last);
     let (mut merges, mut cover) = (Vec::<Merge>::new(), Span::single(0));
     // The current run has the segments from `start` up to, but without, `next`.
@@ -44,7 +51,7 @@ fn divide(spans: &[(Span, u64)], index: &[u64], first: u64) -> (Vec<Merge>, u64)
             || bytes > merged::BYTES_MAX / SEGMENTS_MIN
             || index.binary_search(&span.first).is_ok();
         let is_full = next - start == SEGMENTS_MAX || run_bytes + bytes > merged::BYTES_MAX;
-        if stays || is_full || span.first != next {
+        if stays || is_full || span.first != next || bases.binary_search(&span.first).is_ok() {
             if next - start >= SEGMENTS_MIN {
                 let (first, last, exists) = (start, next - 1, false);
                 let span = Span { first, last };
@@ -98,7 +105,7 @@ mod tests {
     }
 
     fn divided(spans: &[(Span, u64)], index: &[u64]) -> (Vec<(u64, u64, bool)>, u64) {
-        let (merges, next) = divide(spans, index, 0);
+        let (merges, next) = divide(spans, index, &[190], 0);
         let merges = merges
             .iter()
             .map(|it| (it.span.first, it.span.last, it.exists));
@@ -108,7 +115,7 @@ mod tests {
     #[test]
     fn runs_end_at_bases_gaps_and_limits() {
         let spans = singles((1..=400).filter(|number| *number != 150), 1000);
-        let expected = [(2, 129), (130, 149), (151, 199), (204, 331)];
+        let expected = [(2, 129), (130, 149), (151, 189), (190, 199), (204, 331)];
         assert_eq!(
             divided(&spans, &[1, 200, 203]),
             (expected.map(|(a, b)| (a, b, false)).into(), 332)

@@ -115,7 +115,7 @@ fn redundant(mut bases: &[Base], spacing: Duration) -> Vec<(&Base, &[Base])> {
                 && base.auth == kept.auth
                 && logged <= kept.log_bytes_max()
                 // A restore then takes at most three times as long as that of the base alone.
-                && cost / 2 <= kept.bytes.max(BASE_BYTES_MIN)
+                && cost / 3 * 2 <= kept.bytes.max(BASE_BYTES_MIN)
         };
         let others;
         (others, bases) = later.split_at(later.windows(2).take_while(is_redundant).count());
@@ -268,7 +268,7 @@ mod tests {
         let daily = [vec![168, 144, 120, 96, 72, 48], last_day].concat();
         assert_eq!(remaining(1000, 1, same), daily);
         // The first limit is the time of a restore, and the second the size of its result.
-        assert_eq!(remaining(100, 60, same)[..3], [168, 165, 162]);
+        assert_eq!(remaining(100, 45, same)[..3], [168, 165, 162]);
         assert_eq!(remaining(1000, 400, same)[..3], [168, 166, 164]);
         assert_eq!(remaining(100, 150, same).len(), 168);
         assert_eq!(remaining(1000, 1, |_| None).len(), 168);

@@ -118,6 +118,7 @@ pub(crate) async fn restore(
     file: File,
 ) -> Result<Restored> {
     let (restored, point) = find(&archive, timeline, target).await?;
+    let source = archive.clone();
     let write = move || {
         let (base, snapshot) = newest_intact(&archive, &identities, &point.bases)?;
         let unknown = rebuild(
@@ -136,8 +137,18 @@ pub(crate) async fn restore(
         drop(snapshot);
         append_hash(&file).context("cannot write the snapshot")
     };
-    tokio::task::spawn_blocking(write).await??;
-    Ok(restored)
+    let Err(error) = tokio::task::spawn_blocking(write).await? else {
+        return Ok(restored);
+    };
+    if let Some(missing @ ArchiveError::Missing(_)) = error.downcast_ref()
+        && Catalog::read(&source).await.is_ok_and(|it| {
+            it.has_pruned(missing) && it.bases().all(|base| base.time > restored.time)
+        })
+    {
+        let reason = "that state was pruned during the restore";
+        return Err(ArchiveError::NotCovered(reason.into()).into());
+    }
+    Err(error)
 }
 
 fn append_hash(file: &File) -> std::io::Result<()> {

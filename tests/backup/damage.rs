@@ -122,3 +122,21 @@ async fn loss_of_the_index_costs_nothing() {
     assert_ne!(archive.json("prune", &["--keep=1ms"])["objects"], 0);
     assert_eq!(archive.restore(&[]).1["revision"], 4);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn running_backup_notices_an_altered_base_or_segment() {
+    let (source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
+    let backup = archive.run(&source.server, &["--interval=5ms"]);
+    for (folder, timeline) in [("bases", 2.0), ("log", 3.0)] {
+        let file = archive.files(folder).pop().unwrap();
+        // The backup may not have listed the object before the first change.
+        eventually("a new timeline", || {
+            fs::write(&file, format!("{:?}", SystemTime::now())).unwrap();
+            super::archive::metric(&backup, "timeline") >= timeline
+        });
+        assert_eq!(super::archive::metric(&backup, "problems"), 1.0);
+    }
+    eventually("a restorable state", || {
+        archive.kvtool(&["dump", "--backup", &archive.url]).0 == 0
+    });
+}

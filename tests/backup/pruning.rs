@@ -176,7 +176,7 @@ async fn running_backup_merges_and_reports_what_is_lost() {
     }
     fs::remove_file(&merged).unwrap();
     let backup = archive.run(&source.server, &flags);
-    assert!(backup.wait_for_log("log/000000000002 to log/000000000129 is missing"));
+    assert!(backup.wait_for_log("log/000000000002 to log/000000000129 (single or in merged/)"));
     assert_eq!(metric(&backup, "problems"), 1.0);
 }
 

@@ -46,6 +46,7 @@ pub(super) async fn record(
                 backup,
                 source,
                 link,
+                storing: Default::default(),
             },
         );
         let result = tokio::select! {

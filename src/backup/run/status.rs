@@ -1,8 +1,8 @@
 //! What a running backup tells its operator.
 
 use crate::api::metrics::text::Page;
-use crate::backup::Time;
 use crate::backup::segment::{Base, Header};
+use crate::backup::{ArchiveError, Time};
 use crate::client::errors::error_message;
 use crate::output::progress;
 use parking_lot::Mutex;
@@ -23,6 +23,8 @@ struct State {
     errors: u64,
     /// The number of losses, once the archive has been checked.
     problems: Option<usize>,
+    /// When a read last found a loss, which a listing may not show.
+    damaged_at: Option<Instant>,
     warned_at: Option<Instant>,
 }
 
@@ -47,8 +49,11 @@ impl Status {
         self.0.lock().is_active = is_active;
     }
 
-    pub(super) fn set_problems(&self, problems: usize) {
-        self.0.lock().problems = Some(problems);
+    /// Notes the `listed` losses. One that a read has found counts until `keep` has passed.
+    pub(super) fn set_problems(&self, listed: usize, keep: Duration) {
+        let mut state = self.0.lock();
+        let is_damaged = state.damaged_at.is_some_and(|at| at.elapsed() < keep);
+        state.problems = Some(listed.max(is_damaged.into()));
     }
 
     /// Notes the archive's last segment, and its newest base if that has changed.
@@ -69,6 +74,11 @@ impl Status {
 
     /// Counts and logs an error after which the backup tries again.
     pub(super) fn report(&self, error: &anyhow::Error) {
+        if error.downcast_ref().is_some_and(ArchiveError::is_data_loss) {
+            let mut state = self.0.lock();
+            state.damaged_at = Some(Instant::now());
+            state.problems = state.problems.max(Some(1));
+        }
         let mut state = self.0.lock();
         state.errors += 1;
         if state

@@ -4,19 +4,25 @@ use super::writer::{Link, Progress, Update};
 use super::{Backup, SNAPSHOT_PAUSE, snapshots};
 use crate::backup::catalog::Catalog;
 use crate::backup::segment::{Base, Cause};
-use crate::backup::{merge, prune};
+use crate::backup::{ArchiveError, base, merge, prune};
 use crate::output::progress;
 use crate::upstream::Upstream;
 use anyhow::{Context, Error, Result, anyhow};
+use futures_util::TryStreamExt;
+use std::collections::HashMap;
+use std::time::Duration;
+use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
-/// The latest state is searched for missing objects once in this many intervals.
+/// The latest state is searched for missing and altered objects once in this many intervals.
 const INTERVALS_PER_CHECK: u32 = 60;
 
 pub(super) struct Upkeep<'a> {
     pub(super) backup: &'a Backup,
     pub(super) source: &'a Upstream<'a>,
     pub(super) link: &'a Link,
+    /// Held while a base is stored, because a merge must know where that base begins.
+    pub(super) storing: Mutex<()>,
 }
 
 impl Upkeep<'_> {
@@ -58,6 +64,7 @@ impl Upkeep<'_> {
     async fn store_base(&self) -> Result<()> {
         // The source should not send snapshots that cannot be stored.
         self.backup.archive.check_writable().await?;
+        let _storing = self.storing.lock().await;
         let (mut source, last) = (
             self.source.clone(),
             self.link.progress.borrow().last.clone(),
@@ -72,6 +79,7 @@ impl Upkeep<'_> {
     }
 
     async fn check_latest(&self) -> Error {
+        let mut stamps = HashMap::new();
         loop {
             sleep(self.backup.interval.saturating_mul(INTERVALS_PER_CHECK)).await;
             let (base, last) = self.newest();
@@ -82,7 +90,44 @@ impl Upkeep<'_> {
                 Ok(_) => {}
                 Err(error) => self.report(Err(error.into())),
             }
+            if let Err(error) = self.verify_altered(&base, last, &mut stamps).await {
+                let is_lost = error.downcast_ref().is_some_and(ArchiveError::is_data_loss);
+                // A base that has a successor may have been pruned.
+                if self.newest().0.object == base.object {
+                    self.report(Err(error.context("cannot verify the latest state")));
+                    if is_lost {
+                        return Cause::DataLoss.into();
+                    }
+                }
+            }
         }
+    }
+
+    /// Reads `base` if it is not in the `known` stamps, and the log up to the segment `last` too if
+    /// any of those stamps has changed.
+    async fn verify_altered(
+        &self,
+        base: &Base,
+        last: u64,
+        known: &mut HashMap<String, String>,
+    ) -> Result<()> {
+        let archive = &self.backup.archive;
+        let stamps = archive.stamps(base.first_segment).await?;
+        let is_altered = stamps
+            .iter()
+            .any(|(it, new)| known.get(it).is_some_and(|old| old != new));
+        if is_altered || !known.contains_key(&base.object) {
+            let (archive, base) = (archive.clone(), base.clone());
+            tokio::task::spawn_blocking(move || base::check(&archive, &base)).await??;
+        }
+        if is_altered {
+            archive
+                .segments(base.first_segment..=last)
+                .try_for_each(async |_| Ok(()))
+                .await?;
+        }
+        *known = stamps;
+        Ok(())
     }
 
     /// Prunes and checks the archive after each base, and merges the segments in between.
@@ -96,7 +141,11 @@ impl Upkeep<'_> {
             if tidied != base.object {
                 let pruned = prune::delete_unneeded(&self.backup.archive, keep, false).await;
                 self.report(pruned.map(drop).context("cannot prune the archive"));
-                self.report(self.check_all().await.context("cannot check the archive"));
+                self.report(
+                    self.check_all(keep)
+                        .await
+                        .context("cannot check the archive"),
+                );
                 tidied = base.object;
             }
             match self.merge(first).await.map_err(Error::downcast) {
@@ -111,10 +160,12 @@ impl Upkeep<'_> {
     }
 
     /// Counts the losses in the whole archive, which a new base cannot make up for.
-    async fn check_all(&self) -> Result<()> {
+    async fn check_all(&self, keep: Duration) -> Result<()> {
         let mut catalog = Catalog::read(&self.backup.archive).await?;
         catalog.find_missing(&self.backup.archive).await?;
-        self.backup.status.set_problems(catalog.problems.len());
+        self.backup
+            .status
+            .set_problems(catalog.problems.len(), keep);
         if let Some(problem) = catalog.problems.last() {
             progress::warn(format_args!(
                 "{problem}; `kvtool backup list` shows all problems"
@@ -126,7 +177,9 @@ impl Upkeep<'_> {
     /// Merges the segments from `first` on, and returns where to go on. Fails with a [`Cause`] if
     /// the latest state needs a corrupt one.
     async fn merge(&self, first: u64) -> Result<u64> {
+        let storing = self.storing.lock().await;
         let (merges, next) = merge::plan(&self.backup.archive, first).await?;
+        drop(storing);
         for merge in merges {
             self.link.wait_for(|progress| !progress.is_late).await;
             match merge.run(&self.backup.archive).await {

@@ -60,7 +60,7 @@ pub(super) struct VerifyArgs {
 ///
 /// The last base before the kept time stays, with every state after it, so the latest state is never
 /// deleted. Old bases are thinned out where the log between them is short. The command needs no key,
-/// and is safe while a backup or a restore runs.
+/// and is safe beside a backup, and beside a restore of a state that it keeps.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -38,8 +38,8 @@ enum Action {
 struct ArchiveArgs {
     /// The archive: a directory, or an s3://, gs:// or az:// URL
     ///
-    /// A URL names a bucket and a path in it. S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
-    /// or a credentials file, and AWS_REGION or AWS_ENDPOINT_URL. GCS needs
+    /// A URL names a bucket and a path in it. S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
+    /// a credentials file or a web identity, and AWS_REGION or AWS_ENDPOINT_URL. GCS needs
     /// GOOGLE_APPLICATION_CREDENTIALS. Azure needs
     /// AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY.
     #[arg(value_hint = ValueHint::DirPath)]
