@@ -2,6 +2,9 @@
 //! independent limits, and that `kvtool instance` manages those limits.
 #![allow(clippy::unwrap_used)]
 
+mod operators;
+mod recovery;
+
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
@@ -15,7 +18,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::{Command, Output};
 use std::time::{Duration, Instant};
-use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
+use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Status};
 
 /// Upper bound for any wait in these tests.
@@ -54,8 +57,34 @@ impl TenantServer {
         stores.into_iter().map(Self::on).collect()
     }
 
+    /// Starts a server on Raft and one on FoundationDB. Each has a store of its own.
+    fn apart(test: &str, flags: &[&str]) -> Vec<(Self, Option<Cluster>)> {
+        let start = |store: &[&str]| {
+            Self::on(
+                [store, flags]
+                    .concat()
+                    .into_iter()
+                    .map(str::to_owned)
+                    .collect(),
+            )
+        };
+        let peers = format!("--listen-peer-urls=http://127.0.0.1:{}", free_port());
+        let mut sites = vec![(start(&["--store=raft", &peers]), None)];
+        if let Some(cluster) = Cluster::own(test) {
+            let file = format!("--fdb-cluster-file={}", cluster.file().display());
+            sites.push((start(&["--store=fdb", &file]), Some(cluster)));
+        }
+        sites
+    }
+
     fn on(store: Vec<String>) -> Self {
-        let mut site = Self {
+        let mut site = Self::stopped(store);
+        site.start();
+        site
+    }
+
+    fn stopped(store: Vec<String>) -> Self {
+        Self {
             authority: CertificateAuthority::new(),
             directory: tempfile::tempdir().unwrap(),
             store,
@@ -63,9 +92,7 @@ impl TenantServer {
             port: free_port(),
             watched: free_port(),
             server: None,
-        };
-        site.start();
-        site
+        }
     }
 
     fn start(&mut self) {
@@ -76,6 +103,7 @@ impl TenantServer {
         command.arg("serve").args(&self.store).args([
             format!("--instance=own-{}", self.mark),
             "--instance-from=client-cert:san-dns".to_owned(),
+            "--instances-operators=other,operator".to_owned(),
             format!("--instances-write-bytes={DEFAULT_WRITE_BYTES}"),
             flag("cert-file", &files.certificate),
             flag("key-file", &files.key),
@@ -104,6 +132,61 @@ impl TenantServer {
     }
 
     async fn client(&self, tenant: &str) -> Client {
+        Client::over(self.channel(tenant).await)
+    }
+
+    /// Returns a command that connects with an operator's certificate.
+    fn operator(&self, arguments: &[&str]) -> Command {
+        let directory = self.directory.path().join("operator");
+        if std::fs::create_dir(&directory).is_ok() {
+            let (certificate, key) = self.authority.issue_to("anybody", &["operator"], 2);
+            for (file, text) in [
+                ("ca", self.authority.pem()),
+                ("cert", certificate),
+                ("key", key),
+            ] {
+                std::fs::write(directory.join(file), text).unwrap();
+            }
+        }
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        command.args(arguments).current_dir(directory);
+        command.env(
+            "KVTOOL_ENDPOINTS",
+            format!("https://localhost:{}", self.port),
+        );
+        command.envs([
+            ("KVTOOL_CACERT", "ca"),
+            ("KVTOOL_CERT", "cert"),
+            ("KVTOOL_KEY", "key"),
+        ]);
+        command
+            .env("KVTOOL_COMMAND_TIMEOUT", "60s")
+            .env("KVTOOL_DIAL_TIMEOUT", "60s");
+        command
+    }
+
+    /// Runs a command as an operator, checks its exit code, and returns its output and its errors.
+    #[track_caller]
+    fn operate(&self, arguments: &[&str], code: i32) -> (String, String) {
+        let output = self.operator(arguments).output().unwrap();
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        let texts = (text(output.stdout), text(output.stderr));
+        assert_eq!(output.status.code(), Some(code), "{arguments:?}: {texts:?}");
+        texts
+    }
+
+    /// Returns the operator's view of one instance.
+    fn listed(&self, tenant: &str) -> Value {
+        let (output, _) = self.operate(&["instance", "list", "-ojson"], 0);
+        let listed: Value = serde_json::from_str(&output).unwrap();
+        let mut instances = listed["instances"].as_array().unwrap().iter();
+        instances
+            .find(|it| it["name"] == self.name(tenant))
+            .cloned()
+            .unwrap_or_default()
+    }
+
+    async fn channel(&self, tenant: &str) -> Channel {
         let name = self.name(tenant);
         let (certificate, key) = self.authority.issue_to("anybody", &[&name], 1);
         let tls = ClientTlsConfig::new()
@@ -111,8 +194,7 @@ impl TenantServer {
             .identity(Identity::from_pem(certificate, key));
         let endpoint = format!("https://localhost:{}", self.port);
         let endpoint = Endpoint::from_shared(endpoint).unwrap();
-        let channel = endpoint.tls_config(tls).unwrap().connect().await;
-        Client::over(channel.unwrap())
+        endpoint.tls_config(tls).unwrap().connect().await.unwrap()
     }
 
     /// Runs `kvtool instance`.

@@ -1,13 +1,19 @@
 //! The `kvtool.control.v1` service, which lists, creates and deletes instances and sets their
 //! limits.
 //!
-//! The service has its own listeners because any client that can reach it has full access.
+//! Any client that can reach the service has full access. So it has its own listeners, and on the
+//! client ports it is only among the services of operators.
+
+mod tenants;
+
+pub(crate) use tenants::selection;
 
 use super::tenant::Tenancy;
 use crate::error::{Error, Result};
 use crate::mvcc::tenant::catalog;
 use crate::mvcc::tenant::catalog::Entry;
 use crate::mvcc::{Instance, Overrides, TenantLimits};
+use crate::pb::kvtool::admin::v1::tenants_server::TenantsServer;
 use crate::pb::kvtool::control::v1::instances_server::{self, InstancesServer};
 use crate::pb::kvtool::control::v1::{
     self, AllowRequest, CreateRequest, DeleteRequest, DeleteResponse, ListRequest, ListResponse,
@@ -23,15 +29,11 @@ use tonic::{Request, Response, Status, async_trait};
 /// Returns the control service of a server that uses the instance `own` and opens others through
 /// `tenancy`.
 pub fn routes(own: &Instance, tenancy: &Arc<dyn Tenancy>) -> Routes {
-    Routes::new(InstancesServer::new(Control {
-        own: own.clone(),
-        tenancy: tenancy.clone(),
-        sweeping: Arc::default(),
-    }))
+    Control::new(own, tenancy).add_to(Routes::default())
 }
 
 #[derive(Clone)]
-struct Control {
+pub(crate) struct Control {
     own: Instance,
     tenancy: Arc<dyn Tenancy>,
     /// The task that deletes the keys of deleted instances.
@@ -39,6 +41,19 @@ struct Control {
 }
 
 impl Control {
+    pub(crate) fn new(own: &Instance, tenancy: &Arc<dyn Tenancy>) -> Self {
+        Self {
+            own: own.clone(),
+            tenancy: tenancy.clone(),
+            sweeping: Arc::default(),
+        }
+    }
+
+    pub(crate) fn add_to(&self, routes: Routes) -> Routes {
+        let routes = routes.add_service(InstancesServer::new(self.clone()));
+        routes.add_service(TenantsServer::new(self.clone()))
+    }
+
     /// Returns the instances that are open on this server, by name.
     async fn open(&self) -> HashMap<String, Instance> {
         let mut open = self.tenancy.open_instances().await;

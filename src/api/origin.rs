@@ -2,9 +2,11 @@
 
 use super::clients::{ClientTable, Usage};
 use super::tls::CertificateNames;
+use crate::error::{Error, Result};
 use crate::memory::ReadSlots;
 use crate::mvcc::Instance;
 use parking_lot::Mutex;
+use percent_encoding::percent_decode;
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
@@ -13,6 +15,8 @@ use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue};
 
 /// The headers in which etcd clients send the auth token, for gRPC and HTTP respectively.
 static TOKEN: [HeaderName; 2] = [HeaderName::from_static("token"), AUTHORIZATION];
+/// The header in which an operator names an instance. Its value is percent-encoded.
+pub(crate) const TENANT: &str = "kvtool-tenant";
 /// Prefix of the token in HTTP.
 const BEARER: &str = "Bearer ";
 /// The number of tokens whose users a connection remembers. Only a proxy has more than a few.
@@ -44,6 +48,25 @@ impl Origin {
     /// Returns the common name in the client's certificate, whether or not it identifies a user.
     pub(crate) fn common_name(&self) -> Option<&str> {
         self.shown.as_deref()?.common_name()
+    }
+
+    /// Notes the instance that the connection's first request names. Fails if a later request names
+    /// another one. This never grants any access.
+    pub(crate) fn select(&self, headers: &HeaderMap) -> Result<()> {
+        let named = headers.get(TENANT).map(|name| {
+            let name = Vec::from_iter(percent_decode(name.as_bytes()));
+            String::from_utf8_lossy(&name).into_owned()
+        });
+        let selected = self.seat.0.selected.get_or_init(|| named.clone());
+        match named.is_none() || named == *selected {
+            true => Ok(()),
+            false => Err(Error::InstanceNotSelectable),
+        }
+    }
+
+    /// Returns the instance that the connection's first request has named.
+    pub(crate) fn selected(&self) -> Option<&str> {
+        self.seat.0.selected.get()?.as_deref()
     }
 
     /// Remembers that `token` has been found to belong to `user`.
@@ -122,6 +145,7 @@ impl std::fmt::Debug for Sender {
 #[derive(Default)]
 struct ConnectionState {
     instance: Mutex<Option<HeldInstance>>,
+    selected: OnceLock<Option<String>>,
     read_slots: ReadSlots,
     /// The latest valid tokens, newest first.
     logins: Mutex<VecDeque<Login>>,

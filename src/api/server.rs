@@ -1,5 +1,6 @@
 //! Serves instances on their listeners until shutdown.
 
+use super::control::Control;
 use super::dispatch::middleware::{Middleware, ServiceFactory};
 use super::dispatch::router::Services;
 use super::gateway::{Gateway, Web};
@@ -122,7 +123,9 @@ pub(crate) async fn run_with(
     let metrics = metrics.with_shard(shard.map(ShardApi::calls));
     let metrics = Arc::new(metrics.with_connections_max(clients_max));
     let operators = tenancy.of_operators();
+    let of_tenants = operators.as_ref().map(|own| Control::new(own, &tenancy));
     let is_shared = operators.is_some();
+    let is_tenant = move |instance: &Instance| is_shared && !instance.is_for_operators();
     let of_operators: Arc<dyn Tenancy> = match operators {
         Some(instance) => Arc::new(instance),
         None => tenancy.clone(),
@@ -162,7 +165,12 @@ pub(crate) async fn run_with(
     );
     let shared_metrics = metrics.clone();
     let http: ServiceFactory = Box::new(move |instance| {
-        let routes = probes::router(instance.clone(), version, shared_metrics.clone(), is_shared);
+        let routes = probes::router(
+            instance.clone(),
+            version,
+            shared_metrics.clone(),
+            is_tenant(instance),
+        );
         Routes::from(routes).into()
     });
     let http = front(tenancy.clone(), http);
@@ -174,7 +182,13 @@ pub(crate) async fn run_with(
         let keys = etcd::keys(instance, limits.max_request_bytes);
         let admin = etcd::admin::service(instance, shared_metrics.calls.clone());
         let grpc = grpc(instance, version, &limits, &stopped).add_service(admin);
-        let grpc = grpc.add_service(etcd::admin::standby(instance));
+        let mut grpc = grpc.add_service(etcd::admin::standby(instance));
+        if let Some(control) = &of_tenants {
+            grpc = grpc.add_service(control::selection(instance));
+            if instance.is_for_operators() {
+                grpc = control.add_to(grpc);
+            }
+        }
         let grpc = grpc.into_axum_router();
         let receiver = others.apart();
         receiver.begin(instance);
@@ -186,7 +200,12 @@ pub(crate) async fn run_with(
         if is_http_apart {
             return Services::new(keys, grpc.fallback(probes::not_found));
         }
-        let http = probes::router(instance.clone(), version, shared_metrics.clone(), is_shared);
+        let http = probes::router(
+            instance.clone(),
+            version,
+            shared_metrics.clone(),
+            is_tenant(instance),
+        );
         Services::new(keys, grpc.merge(http))
     });
     let clients = front(tenancy.clone(), clients);

@@ -4,10 +4,12 @@ use super::ArchiveError;
 use super::location::{self, CredentialArgs};
 use super::retries::{Retries, WAIT_MAX};
 use crate::error::UsageError;
+use crate::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of};
 use anyhow::bail;
 use futures_util::future::ready;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
+use object_store::prefix::PrefixStore;
 use object_store::{GetResult, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -121,6 +123,40 @@ impl Archive {
             retries: Retries::new(Duration::ZERO),
             ..Self::open(url, credentials)?
         })
+    }
+
+    /// Returns the archive of a tenant below this one, or else this one.
+    pub(crate) fn of_tenant(&self, name: Option<&str>) -> Self {
+        let Some(path) = name.map(path_of) else {
+            return self.clone();
+        };
+        Self {
+            url: format!("{}/{path}", self.url.trim_end_matches('/')),
+            store: Arc::new(PrefixStore::new(self.store.clone(), path)),
+            retries: self.retries.clone(),
+            merged: Arc::default(),
+        }
+    }
+
+    /// Reads the record of the tenants below this archive, if it has one.
+    pub(crate) async fn manifest(&self) -> anyhow::Result<Option<Manifest>> {
+        let response = match self.get(&MANIFEST.into()).await {
+            Err(ArchiveError::Missing(_)) => return Ok(None),
+            response => response?,
+        };
+        if response.meta.size > MANIFEST_BYTES_MAX {
+            bail!(ArchiveError::corrupt(MANIFEST, "it is too large"));
+        }
+        let bytes = response.bytes().await.map_err(ArchiveError::from)?;
+        Manifest::decode(&bytes).map(Some)
+    }
+
+    pub(super) async fn put_manifest(&self, manifest: &Manifest) -> anyhow::Result<()> {
+        let stored = self
+            .store
+            .put(&MANIFEST.into(), manifest.encode()?.into())
+            .await;
+        Ok(stored.map(drop).map_err(ArchiveError::from)?)
     }
 
     /// Returns whether an operand names an archive rather than another source.

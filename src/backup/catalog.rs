@@ -4,6 +4,7 @@ use super::archive::{BASES, INDEX, LOG, MERGED, number_of, path};
 use super::log::{REQUESTS_AT_ONCE, gaps, missing};
 use super::segment::{Base, Header};
 use super::{Archive, ArchiveError};
+use crate::upstream::tenants::MANIFEST;
 use futures_util::{StreamExt, stream};
 use std::collections::{BTreeMap, HashSet};
 use std::pin::pin;
@@ -115,6 +116,11 @@ impl Catalog {
         Err(match catalog.problems.pop() {
             Some(problem) => problem.into(),
             None if catalog.last_segment > 0 => ArchiveError::Missing(format!("{BASES}/")).into(),
+            None if archive.has(&MANIFEST.into()).await? => crate::error::UsageError::new(format!(
+                "{} holds the archives of tenants: choose one with --tenant",
+                archive.url
+            ))
+            .into(),
             None => crate::error::UsageError::new(format!(
                 "{} holds no backup: check the URL, or start one with `kvtool backup run`",
                 archive.url

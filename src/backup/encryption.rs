@@ -36,7 +36,7 @@ pub(crate) struct IdentityArgs {
 pub(crate) struct Recipients {
     keys: Vec<Box<dyn Recipient + Send + Sync>>,
     /// Identifies the keys without revealing them.
-    pub(super) id: Option<String>,
+    pub(crate) id: Option<String>,
     /// The key for fingerprints of values. A reader of the archive who lacks the public keys cannot
     /// test guesses of a value.
     pub(super) fingerprint_key: hmac::Key,

@@ -7,9 +7,9 @@ use super::log::{follow_chain, gaps, missing};
 use super::point::{Point, intact_until, select};
 use super::segment::{Base, Record, Segment};
 use super::{Archive, ArchiveError, Target, Time, base};
-use crate::mvcc::snapshot::UNKNOWN_LEASE_SECONDS;
 use crate::mvcc::snapshot::extension::Extension;
 use crate::mvcc::snapshot::reader::SnapshotReader;
+use crate::mvcc::snapshot::{BUMP_MARGIN, UNKNOWN_LEASE_SECONDS};
 use crate::output::progress;
 use crate::upstream::snapshot::hash_of;
 use anyhow::{Context, Result};
@@ -22,10 +22,6 @@ use std::io::BufReader;
 use std::os::unix::fs::FileExt;
 use std::pin::pin;
 use tokio::runtime::Handle;
-
-/// Covers the revisions that clients have seen but the archive has not. It is the example in etcd's
-/// manual, and lasts for a week at 1,500 writes per second.
-const BUMP_MARGIN: i64 = 1_000_000_000;
 
 /// The state that was restored.
 #[derive(Debug, Serialize)]

@@ -34,7 +34,7 @@ impl Time {
         Self(DateTime::from_timestamp_millis(millis).unwrap_or_default())
     }
 
-    pub(super) fn millis(self) -> i64 {
+    pub(crate) fn millis(self) -> i64 {
         self.0.timestamp_millis()
     }
 

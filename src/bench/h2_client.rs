@@ -40,13 +40,10 @@ use tonic::{
     body::Body,
     codegen::{
         Service,
-        http::{HeaderValue, Request, Response, Uri, uri::PathAndQuery},
+        http::{HeaderMap, Request, Response, Uri, uri::PathAndQuery},
     },
     service::Interceptor,
 };
-
-/// The header that carries the auth token.
-const TOKEN: &str = "token";
 
 /// The service clients of one connection.
 #[derive(Clone)]
@@ -95,14 +92,14 @@ impl Connection {
 
 /// The auth token shared by connections that were opened together.
 struct Login {
-    /// The token sent with every request.
-    token: ArcSwap<HeaderValue>,
+    /// The token and the selected tenant, which are sent with every request.
+    token: ArcSwap<HeaderMap>,
     /// Notified when a server rejects the token.
     refused: Notify,
 }
 
 impl Login {
-    /// Authenticates, or returns `None` without `--user`.
+    /// Authenticates, or returns `None` without `--user` and `--tenant`.
     async fn open(dialer: &Arc<Dialer>, endpoint: &Endpoint) -> Result<Option<Arc<Self>>> {
         let Some(token) = log_in(dialer, endpoint).await? else {
             return Ok(None);
@@ -128,10 +125,10 @@ impl Login {
     }
 }
 
-async fn log_in(dialer: &Dialer, endpoint: &Endpoint) -> Result<Option<HeaderValue>> {
+async fn log_in(dialer: &Dialer, endpoint: &Endpoint) -> Result<Option<HeaderMap>> {
     let mut token = dialer.token(endpoint).await?;
     let (metadata, ..) = token.call(tonic::Request::new(()))?.into_parts();
-    Ok(metadata.into_headers().remove(TOKEN))
+    Ok(Some(metadata.into_headers()).filter(|headers| !headers.is_empty()))
 }
 
 /// One HTTP/2 connection, shared by its clones and closed when the last is dropped.
@@ -208,8 +205,9 @@ impl H2Channel {
         mut head: Request<()>,
     ) -> Result<(ResponseFuture, SendStream<Bytes>), h2::Error> {
         if let Some(login) = &self.login {
-            let token = HeaderValue::clone(&login.token.load());
-            head.headers_mut().insert(TOKEN, token);
+            for (name, value) in login.token.load().iter() {
+                head.headers_mut().insert(name, value.clone());
+            }
         }
         self.requests.send_request(head, false)
     }

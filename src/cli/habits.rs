@@ -3,7 +3,7 @@
 //!
 //! - `-w` and `--write-out` are aliases of `--output`.
 //! - `--rev` and `--revision` are aliases of each other.
-//! - A subcommand with connection flags also takes `--password-file` and `--etcdctl-env`.
+//! - A subcommand with connection flags also takes `--password-file`, `--etcdctl-env` and `--tenant`.
 //! - Connection and output flags may precede the subcommand.
 
 use crate::client::endpoint::ClientArgs;
@@ -11,7 +11,7 @@ use crate::error::UsageError;
 use crate::input::password;
 use crate::output::OutputArgs;
 use crate::server::settings::spelling;
-use clap::builder::BoolishValueParser;
+use clap::builder::{BoolishValueParser, NonEmptyStringValueParser};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, ValueHint, value_parser};
 use std::env;
 use std::ffi::OsString;
@@ -19,6 +19,7 @@ use std::path::PathBuf;
 
 const PASSWORD: &str = "password";
 const PASSWORD_FILE: &str = "password-file";
+const TENANT: &str = "tenant";
 const ETCDCTL_ENV: &str = "etcdctl-env";
 const ETCDCTL_ENV_VARIABLE: &str = "KVTOOL_ETCDCTL_ENV";
 
@@ -33,11 +34,21 @@ pub(super) fn extend(command: Command) -> Command {
         Some("revision") if !has_rev => arg.visible_alias("rev"),
         _ => arg,
     });
+    let opens_archive = command
+        .get_positionals()
+        .any(|arg| arg.get_id() == "archive");
+    let in_archive = Arg::new(TENANT).long(TENANT).value_name("NAME");
     match connects {
         true => with_connection_flags(command),
+        false if opens_archive => command.arg(in_archive.help("Use the archive of this instance")),
         false => command,
     }
     .mut_subcommands(extend)
+}
+
+/// Returns the value of `--tenant`.
+pub(super) fn tenant(matches: &ArgMatches) -> Option<&str> {
+    value::<String>(matches, TENANT).map(String::as_str)
 }
 
 /// Adds the connection flags that are resolved before [`ClientArgs`] is built.
@@ -63,7 +74,16 @@ fn with_connection_flags(command: Command) -> Command {
             "Also read etcdctl's ETCDCTL_* connection variables\n\nFlags and KVTOOL_* variables \
              take precedence.",
         );
-    let flags = [password_file, etcdctl_env];
+    let tenant = Arg::new(TENANT)
+        .long(TENANT)
+        .value_name("NAME")
+        .value_parser(NonEmptyStringValueParser::new())
+        .help("Use this instance of a server that has tenants")
+        .long_help(
+            "Use this instance of a server that has tenants\n\nThe certificate must be in the \
+             server's --instances-operators. In an archive, this selects the archive of that instance.",
+        );
+    let flags = [password_file, etcdctl_env, tenant];
     command.args(flags.map(|arg| arg.help_heading("Connection").global(is_global)))
 }
 

@@ -120,6 +120,7 @@ fn execute(args: impl Iterator<Item = OsString>) -> ExitCode {
         Ok(Some(password)) => habits::with_password(command, password).get_matches_from(&args),
         Err(error) => return exit::report(Err(error.into())),
     };
+    crate::client::tenant::select(habits::tenant(&matches));
     let outcome = run(Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()));
     let is_unavailable = outcome.as_ref().is_err_and(exit::is_unavailable);
     let code = exit::report(outcome);
@@ -210,7 +211,7 @@ fn run(Cli { subcommand }: Cli) -> Result<()> {
 
 /// Runs a subcommand until it finishes or SIGINT, SIGTERM or SIGHUP arrives. Subcommands that need
 /// to clean up handle signals themselves.
-async fn interruptible(subcommand: impl Future<Output = Result<()>>) -> Result<()> {
+async fn interruptible<T>(subcommand: impl Future<Output = Result<T>>) -> Result<T> {
     tokio::select! {
         // Poll the subcommand first, because it may prompt for a password. Until then no handler is
         // installed, so a signal kills the process and the shell restores terminal echo.

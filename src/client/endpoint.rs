@@ -358,6 +358,10 @@ impl Endpoint {
         &self.url
     }
 
+    pub(super) fn is_encrypted(&self) -> bool {
+        self.encryption.is_some()
+    }
+
     /// Returns the origin used in requests.
     pub(crate) fn uri(&self) -> &Uri {
         &self.uri

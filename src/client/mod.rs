@@ -10,6 +10,7 @@
 // - `watch`: watches a key range from a given revision.
 // - `shard`: a shard keyspace accessed over gRPC.
 // - `sharded`: the client for the data plane of the sharded service.
+// - `tenant`: selects the instance of an operator's connections.
 // - `testing`: an in-process server with authentication enabled, for tests.
 
 pub mod endpoint;
@@ -22,11 +23,13 @@ pub(crate) mod metrics;
 pub mod scan;
 pub(crate) mod shard;
 pub mod sharded;
+pub(crate) mod tenant;
 #[cfg(test)]
 pub(crate) mod testing;
 mod tls_files;
 pub(crate) mod watch;
 
+use crate::api::origin::TENANT;
 use crate::error::Error;
 use crate::input::password;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
@@ -72,12 +75,18 @@ pub type Transport = InterceptedService<Channel, Token>;
 
 /// An auth token, or none if the client is unauthenticated.
 #[derive(Debug, Clone, Default)]
-pub struct Token(Option<MetadataValue<Ascii>>);
+pub struct Token {
+    token: Option<MetadataValue<Ascii>>,
+    /// The instance that an operator has selected.
+    tenant: Option<MetadataValue<Ascii>>,
+}
 
 impl Interceptor for Token {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        if let Some(token) = &self.0 {
-            request.metadata_mut().insert("token", token.clone());
+        for (name, value) in [("token", &self.token), (TENANT, &self.tenant)] {
+            if let Some(value) = value {
+                request.metadata_mut().insert(name, value.clone());
+            }
         }
         Ok(request)
     }
@@ -114,6 +123,8 @@ pub struct Client {
     pub(crate) clients: ClientsClient<Transport>,
     /// The status and promotion of a kvtool standby.
     pub(crate) standby: StandbyClient<Transport>,
+    /// The connection for further services.
+    pub(crate) transport: Transport,
     channel: Channel,
     endpoint: Endpoint,
     command_timeout: Duration,
@@ -174,6 +185,8 @@ pub struct Dialer {
     credentials: Option<(String, String)>,
     /// A file that is read again at each login, so that the password can change.
     pub(crate) password_file: Option<PathBuf>,
+    /// The instance that the connections select.
+    pub(crate) tenant: Option<String>,
     dial_timeout: Duration,
     command_timeout: Duration,
 }
@@ -190,9 +203,22 @@ impl Dialer {
             discovered: Mutex::default(),
             credentials: args.credentials()?,
             password_file: None,
+            tenant: tenant::selected(),
             dial_timeout: args.dial_timeout,
             command_timeout: args.command_timeout,
         })
+    }
+
+    /// Returns a dialer for the same endpoints that selects another instance, or none.
+    pub(crate) fn for_tenant(&self, tenant: Option<&str>) -> Self {
+        Self {
+            endpoints: self.endpoints.clone(),
+            discovered: Mutex::default(),
+            credentials: self.credentials.clone(),
+            password_file: self.password_file.clone(),
+            tenant: tenant.map(str::to_owned),
+            ..*self
+        }
     }
 
     /// Returns the endpoints in the order they are tried.
@@ -358,13 +384,11 @@ impl Dialer {
     /// Fails if the endpoint is unreachable or authentication fails.
     #[cfg_attr(doc, doc(hidden))]
     pub async fn token(&self, endpoint: &Endpoint) -> Result<Token> {
-        match self.credentials {
-            Some(_) => {
-                let channel = self.in_time(endpoint, endpoint.connect()).await?;
-                self.log_in(channel, endpoint).await
-            }
-            None => Ok(Token::default()),
+        if self.credentials.is_none() && self.tenant.is_none() {
+            return Ok(Token::default());
         }
+        let channel = self.in_time(endpoint, endpoint.connect()).await?;
+        self.log_in(channel, endpoint).await
     }
 
     /// Waits up to `--dial-timeout` for `opened` to connect to `endpoint`.
@@ -391,8 +415,15 @@ impl Dialer {
     }
 
     async fn log_in(&self, channel: Channel, endpoint: &Endpoint) -> Result<Token> {
+        let mut token = Token::default();
+        if let Some(name) = &self.tenant {
+            token.tenant = Some(tenant::header_value(name)?);
+            let transport = InterceptedService::new(channel.clone(), token.clone());
+            let checked = tenant::check_selection(transport, self.command_timeout).await;
+            checked.with_context(|| format!("cannot select {name:?} at {}", endpoint.url()))?;
+        }
         let Some((name, password)) = &self.credentials else {
-            return Ok(Token::default());
+            return Ok(token);
         };
         let newest = self
             .password_file
@@ -403,24 +434,27 @@ impl Dialer {
             password: newest.unwrap_or_else(|| password.clone()),
         });
         request.set_timeout(self.command_timeout);
-        let response = AuthClient::new(channel).authenticate(request).await;
+        let mut auth = AuthClient::with_interceptor(channel, token.clone());
+        let response = auth.authenticate(request).await;
         // As in etcdctl, --user is allowed even if authentication is disabled.
         if response.as_ref().is_err_and(is_auth_off) {
-            return Ok(Token::default());
+            return Ok(token);
         }
         let response =
             response.with_context(|| format!("cannot log in as {name} at {}", endpoint.url()))?;
-        let token = response.into_inner().token;
-        let token = token
-            .parse()
-            .context("the server sent an auth token that is not valid ASCII")?;
-        Ok(Token(Some(token)))
+        let issued = response.into_inner().token.parse();
+        token.token =
+            Some(issued.context("the server sent an auth token that is not valid ASCII")?);
+        Ok(token)
     }
 
     /// Returns a client on the same connection that has no rights while authentication is enabled.
     /// It sends an invalid token, because without one the certificate would name a user.
     pub(crate) fn anonymous(&self, client: &Client) -> Client {
-        let token = Token(Some(MetadataValue::from_static("anonymous")));
+        let token = Token {
+            token: Some(MetadataValue::from_static("anonymous")),
+            tenant: None,
+        };
         self.client(client.channel.clone(), token, &client.endpoint)
     }
 
@@ -428,6 +462,7 @@ impl Dialer {
         let channel = InterceptedService::new(plain.clone(), token);
         Client {
             channel: plain,
+            transport: channel.clone(),
             standby: StandbyClient::new(channel.clone()),
             kv: KvClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
             watch: WatchClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),

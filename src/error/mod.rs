@@ -289,6 +289,15 @@ pub enum Error {
     /// The instance is the server's own keyspace.
     #[error("the keyspace is in use by the server itself")]
     InstanceInUse,
+    /// An operator has suspended the tenant.
+    #[error("the keyspace is suspended")]
+    InstanceSuspended,
+    /// A request names another instance than that of its certificate or its connection.
+    #[error(
+        "cannot select that keyspace: only a certificate in the server's --instances-operators \
+         can, with the first request of a connection"
+    )]
+    InstanceNotSelectable,
     /// The limit on open instances is reached, and all of them are in use.
     #[error("too many keyspaces are in use on this server: try again later")]
     TooManyInstances,
@@ -493,6 +502,7 @@ impl Error {
             Self::LeaseNotFound | Self::MemberNotFound | Self::InstanceNotFound => Code::NotFound,
             Self::InstanceExists
             | Self::InstanceInUse
+            | Self::InstanceSuspended
             | Self::TooManyChanges
             | Self::OlderServer { .. }
             | Self::Standby
@@ -519,9 +529,10 @@ impl Error {
             | Self::RoleNotFound
             | Self::RoleNotGranted
             | Self::PermissionNotGranted => Code::FailedPrecondition,
-            Self::PermissionDenied | Self::NoInstance | Self::TenantDenied => {
-                Code::PermissionDenied
-            }
+            Self::PermissionDenied
+            | Self::NoInstance
+            | Self::InstanceNotSelectable
+            | Self::TenantDenied => Code::PermissionDenied,
             Self::InvalidAuthToken => Code::Unauthenticated,
             // etcd clients retry a snapshot forever if it fails with Unavailable.
             Self::NoSpace

@@ -1,6 +1,7 @@
 //! Progress indicators on stderr, shown only on a terminal.
 
 use super::bytes;
+use super::encoding::{NAME_CHARS_MAX, printable};
 use crate::client::Client;
 use crate::pb::etcdserverpb::StatusRequest;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -49,10 +50,21 @@ pub(crate) fn status() -> ProgressBar {
     bar("{spinner} {msg}")
 }
 
+tokio::task_local! {
+    static SUBJECT: String;
+}
+
+/// Runs `work`, whose notes and warnings then begin with the name of an instance.
+pub(crate) async fn about<T>(name: &str, work: impl Future<Output = T>) -> T {
+    let name = printable(name.as_bytes(), NAME_CHARS_MAX);
+    SUBJECT.scope(format!("{name}: "), work).await
+}
+
 /// Prints a line to stderr, whether or not it is a terminal.
 pub(crate) fn note(text: impl Display) {
+    let subject = SUBJECT.try_with(String::clone).unwrap_or_default();
     // The write fails if the terminal is gone, and there is nowhere to report that.
-    let _ = writeln!(std::io::stderr(), "kvtool: {text}");
+    let _ = writeln!(std::io::stderr(), "kvtool: {subject}{text}");
 }
 
 /// Prints a warning to stderr.

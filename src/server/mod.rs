@@ -151,6 +151,7 @@ async fn serve_until(
         resources: resources.shared.clone(),
         memory_plan: extras.memory,
         standby: extras.standby,
+        access: extras.access,
         host,
     };
     let outcome = serving.run(options, ports.served, ports.node, stop).await;

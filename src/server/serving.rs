@@ -12,7 +12,7 @@ use crate::api::metrics::Metrics;
 use crate::api::probes::Starting;
 use crate::api::raft::{PeerHashClient, PeerPort};
 use crate::api::server::{self, Ports, Surroundings};
-use crate::api::tenant::CertificateTenancy;
+use crate::api::tenant::{Access, CertificateTenancy};
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
 use crate::mvcc::{Instance, Options, Resources};
@@ -45,6 +45,7 @@ pub(super) struct Serving<'a> {
     pub resources: Resources,
     pub memory_plan: Option<MemoryPlan>,
     pub standby: Option<standby::Options>,
+    pub access: Access,
     pub host: Host<'a>,
 }
 
@@ -260,7 +261,8 @@ impl Serving<'_> {
             ..options
         };
         let (store, receiver) = (self.store.clone(), receiver.unwrap_or_default());
-        CertificateTenancy::new(rule, store, options, open_max, operators, receiver)
+        let access = self.access.clone();
+        CertificateTenancy::with_access(access, rule, store, options, open_max, operators, receiver)
     }
 
     /// Opens the keyspace. A Raft member retries until the cluster has a quorum.

@@ -5,6 +5,7 @@ use super::backup::{Archived, BackupArgs};
 #[cfg(feature = "backup")]
 use crate::backup::{Archive, Target};
 use crate::client::endpoint::ClientArgs;
+use crate::client::tenant;
 use crate::error::UsageError;
 use crate::input::{self, STDIN};
 use crate::server::settings::{Backend, FdbArgs};
@@ -117,6 +118,11 @@ impl SourceArgs {
                 "--endpoints conflicts with --snapshot, --data-dir and --store: give one source",
             ));
         }
+        if tenant::selected().is_some() && (is_store || self.snapshot.is_some()) {
+            return Err(UsageError::new(
+                "--tenant applies to a server or an archive: in a store, use --instance",
+            ));
+        }
         #[cfg(feature = "backup")]
         if let Some(url) = &self.backup.backup {
             return match self.endpoints_flag.0 {
@@ -203,7 +209,7 @@ impl fmt::Display for Location {
 /// Whether `--endpoints` is on the command line. A conflict declared with clap would also apply to
 /// the environment variable, which `dump --snapshot FILE | load` sets for the second command.
 #[derive(Debug)]
-struct EndpointsFlag(bool);
+pub(crate) struct EndpointsFlag(pub(crate) bool);
 
 impl FromArgMatches for EndpointsFlag {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {

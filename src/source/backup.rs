@@ -3,6 +3,7 @@
 use super::snapshot::Snapshot;
 use crate::backup::restore::restore;
 use crate::backup::{Archive, CredentialArgs, IdentityArgs, Target};
+use crate::client::tenant;
 use crate::input::TemporaryFile;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
@@ -52,7 +53,7 @@ impl Archived {
     pub(super) async fn open(&self) -> Result<Snapshot> {
         let Self { url, target, args } = self;
         let (archive, identities) = (
-            Archive::open(url, args.credentials)?,
+            Archive::open(url, args.credentials)?.of_tenant(tenant::selected().as_deref()),
             args.identities.load()?,
         );
         let file = TemporaryFile::new(Path::new(""))?.file;

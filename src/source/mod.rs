@@ -14,7 +14,7 @@ pub(crate) mod server;
 pub(crate) mod snapshot;
 pub(crate) mod store;
 
-pub(crate) use args::{Location, SourceArgs};
+pub(crate) use args::{EndpointsFlag, Location, SourceArgs};
 pub(crate) use records::{Head, Query, Records, Values};
 
 use crate::error::UsageError;

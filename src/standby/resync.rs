@@ -149,7 +149,7 @@ impl Follower<'_> {
             }
         };
         let replaced = async {
-            let name = self.instance.begin_new_copy().await?;
+            let name = self.instance.original().begin_copy().await?;
             tokio::select! {
                 biased;
                 () = is_full => bail!("the disk has no space for a second copy: free some"),
@@ -165,7 +165,7 @@ impl Follower<'_> {
         };
         let replaced = replaced.await;
         if replaced.is_err() {
-            self.instance.discard_new_copies().await?;
+            self.instance.original().discard_copies().await?;
         }
         replaced
     }
@@ -196,7 +196,7 @@ impl Follower<'_> {
     /// Frees the space of the copies that are no longer being made, and of a replaced keyspace.
     pub(super) async fn discard_new_copies(&self) {
         if let Ok(_only) = self.new_copy.try_lock()
-            && let Err(error) = self.instance.discard_new_copies().await
+            && let Err(error) = self.instance.original().discard_copies().await
         {
             tracing::debug!(%error, "could not delete an unused copy of the source");
         }

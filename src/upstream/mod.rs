@@ -3,6 +3,7 @@
 //! - `snapshot` downloads the base of a copy, and `changes` reads the revisions after it.
 //! - `feed` applies those to a `replica`, with the help of `kine`.
 //! - `unversioned` reads leases, users and roles.
+//! - `tenants` records the instances of a source, and names those that a command leaves out.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
 
 pub(crate) mod changes;
@@ -11,6 +12,7 @@ pub(crate) mod feed;
 mod kine;
 pub(crate) mod replica;
 pub(crate) mod snapshot;
+pub(crate) mod tenants;
 pub(crate) mod unversioned;
 pub(crate) mod verify;
 

@@ -35,11 +35,12 @@ use tonic::{Code, Status};
 static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
 /// The methods that a learner serves. Ranges must also be serializable, which `etcd/kv.rs` checks
 /// after decoding.
-const SERVED_BY_LEARNERS: [&str; 5] = [
+const SERVED_BY_LEARNERS: [&str; 6] = [
     "/etcdserverpb.KV/Range",
     "/etcdserverpb.Maintenance/Status",
     "/etcdserverpb.Maintenance/Snapshot",
     "/kvtool.admin.v1.Clients/ListClients",
+    "/kvtool.admin.v1.Selection/GetSelection",
     "/kvtool.admin.v1.Standby/GetStandby",
 ];
 
@@ -71,8 +72,13 @@ struct Shared {
     tenancy: Arc<dyn Tenancy>,
     calls: Arc<Calls>,
     maker: ServiceFactory,
-    /// The services built so far, keyed by the ID of each open of an instance.
-    tenants: RwLock<HashMap<u128, Arc<Tenant>>>,
+    /// The services built so far, by [`services_key`].
+    tenants: RwLock<HashMap<(u128, bool), Arc<Tenant>>>,
+}
+
+/// Each open of an instance has services for its own clients, and others for operators.
+fn services_key(instance: &Instance) -> (u128, bool) {
+    (instance.open_id(), instance.is_for_operators())
 }
 
 /// An instance and its services.
@@ -109,9 +115,9 @@ impl Middleware {
 
     /// Returns the services of `instance` and caches them for the next call.
     fn tenant(&mut self, instance: Instance) -> Arc<Tenant> {
-        let opening = instance.open_id();
+        let opening = services_key(&instance);
         match &self.last {
-            Some(last) if last.instance.open_id() == opening => last.clone(),
+            Some(last) if services_key(&last.instance) == opening => last.clone(),
             _ => self.last.insert(self.shared.tenant(instance)).clone(),
         }
     }
@@ -175,7 +181,7 @@ impl Middleware {
 impl Shared {
     /// Returns the services of `instance`, building them on first use.
     fn tenant(&self, instance: Instance) -> Arc<Tenant> {
-        let opening = instance.open_id();
+        let opening = services_key(&instance);
         if let Some(tenant) = self.tenants.read().get(&opening) {
             return tenant.clone();
         }
@@ -226,7 +232,7 @@ impl ConnectionService for Middleware {
         Request<RequestBody>,
     > {
         // Leave all other cases to the general path, which can wait and report errors.
-        if !self.is_bound(origin) {
+        if origin.select(request.headers()).is_err() || !self.is_bound(origin) {
             return Either::Right(request);
         }
         let last = self.last.as_ref();
@@ -293,6 +299,7 @@ impl Service<Request<Body>> for Middleware {
         // The transport attaches an origin to every request.
         let origin = request.extensions().get::<Arc<Origin>>();
         let known = origin.ok_or(Error::Stopped).and_then(|origin| {
+            origin.select(request.headers())?;
             let instance = self.shared.tenancy.instance(origin)?;
             Ok((instance, origin.clone()))
         });

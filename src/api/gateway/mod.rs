@@ -102,7 +102,9 @@ impl Service<Request<Body>> for Gateway {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        if is_grpc(request.headers()) || request.uri().path() == forward::PATH {
+        let origin = request.extensions().get::<Arc<Origin>>();
+        let is_refused = origin.is_some_and(|it| it.select(request.headers()).is_err());
+        if is_refused || is_grpc(request.headers()) || request.uri().path() == forward::PATH {
             return Either::Left(self.rest.call(request));
         }
         let (shared, rest) = (self.shared.clone(), self.rest.clone());

@@ -1,66 +1,31 @@
 //! One instance per client certificate, opened on the first call and closed when idle.
 
-use super::Tenancy;
+use super::{Access, Rule, Tenancy};
 use crate::api::forward::ForwardReceiver;
 use crate::api::origin::{HeldInstance, Origin};
-use crate::api::tls::CertificateNames;
 use crate::error::{Error, Result};
+use crate::mvcc::tenant::suspension::Suspension;
+use crate::mvcc::tenant::{catalog, replace};
 use crate::mvcc::{Instance, Options, TenantLimits};
-use crate::store::Store;
+use crate::store::{Consistency, Store};
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, join_all, ready};
+use futures_util::future::{BoxFuture, join_all, ready, try_join_all};
 use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{oneshot, watch};
-use tokio::time::Instant;
+use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, oneshot, watch};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep};
 
 /// How long an instance stays open without connections.
 const IDLE: Duration = Duration::from_secs(60);
 /// Minimum interval between warnings about failed opens, since clients retry continuously.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
-
-/// Selects the certificate field that names the instance. The certificate must have exactly one
-/// such value.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Rule {
-    /// The subject common name.
-    CommonName,
-    /// The DNS subject alternative name.
-    Dns,
-    /// The URI subject alternative name.
-    Uri,
-}
-
-impl FromStr for Rule {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        match text {
-            "client-cert" | "client-cert:cn" => Ok(Self::CommonName),
-            "client-cert:san-dns" => Ok(Self::Dns),
-            "client-cert:san-uri" => Ok(Self::Uri),
-            _ => Err("expected client-cert, optionally followed by :cn, :san-dns or :san-uri"),
-        }
-    }
-}
-
-impl Rule {
-    /// Returns the instance name, or `None` unless the certificate has exactly one non-empty value.
-    fn name(self, shown: &CertificateNames) -> Option<&str> {
-        let names = match self {
-            Self::CommonName => &shown.common_names,
-            Self::Dns => &shown.dns_names,
-            Self::Uri => &shown.uris,
-        };
-        match &names[..] {
-            [name] if !name.is_empty() => Some(name),
-            _ => None,
-        }
-    }
-}
+/// How often the server looks for tenants that have been suspended or resumed.
+const SUSPENSION_INTERVAL: Duration = Duration::from_secs(1);
+/// The number of instances that open in parallel. New ones conflict in the store's directory.
+const OPENS_AT_ONCE: usize = 16;
 
 /// A tenancy that selects the instance by client certificate.
 #[derive(Clone)]
@@ -68,16 +33,19 @@ pub struct CertificateTenancy(Arc<Shared>);
 
 struct Shared {
     rule: Rule,
+    access: Access,
     store: Store,
     options: Options,
-    open_max: usize,
     operators: Instance,
     receiver: ForwardReceiver,
     /// The open instances. The lock is never held across an await, so lookups do not wait.
     open: Mutex<OpenByName>,
-    /// Serializes opens and closes, because two opens of one instance would not see each other's
-    /// writes.
-    changing: Arc<tokio::sync::Mutex<()>>,
+    /// The permits to be open, and to be opening.
+    slots: Arc<Semaphore>,
+    opening: Semaphore,
+    /// Serializes the opens and closes of each instance, because two opens of one instance would not
+    /// see each other's writes.
+    changing: Mutex<HashMap<String, Arc<tokio::sync::Mutex<()>>>>,
     closed: watch::Sender<()>,
     /// When a failed open was last logged.
     warned: Mutex<Option<Instant>>,
@@ -87,6 +55,8 @@ struct Shared {
 
 /// The open instances by name.
 type OpenByName = HashMap<String, Open>;
+/// Holds an instance's lock in [`Shared::changing`].
+type Changing = OwnedMutexGuard<()>;
 
 /// An open instance.
 struct Open {
@@ -94,6 +64,9 @@ struct Open {
     /// Each connection holds one reference.
     held: Arc<()>,
     used: Instant,
+    /// Whether only operators may use it.
+    is_suspended: bool,
+    slot: OwnedSemaphorePermit,
 }
 
 impl Open {
@@ -114,8 +87,22 @@ impl CertificateTenancy {
         operators: Instance,
         receiver: ForwardReceiver,
     ) -> Self {
+        let access = Access::default();
+        Self::with_access(access, rule, store, options, open_max, operators, receiver)
+    }
+
+    pub(crate) fn with_access(
+        access: Access,
+        rule: Rule,
+        store: Store,
+        options: Options,
+        open_max: usize,
+        operators: Instance,
+        receiver: ForwardReceiver,
+    ) -> Self {
         Self(Arc::new(Shared {
             rule,
+            access,
             store,
             options: Options {
                 audit: None,
@@ -125,45 +112,93 @@ impl CertificateTenancy {
                 snapshots: Options::default().snapshots,
                 ..options
             },
-            open_max,
             operators,
             receiver,
             open: Mutex::default(),
-            changing: Arc::default(),
+            slots: Arc::new(Semaphore::new(open_max.min(Semaphore::MAX_PERMITS))),
+            opening: Semaphore::new(OPENS_AT_ONCE),
+            changing: Mutex::default(),
             closed: watch::Sender::default(),
             warned: Mutex::default(),
             closing: watch::Sender::default(),
         }))
     }
 
-    /// Closes idle instances until `stop` completes, then closes all instances.
+    /// Closes idle and suspended instances until `stop` completes, then closes all instances.
     pub async fn close_idle(self, stop: oneshot::Receiver<()>) {
-        tokio::pin!(stop);
-        while tokio::time::timeout(IDLE, &mut stop).await.is_err() {
-            let _changing = tokio::select! {
-                changing = self.0.changing.lock() => changing,
-                _ = &mut stop => break,
-            };
-            let unused = self.0.take_unused();
-            for name in unused.keys() {
-                tracing::debug!(name, "closing idle instance");
+        let closing_idle = async {
+            loop {
+                sleep(IDLE).await;
+                for (entry, changing) in self.0.take_unused() {
+                    tracing::debug!(name = entry.instance.name(), "closing idle instance");
+                    self.spawn_close(entry, changing);
+                }
             }
-            self.close_all(unused).await;
+        };
+        let following = async {
+            loop {
+                sleep(SUSPENSION_INTERVAL).await;
+                (self.0.changing.lock()).retain(|_, lock| Arc::strong_count(lock) > 1);
+                if let Err(error) = self.apply_suspensions().await {
+                    tracing::debug!(%error, "could not look for suspended instances");
+                }
+            }
+        };
+        tokio::select! {
+            _ = stop => {}
+            () = closing_idle => {}
+            () = following => {}
         }
         self.close().await;
     }
 
-    async fn close(&self) {
-        self.0.closing.send_replace(true);
-        let _changing = self.0.changing.lock().await;
-        let open = std::mem::take(&mut *self.0.open.lock());
-        self.close_all(open).await;
+    /// Closes the instances that have been suspended, and admits the tenants of resumed ones.
+    async fn apply_suspensions(&self) -> Result<()> {
+        let instances = self.open_instances().await;
+        if instances.is_empty() {
+            return Ok(());
+        }
+        let view = self.0.store.view(Consistency::Linearizable).await?;
+        let found = instances
+            .iter()
+            .map(|it| Suspension::load(&view, it.layout()));
+        for (instance, suspension) in instances.iter().zip(try_join_all(found).await?) {
+            let (name, mut open) = (instance.name(), self.0.open.lock());
+            let entry = open.get_mut(name);
+            let Some(entry) = entry.filter(|it| it.instance.open_id() == instance.open_id()) else {
+                continue;
+            };
+            if suspension.is_none() {
+                entry.is_suspended = false;
+            } else if !entry.is_suspended
+                && let Some((entry, changing)) = self.0.try_remove(&mut open, name)
+            {
+                tracing::info!(name, "closing suspended instance");
+                self.spawn_close(entry, changing);
+            }
+        }
+        Ok(())
     }
 
-    /// Closes instances concurrently, since each close waits for a while if the store is
-    /// unreachable.
-    async fn close_all(&self, some: OpenByName) {
-        join_all(some.values().map(|entry| self.close_one(&entry.instance))).await;
+    async fn close(&self) {
+        self.0.closing.send_replace(true);
+        let locks = Vec::from_iter(self.0.changing.lock().values().cloned());
+        for lock in locks {
+            drop(lock.lock().await);
+        }
+        let open = std::mem::take(&mut *self.0.open.lock());
+        // Each close waits for a while if the store is unreachable.
+        join_all(open.values().map(|entry| self.close_one(&entry.instance))).await;
+    }
+
+    /// Closes an instance in a separate task, because a half-closed one would keep running.
+    fn spawn_close(&self, entry: Open, changing: Changing) -> JoinHandle<()> {
+        let tenants = self.clone();
+        tokio::spawn(async move {
+            drop(entry.slot);
+            tenants.close_one(&entry.instance).await;
+            drop(changing);
+        })
     }
 
     async fn close_one(&self, instance: &Instance) {
@@ -191,103 +226,146 @@ impl CertificateTenancy {
         };
         let name = instance.name();
         tracing::warn!(name, %reason, "closing failed instance");
-        let _changing = self.0.changing.lock().await;
+        let _changing = self.0.lock_of(name).lock_owned().await;
         self.close_over(name).await;
     }
 
     /// Returns the named instance, opening it if necessary.
-    async fn open(&self, name: &str) -> Result<HeldInstance> {
-        if let Some(taken) = self.0.take(name) {
-            return Ok(taken);
+    async fn open(&self, name: &str, is_operator: bool) -> Result<HeldInstance> {
+        if let Some(taken) = self.0.take(name, is_operator) {
+            return taken;
         }
-        let changing = self.0.changing.clone().lock_owned().await;
-        if *self.0.closing.borrow() {
-            return Err(Error::Stopped);
-        }
+        let changing = self.0.lock_of(name).lock_owned().await;
         let (tenants, name) = (self.clone(), name.to_owned());
         // Run in a separate task because the client may cancel. A half-closed instance would keep
         // running, and an interrupted open would restart on every retry.
         let opening = tokio::spawn(async move {
-            let opened = tenants.open_locked(&name).await;
+            let opened = tenants.open_locked(&name, is_operator).await;
             drop(changing);
-            opened
+            opened.inspect_err(|error| tenants.0.warn(&name, error))
         });
         opening.await.unwrap_or(Err(Error::Stopped))
     }
 
-    /// Opens the named instance. The caller must hold the `changing` lock.
-    async fn open_locked(&self, name: &str) -> Result<HeldInstance> {
-        if let Some(taken) = self.0.take(name) {
-            return Ok(taken);
+    /// Opens the named instance. The caller must hold its lock.
+    async fn open_locked(&self, name: &str, is_operator: bool) -> Result<HeldInstance> {
+        if let Some(taken) = self.0.take(name, is_operator) {
+            return taken;
         }
         self.close_over(name).await;
-        if let Some(unused) = self.0.evict_if_full()? {
-            self.close_one(&unused.instance).await;
-        }
         let (store, options) = (self.0.store.clone(), self.0.options.clone());
-        let resources = self.0.operators.resources().clone();
-        let mut closing = self.0.closing.subscribe();
-        let instance = tokio::select! {
-            biased;
-            _ = closing.wait_for(|closing| *closing) => return Err(Error::Stopped),
-            opened = Instance::open_with(store, name, options, resources) => {
-                opened.inspect_err(|error| self.0.warn(name, error))?
-            }
+        // An operator's typing error must not create an instance.
+        let may_create = self.0.access.creates && !is_operator;
+        let checking = async {
+            let turn = self.0.opening.acquire().await;
+            let layout = match catalog::layout(&store, name).await {
+                Err(Error::InstanceNotFound) if may_create => return Ok((turn, false)),
+                layout => layout?,
+            };
+            let view = store.view(Consistency::Linearizable).await?;
+            Ok((turn, Suspension::load(&view, &layout).await?.is_some()))
         };
+        let (_turn, is_suspended) = self.0.unless_closing(checking).await?;
+        if is_suspended && !is_operator {
+            return Err(Error::InstanceSuspended);
+        }
+        let slot = self.free_slot().await?;
+        let resources = self.0.operators.resources().clone();
+        let opening = Instance::open_if(store, name, options, resources, may_create);
+        let instance = self.0.unless_closing(opening).await?;
         self.0.receiver.begin(&instance);
         tokio::spawn(self.clone().close_when_over(instance.clone()));
         let entry = Open {
             instance,
             held: Arc::default(),
             used: Instant::now(),
+            is_suspended,
+            slot,
         };
         let taken = (entry.instance.clone(), entry.held.clone());
         self.0.open.lock().insert(name.to_owned(), entry);
         Ok(taken)
     }
+
+    /// Returns a permit to open an instance. At the limit, it closes the least recently used idle one.
+    async fn free_slot(&self) -> Result<OwnedSemaphorePermit> {
+        if let Ok(slot) = self.0.slots.clone().try_acquire_owned() {
+            return Ok(slot);
+        }
+        let (entry, _changing) = self.0.take_oldest().ok_or(Error::TooManyInstances)?;
+        self.close_one(&entry.instance).await;
+        Ok(entry.slot)
+    }
 }
 
 impl Shared {
+    fn lock_of(&self, name: &str) -> Arc<tokio::sync::Mutex<()>> {
+        let mut locks = self.changing.lock();
+        locks.entry(name.to_owned()).or_default().clone()
+    }
+
+    async fn unless_closing<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let mut closing = self.closing.subscribe();
+        tokio::select! {
+            biased;
+            _ = closing.wait_for(|closing| *closing) => Err(Error::Stopped),
+            done = work => done,
+        }
+    }
+
+    /// Returns the name in a connection's certificate, and whether it is an operator's.
+    fn identify<'a>(&self, origin: &'a Origin) -> Option<(&'a str, bool)> {
+        let name = self.rule.name(origin.shown.as_deref()?)?;
+        Some((name, self.access.operators.iter().any(|it| it == name)))
+    }
+
     /// Returns the named instance if it is open and has not failed.
-    fn take(&self, name: &str) -> Option<HeldInstance> {
+    fn take(&self, name: &str, is_operator: bool) -> Option<Result<HeldInstance>> {
         let mut open = self.open.lock();
         let entry = open.get_mut(name);
         let entry = entry.filter(|entry| !entry.instance.is_over())?;
+        if entry.is_suspended && !is_operator {
+            return Some(Err(Error::InstanceSuspended));
+        }
         entry.used = Instant::now();
-        Some((entry.instance.clone(), entry.held.clone()))
+        Some(Ok((entry.instance.clone(), entry.held.clone())))
+    }
+
+    /// Removes an instance from `open`, unless another task is opening or closing it.
+    fn try_remove(&self, open: &mut OpenByName, name: &str) -> Option<(Open, Changing)> {
+        let changing = self.lock_of(name).try_lock_owned().ok()?;
+        Some((open.remove(name)?, changing))
     }
 
     /// Removes and returns the instances that have been idle for [`IDLE`].
-    fn take_unused(&self) -> OpenByName {
-        let mut open = self.open.lock();
-        // An instance with connections counts as used now.
-        for entry in open.values_mut().filter(|entry| !entry.is_idle()) {
-            entry.used = Instant::now();
+    fn take_unused(&self) -> Vec<(Open, Changing)> {
+        let (mut open, mut names) = (self.open.lock(), Vec::new());
+        for (name, entry) in open.iter_mut() {
+            if !entry.is_idle() {
+                entry.used = Instant::now();
+            }
+            // The leases of an instance expire only while it is open.
+            if entry.used.elapsed() >= IDLE && !entry.instance.has_just_written() {
+                names.push(name.clone());
+            }
         }
-        // The leases of an instance expire only while it is open.
-        let is_over = |_: &String, entry: &mut Open| {
-            entry.used.elapsed() >= IDLE && !entry.instance.has_just_written()
-        };
-        open.extract_if(is_over).collect()
+        Vec::from_iter(names.iter().filter_map(|it| self.try_remove(&mut open, it)))
     }
 
-    /// Removes and returns the least recently used idle instance if the limit is reached.
-    fn evict_if_full(&self) -> Result<Option<Open>> {
+    /// Removes and returns the least recently used idle instance.
+    fn take_oldest(&self) -> Option<(Open, Changing)> {
         let mut open = self.open.lock();
-        if open.len() < self.open_max {
-            return Ok(None);
-        }
         let idle = open.iter().filter(|(_, entry)| entry.is_idle());
-        let oldest = idle.min_by_key(|(_, entry)| entry.used);
-        let name = oldest.map(|(name, _)| name.clone());
-        let unused = name.and_then(|name| open.remove(&name));
-        unused.map(Some).ok_or(Error::TooManyInstances)
+        let mut idle = Vec::from_iter(idle.map(|(name, entry)| (entry.used, name.clone())));
+        idle.sort_unstable();
+        idle.iter()
+            .find_map(|(_, it)| self.try_remove(&mut open, it))
     }
 
     /// Logs why an instance cannot be opened, since clients do not always receive the reason.
     fn warn(&self, name: &str, error: &Error) {
         let mut warned = self.warned.lock();
-        if warned.is_none_or(|warned| warned.elapsed() >= WARNING_INTERVAL) {
+        if *error != Error::Stopped && warned.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
             *warned = Some(Instant::now());
             tracing::warn!(name, %error, "failed to open instance");
         }
@@ -300,24 +378,34 @@ impl Tenancy for CertificateTenancy {
     }
 
     fn tenant<'a>(&self, origin: &'a Origin) -> Option<&'a str> {
-        let shown = origin.shown.as_deref();
-        let name = shown.and_then(|shown| self.0.rule.name(shown));
         // Clients whose certificates name no instance are always rejected, and together count as
-        // one tenant.
-        Some(name.unwrap_or_default())
+        // one tenant. An operator's backup needs a connection for each instance.
+        let (name, is_operator) = self.0.identify(origin).unwrap_or_default();
+        (!is_operator).then_some(name)
     }
 
     fn enter<'a>(&'a self, origin: &'a Origin) -> BoxFuture<'a, Result<Instance>> {
         async move {
-            let name = self.tenant(origin).filter(|name| !name.is_empty());
-            let name = name.ok_or(Error::NoInstance)?;
+            let (name, is_operator) = self.0.identify(origin).ok_or(Error::NoInstance)?;
+            let own = &self.0.operators;
+            let name = match origin.selected() {
+                selected if is_operator => selected.unwrap_or(own.name()),
+                Some(selected) if selected != name => return Err(Error::InstanceNotSelectable),
+                _ => name,
+            };
             // The operators' instance is already open, and two opens on one store would not see
             // each other's writes.
-            if name == self.0.operators.name() {
-                return Err(Error::InstanceInUse);
-            }
-            let (instance, held) = self.open(name).await?;
-            Ok(origin.seat.take(instance, held))
+            let (instance, held) = match name == own.name() {
+                true if is_operator => (own.clone(), Arc::default()),
+                false if replace::original_of(name).is_none() => {
+                    self.open(name, is_operator).await?
+                }
+                _ => return Err(Error::InstanceInUse),
+            };
+            Ok(match is_operator {
+                true => origin.seat.take(instance.for_operators(), held),
+                false => origin.seat.take(instance, held),
+            })
         }
         .boxed()
     }
@@ -343,20 +431,13 @@ impl Tenancy for CertificateTenancy {
 
     fn release<'a>(&'a self, name: &'a str) -> BoxFuture<'a, ()> {
         async move {
-            let changing = self.0.changing.clone().lock_owned().await;
+            let changing = self.0.lock_of(name).lock_owned().await;
             let Some(entry) = self.0.open.lock().remove(name) else {
                 return;
             };
-            let tenants = self.clone();
-            // A separate task finishes the close even if the caller cancels, and the lock prevents
-            // a reopen until then.
-            let closing = tokio::spawn(async move {
-                entry.instance.end_watches();
-                tenants.close_one(&entry.instance).await;
-                drop(changing);
-            });
+            entry.instance.end_watches();
             // An error is a panic, which has already been logged.
-            let _ = closing.await;
+            let _ = self.spawn_close(entry, changing).await;
         }
         .boxed()
     }

@@ -1,9 +1,12 @@
 //! Selects the instance of each connection.
 
+mod access;
 mod by_certificate;
 mod connection_limit;
 
-pub use by_certificate::{CertificateTenancy, Rule};
+pub(crate) use access::Access;
+pub use access::Rule;
+pub use by_certificate::CertificateTenancy;
 pub(crate) use connection_limit::ConnectionLimiter;
 
 use super::origin::Origin;
@@ -32,7 +35,10 @@ pub trait Tenancy: Send + Sync + 'static {
     /// Returns whether the connection is still bound to `instance`.
     fn stays(&self, origin: &Origin, instance: &Instance) -> bool {
         let found = self.instance(origin).ok().flatten();
-        found.is_some_and(|found| found.open_id() == instance.open_id())
+        found.is_some_and(|found| {
+            found.open_id() == instance.open_id()
+                && found.is_for_operators() == instance.is_for_operators()
+        })
     }
 
     /// Opens and returns the instance of a connection that is not bound yet.
@@ -75,7 +81,10 @@ impl Tenancy for Instance {
         instance.open_id() == self.open_id()
     }
 
-    fn instance(&self, _: &Origin) -> Result<Option<Instance>> {
-        Ok(Some(self.clone()))
+    fn instance(&self, origin: &Origin) -> Result<Option<Instance>> {
+        match origin.selected() {
+            Some(name) if name != self.name() => Err(Error::InstanceNotSelectable),
+            _ => Ok(Some(self.clone())),
+        }
     }
 }

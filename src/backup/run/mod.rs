@@ -6,6 +6,7 @@
 //! - `snapshots`: stores bases.
 //! - `other`: waits for another backup of the same archive.
 //! - `pending`: what waits for the next segment.
+//! - `tenants`: runs a backup for each instance of the source.
 //! - `status`: the metrics and the reports of errors.
 
 mod changes;
@@ -15,6 +16,7 @@ mod reader;
 mod recorder;
 mod snapshots;
 mod status;
+mod tenants;
 mod unversioned;
 mod upkeep;
 mod writer;
@@ -34,6 +36,7 @@ use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
 use crate::retry::Backoff;
 use crate::upstream::Upstream;
+use crate::upstream::tenants::warn_of_others;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use object_store::PutPayload;
@@ -68,9 +71,6 @@ impl Backup {
     /// Runs until it is stopped. Once it has reached both the source and the store, it retries
     /// after every error except wrong usage and expired credentials in its variables.
     pub(crate) async fn run(&self) -> Result<()> {
-        if self.recipients.id.is_none() {
-            progress::warn("the backup is not encrypted: --recipient turns encryption on");
-        }
         let mut backoff = Backoff::endless();
         let mut is_overtaken = false;
         loop {
@@ -103,6 +103,9 @@ impl Backup {
         self.archive.check_writable().await?;
         let mut source = Upstream::connect(&self.dialer).await?;
         check_root_role(&mut source).await?;
+        if !self.status.has_started() {
+            warn_of_others(&self.dialer, &source.client, true).await?;
+        }
         if !self.status.has_started() && source.range == KeyRange::prefix(b"/") {
             progress::warn(ONLY_SLASH_KEYS);
         }
@@ -115,8 +118,9 @@ impl Backup {
         let catalog = Catalog::read(&self.archive).await?;
         self.refuse_clear_text().await?;
         let period = catalog.periods.last();
-        if let Some(period) = period {
-            self.refuse_other_cluster(&period.end, &source)?;
+        // On FoundationDB, each restore of a tenant gives it another cluster ID.
+        if let Some(period) = period.filter(|_| !self.status.is_part()) {
+            self.refuse_other_cluster(period.end.timeline.cluster, source.cluster)?;
         }
         let mut last = period.map(|it| it.end.clone()).unwrap_or_default();
         last.number = catalog.last_segment;
@@ -149,10 +153,9 @@ impl Backup {
         Ok(())
     }
 
-    /// Fails if this backup starts with another cluster than that of the segment `last`. It would
-    /// replace the latest state of that cluster, and later prune all of its states.
-    fn refuse_other_cluster(&self, last: &Header, source: &Upstream<'_>) -> Result<()> {
-        let (old, new) = (last.timeline.cluster, source.cluster);
+    /// Fails if this backup starts with another cluster than the archive's. It would replace the
+    /// latest state of that cluster, and later prune all of its states.
+    fn refuse_other_cluster(&self, old: u64, new: u64) -> Result<()> {
         if old != new && self.new_cluster != Some(new) && !self.status.has_started() {
             bail!(UsageError::new(format!(
                 "the archive belongs to the cluster {old:x}, but the source is the cluster {new:x}: \

@@ -7,13 +7,15 @@ use crate::client::errors::error_message;
 use crate::output::progress;
 use parking_lot::Mutex;
 use serde::Serialize;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The shortest time between two warnings.
 const WARNING_INTERVAL: Duration = Duration::from_secs(5);
 
+/// The state of a backup, and that of all tenants if the backup is for one of them.
 #[derive(Debug, Default)]
-pub(crate) struct Status(Mutex<State>);
+pub(crate) struct Status(Mutex<State>, Option<Arc<Status>>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -37,6 +39,36 @@ pub(crate) struct Newest {
 }
 
 impl Status {
+    pub(super) fn part_of(whole: &Arc<Self>) -> Self {
+        Self(Mutex::default(), Some(whole.clone()))
+    }
+
+    pub(super) fn is_part(&self) -> bool {
+        self.1.is_some()
+    }
+
+    /// Takes the worst values of the `parts`. An idle tenant needs no new base.
+    pub(super) fn summarize<'a>(&self, parts: impl Iterator<Item = &'a Self>) {
+        let (mut time, mut base_time, mut problems) = (Time::now(), Time::now(), None);
+        for part in parts {
+            let part = part.0.lock();
+            time = time.min(part.newest.time);
+            if part.is_active {
+                base_time = base_time.min(part.base_time);
+            }
+            problems = part
+                .problems
+                .map(|it| it + problems.unwrap_or(0))
+                .or(problems);
+        }
+        let mut state = self.0.lock();
+        (state.newest.time, state.base_time, state.problems) = (time, base_time, problems);
+    }
+
+    pub(super) fn is_active(&self) -> bool {
+        self.0.lock().is_active
+    }
+
     pub(crate) fn newest(&self) -> Newest {
         self.0.lock().newest
     }
@@ -79,7 +111,7 @@ impl Status {
             state.damaged_at = Some(Instant::now());
             state.problems = state.problems.max(Some(1));
         }
-        let mut state = self.0.lock();
+        let mut state = self.1.as_deref().unwrap_or(self).0.lock();
         state.errors += 1;
         if state
             .warned_at

@@ -1,5 +1,6 @@
 //! One module per subcommand.
 
+mod all_tenants;
 #[cfg(feature = "backup")]
 pub(crate) mod backup;
 pub(crate) mod check;
@@ -25,4 +26,5 @@ pub(crate) mod shard;
 pub(crate) mod snapshot;
 mod standby_members;
 pub(crate) mod status;
+mod tenant_load;
 pub(crate) mod top;

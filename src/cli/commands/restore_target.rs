@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The flags that select the target.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub struct TargetArgs {
     /// Storage backend of the target [default: raft]
     #[arg(long, value_parser = ["raft", "local", "fdb"])]
@@ -98,7 +98,7 @@ impl Target {
     pub async fn restore(&self, database: Arc<Database>, bump: Bump) -> Result<Restored> {
         let bar = progress::sized("restoring");
         let show = |done, total| progress::advance(&bar, done, total);
-        Ok(restore_with_progress(&self.store, &self.instance, database, bump, show).await?)
+        Ok(restore_with_progress(&self.store, &self.instance, database, bump, 0, show).await?)
     }
 
     /// Fails if the disk is nearly full, because a server on the same disk would stop.

@@ -1,5 +1,6 @@
 //! `kvtool snapshot`: saves, inspects and restores snapshots in etcd's file format.
 
+use super::all_tenants::{self, AllTenantsArgs};
 use super::restore_target::{Target, TargetArgs};
 use crate::bolt::{BoltError, Database, open_snapshot};
 use crate::cli::{interrupted, interruptible};
@@ -16,14 +17,16 @@ use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
 use crate::store::raft::bootstrap_with_state;
 use crate::upstream::snapshot::{corrupt, database, download, verify_hash};
+use crate::upstream::tenants::{MANIFEST, path_of, warn_of_others};
 use anyhow::{Context, Result, anyhow, bail};
 use aws_lc_rs::digest;
 use clap::{Args, Subcommand};
 use prost::Message;
 use serde::Serialize;
 use std::collections::HashSet;
-use std::fs::File;
-use std::io::{ErrorKind, Read, Seek};
+use std::fs::{DirBuilder, File};
+use std::io::{ErrorKind, Read, Seek, Write};
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -63,12 +66,18 @@ enum Action {
 Examples:
   kvtool snapshot save backup.db
   kvtool snapshot save backup.db --endpoints http://10.0.0.5:2379
+  kvtool snapshot save backups/monday --all-tenants
 
 JSON and YAML fields:
-  file, total_size (bytes)")]
+  file, total_size (bytes)
+  With --all-tenants: tenants (each with name, error and the fields above)")]
 struct SaveArgs {
     /// Output file, created only when the snapshot is complete
+    ///
+    /// With --all-tenants, this is a directory. It gets a snapshot of each instance, and their limits.
     file: PathBuf,
+    #[command(flatten)]
+    all: AllTenantsArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -165,19 +174,60 @@ pub(super) fn create_output(output: &Path) -> Result<(NamedTempFile, PathBuf)> {
     Ok((file, path))
 }
 
+#[derive(Debug, Serialize)]
+struct Saved {
+    file: String,
+    total_size: u64,
+}
+
 async fn save(args: &SaveArgs) -> Result<()> {
-    let shown = args.file.display();
+    let draw = |saved: &Saved| format!("saved {}", saved.file);
+    if !args.all.is_set()? {
+        return args
+            .output
+            .print(&save_to(&args.file, &args.client).await?, draw);
+    }
+    let manifest = all_tenants::list(&args.client).await?;
+    let (directory, shown) = (&args.file, args.file.display());
+    // Snapshots of two runs must not get mixed.
+    if directory.exists() && !directory.read_dir().is_ok_and(|mut it| it.next().is_none()) {
+        bail!(UsageError::new(format!(
+            "{shown} is not a new or empty directory: choose another one"
+        )));
+    }
+    let written = || {
+        let mut builder = DirBuilder::new();
+        builder
+            .recursive(true)
+            .mode(0o700)
+            .create(directory.join(path_of("")))?;
+        let mut file = File::create(directory.join(MANIFEST))?;
+        file.write_all(manifest.encode()?.as_bytes())?;
+        anyhow::Ok(file.sync_all()?)
+    };
+    written().with_context(|| format!("cannot write {shown}"))?;
+    let save_one = async |name: &str| {
+        let file = directory.join(path_of(name) + ".db");
+        Ok((save_to(&file, &args.client).await?, Ok(())))
+    };
+    all_tenants::each(&manifest, &args.output, draw, save_one).await
+}
+
+async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
+    let shown = output.display();
     // Ctrl-C at the password prompt kills the process, so no file may exist yet.
-    let dialer = Dialer::new(&args.client)?;
-    let (file, path) = create_output(&args.file)?;
+    let dialer = Dialer::new(client)?;
+    let (file, path) = create_output(output)?;
     let client = dialer.connect().await?;
+    warn_of_others(&dialer, &client, true).await?;
     let saved = download(&client, file.reopen()?, crate::store::disk::check_fit).await;
     saved.with_context(|| format!("{shown} was not saved"))?;
     file.persist(&path)
         .with_context(|| format!("cannot write {shown}"))?;
-    let size = path.metadata()?.len();
-    let saved = serde_json::json!({"file": shown.to_string(), "total_size": size});
-    args.output.print(&saved, |_| format!("saved {shown}"))
+    Ok(Saved {
+        file: shown.to_string(),
+        total_size: path.metadata()?.len(),
+    })
 }
 
 #[derive(Debug, Serialize)]
@@ -357,7 +407,7 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
 
 /// Opens a snapshot and verifies its hash, which may be missing if `optional` is set. Returns the
 /// database, its size and the open file, because the path may be replaced later.
-fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
+pub(super) fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
     let shown = input::name(path);
     let file = open_snapshot(path).map_err(|error| {
         let message = format!("cannot read {shown}: {error}");

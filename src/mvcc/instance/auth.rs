@@ -34,6 +34,7 @@ impl Instance {
             inner: self.inner.clone(),
             caller: self.caller(credentials).await?,
             is_counted: false,
+            is_for_operators: false,
             remote: None,
         })
     }
@@ -64,7 +65,22 @@ impl Instance {
     /// Returns a handle to this instance for an anonymous caller, who has access only while
     /// authentication is disabled.
     pub fn anonymous(&self) -> Self {
-        self.acting_as(Caller::Nobody)
+        self.acting_as(match self.is_for_operators {
+            true => Caller::Server,
+            false => Caller::Nobody,
+        })
+    }
+
+    /// Returns a handle whose callers are exempt from the instance's roles and rate limits.
+    pub(crate) fn for_operators(&self) -> Self {
+        Self {
+            is_for_operators: true,
+            ..self.acting_as(Caller::Server)
+        }
+    }
+
+    pub(crate) fn is_for_operators(&self) -> bool {
+        self.is_for_operators
     }
 
     /// Returns a handle to this instance for a caller that has already been authenticated.
@@ -73,6 +89,7 @@ impl Instance {
             inner: self.inner.clone(),
             caller,
             is_counted: false,
+            is_for_operators: false,
             remote: None,
         }
     }
@@ -95,6 +112,7 @@ impl Instance {
 
     async fn caller(&self, credentials: &Credentials) -> Result<Caller> {
         match self.state().auth.enabled {
+            _ if self.is_for_operators => Ok(Caller::Server),
             // Box the slow path, or its state would enlarge the future of every call.
             true => Box::pin(self.identify_caller(credentials)).await,
             false => Ok(Caller::Nobody),

@@ -71,6 +71,8 @@ pub struct Instance {
     caller: Caller,
     /// Whether this handle's operations belong to a request that has already passed the rate limit.
     is_counted: bool,
+    /// Whether the callers are operators, who have the server's permissions.
+    is_for_operators: bool,
     /// The connection that the audit log names for this handle's requests.
     remote: Option<Arc<audit::Remote>>,
 }
@@ -267,6 +269,10 @@ impl Instance {
     /// Returns the store that holds the instance.
     pub fn store(&self) -> &Store {
         &self.inner.store
+    }
+
+    pub(crate) fn layout(&self) -> &Layout {
+        &self.inner.layout
     }
 
     pub(crate) fn options(&self) -> &Options {

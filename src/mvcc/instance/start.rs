@@ -21,6 +21,7 @@ use crate::mvcc::publish::tailer::Tailer;
 use crate::mvcc::read::count_loader::CountLoader;
 use crate::mvcc::read::read_index::ReadIndex;
 use crate::mvcc::stats::Stats;
+use crate::mvcc::tenant::catalog;
 use crate::mvcc::tenant::limits::{self, Overrides, TenantLimits};
 use crate::mvcc::tenant::quota::Quota;
 use crate::mvcc::tenant::rate_limit::{KeptValues, Rates};
@@ -79,7 +80,18 @@ impl Instance {
         options: Options,
         resources: Resources,
     ) -> Result<Self> {
-        let instance = Self::start(store, name, options, resources).await?;
+        Self::open_if(store, name, options, resources, true).await
+    }
+
+    /// Like [`open_with`](Self::open_with), but fails for a missing instance unless `may_create`.
+    pub(crate) async fn open_if(
+        store: Store,
+        name: &str,
+        options: Options,
+        resources: Resources,
+        may_create: bool,
+    ) -> Result<Self> {
+        let instance = Self::start(store, name, options, resources, may_create).await?;
         let inner = &instance.inner;
         let job = inner.registration.job.clone();
         inner.spawn(expire_forever(
@@ -96,7 +108,7 @@ impl Instance {
         name: &str,
         options: Options,
     ) -> Result<Self> {
-        Self::start(store, name, options, Resources::default()).await
+        Self::start(store, name, options, Resources::default(), true).await
     }
 
     async fn start(
@@ -104,8 +116,9 @@ impl Instance {
         name: &str,
         options: Options,
         resources: Resources,
+        may_create: bool,
     ) -> Result<Self> {
-        let (layout, identity) = find_or_create(&store, name, &options.name).await?;
+        let (layout, identity) = find_or_create(&store, name, &options.name, may_create).await?;
         let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
         let loaded = load(&store, &layout, &options, resources).await?;
         let job = Job {
@@ -122,6 +135,7 @@ impl Instance {
             inner: Arc::new(inner),
             caller: Caller::Server,
             is_counted: false,
+            is_for_operators: false,
             remote: None,
         };
         let inner = &instance.inner;
@@ -302,9 +316,17 @@ impl Inner {
 ///
 /// The instance can be deleted before its first records are written, and later writes under that
 /// prefix would be lost. So the name is looked up again afterwards.
-async fn find_or_create(store: &Store, name: &str, member: &str) -> Result<(Layout, Identity)> {
+async fn find_or_create(
+    store: &Store,
+    name: &str,
+    member: &str,
+    may_create: bool,
+) -> Result<(Layout, Identity)> {
     for _ in 0..OPEN_ATTEMPTS {
-        let layout = Layout::new(store.instance_prefix(name).await?);
+        let layout = match may_create {
+            true => Layout::new(store.instance_prefix(name).await?),
+            false => catalog::layout(store, name).await?,
+        };
         let identity = match open::establish(store, &layout, member).await {
             Err(Error::InstanceDeleted) => continue,
             established => established?,

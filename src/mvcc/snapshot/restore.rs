@@ -22,6 +22,9 @@ const CHUNK_BYTES: usize = 1 << 20;
 /// The maximum revision bump: a thousand years at a million writes per second, and still a small
 /// part of the revision range.
 pub(crate) const BUMP_MAX: i64 = i64::MAX >> 8;
+/// Covers the revisions that clients have seen but a backup has not. It is the example in etcd's
+/// manual, and lasts for a week at 1,500 writes per second.
+pub(crate) const BUMP_MARGIN: i64 = 1_000_000_000;
 /// How much of an oversized key is shown in the error.
 const KEY_SHOWN_BYTES: usize = 60;
 
@@ -68,15 +71,17 @@ pub async fn restore(
     database: Arc<Database>,
     bump: Bump,
 ) -> Result<Restored> {
-    restore_with_progress(store, name, database, bump, |_, _| {}).await
+    restore_with_progress(store, name, database, bump, 0, |_, _| {}).await
 }
 
-/// Like [`restore`], but calls `progress` with the bytes of changes restored and their total.
+/// Like [`restore`], but calls `progress` with the bytes of changes restored and their total. The
+/// bump is added to `revision_min` if the file's revision is lower.
 pub(crate) async fn restore_with_progress(
     store: &Store,
     name: &str,
     database: Arc<Database>,
     bump: Bump,
+    revision_min: i64,
     progress: impl Fn(u64, u64),
 ) -> Result<Restored> {
     for required in [bucket::KEY, bucket::META] {
@@ -149,7 +154,7 @@ pub(crate) async fn restore_with_progress(
             );
         }
     }
-    let newest = loader.newest.max(compacted);
+    let newest = loader.newest.max(compacted).max(revision_min);
     let revision = newest
         .checked_add(bump.by)
         .ok_or(corrupt_file("the bumped revision overflows"))?;

@@ -1,6 +1,7 @@
 //! The catalog of a store's instances and their limits.
 
 use super::limits::Overrides;
+use super::suspension::Suspension;
 use super::usage;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Layout, lookup};
@@ -26,19 +27,33 @@ pub struct Entry {
     pub is_size_told: bool,
 }
 
+/// An [`Entry`] with what only kvtool's own commands need.
+#[derive(Debug, Clone)]
+pub(crate) struct Details {
+    pub(crate) entry: Entry,
+    pub(crate) suspension: Option<Suspension>,
+    /// Changes whenever the keys or the users change, or the instance is replaced.
+    pub(crate) version: String,
+}
+
 /// Returns all instances, sorted by name.
 ///
 /// # Errors
 ///
 /// Fails if the store cannot be read.
 pub async fn list(store: &Store) -> Result<Vec<Entry>> {
+    let all = list_details(store).await?.into_iter();
+    Ok(all.map(|details| details.entry).collect())
+}
+
+pub(crate) async fn list_details(store: &Store) -> Result<Vec<Details>> {
     let mut found = store.instances().await?;
     found.sort_unstable();
     let mut entries = Vec::with_capacity(found.len());
     for chunk in found.chunks(CONCURRENT_READS) {
         let chunk = chunk
             .iter()
-            .map(|(name, prefix)| entry(store, name, Layout::new(prefix.clone())));
+            .map(|(name, prefix)| details(store, name, Layout::new(prefix.clone())));
         entries.extend(try_join_all(chunk).await?);
     }
     Ok(entries)
@@ -103,27 +118,38 @@ pub async fn allow(
     entry(store, name, layout).await
 }
 
-async fn layout(store: &Store, name: &str) -> Result<Layout> {
+pub(crate) async fn layout(store: &Store, name: &str) -> Result<Layout> {
     let prefix = store.find_instance(name).await?;
     Ok(Layout::new(prefix.ok_or(Error::InstanceNotFound)?))
 }
 
 async fn entry(store: &Store, name: &str, layout: Layout) -> Result<Entry> {
+    Ok(details(store, name, layout).await?.entry)
+}
+
+pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result<Details> {
     let view = store.view(Consistency::Linearizable).await?;
     let estimated = store.estimated_size(layout.prefix()).await?;
     let is_opened = view.get(&layout.state()).await?.is_some();
-    let revision = match is_opened {
-        true => Some(lookup::state(&view, &layout).await?.revision),
+    let state = match is_opened {
+        true => Some(lookup::state(&view, &layout).await?),
         false => None,
     };
-    Ok(Entry {
+    let entry = Entry {
         name: name.to_owned(),
         overrides: Overrides::load(&view, &layout).await?,
-        revision,
+        revision: state.map(|state| state.revision),
         is_size_told: estimated.is_some(),
         size_bytes: match estimated {
             Some(bytes) => Some(bytes),
             None => usage::recorded(&view, &layout).await?,
         },
+    };
+    // The first open changes nothing that a client can see.
+    let (revision, auth) = state.map_or((1, 0), |it| (it.revision, it.auth.revision));
+    Ok(Details {
+        entry,
+        suspension: Suspension::load(&view, &layout).await?,
+        version: format!("{:x}-{revision}-{}", layout.prefix(), auth.max(1)),
     })
 }

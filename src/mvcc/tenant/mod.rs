@@ -4,4 +4,7 @@ pub mod catalog;
 pub(crate) mod limits;
 pub(crate) mod quota;
 pub(crate) mod rate_limit;
+pub(crate) mod replace;
+pub(crate) mod restore;
+pub(crate) mod suspension;
 pub(crate) mod usage;

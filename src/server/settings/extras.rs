@@ -5,6 +5,7 @@ use super::disk_cache::disk_cache;
 use super::memory::MemoryPlan;
 use super::standby::standby;
 use super::{Layers, Settings, parse};
+use crate::api::tenant::Access;
 use crate::error::UsageError;
 use crate::store::disk_cache;
 use std::path::PathBuf;
@@ -21,6 +22,7 @@ pub(crate) struct Extras {
     pub(crate) audit_log: Option<PathBuf>,
     /// The source, if the server is a standby.
     pub(crate) standby: Option<crate::standby::Options>,
+    pub(crate) access: Access,
     /// The data directory of a server that runs under the name `etcd`.
     pub(crate) etcd_dir: Option<PathBuf>,
 }
@@ -35,7 +37,20 @@ impl Extras {
             cache,
             etcd_dir: None,
             standby: standby(layers, settings)?,
+            access: access(layers, settings)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })
     }
+}
+
+fn access(layers: &Layers, settings: &Settings) -> Result<Access, UsageError> {
+    let operators = layers.get("instances-operators");
+    if settings.tenants.is_none() && !operators.text.is_empty() {
+        return Err(operators.refuse("requires --instance-from"));
+    }
+    let names = operators.text.split(',').map(str::trim);
+    Ok(Access {
+        operators: Vec::from_iter(names.filter(|it| !it.is_empty()).map(str::to_owned)),
+        creates: parse(layers.get("instances-create"), str::parse)?,
+    })
 }

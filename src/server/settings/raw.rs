@@ -41,7 +41,27 @@ pub struct RawSettings {
     /// --trusted-ca-file. Without this flag, all connections use --instance.
     #[arg(long, value_name = "RULE", help_heading = "Multi-tenancy")]
     instance_from: Option<String>,
-    /// Maximum number of open instances [default: 64]
+    /// Names of the certificates that belong to operators
+    ///
+    /// A comma-separated list, compared with the field that --instance-from names. Operators can
+    /// change the membership, manage instances, and use any instance with --tenant, regardless of
+    /// its users and roles. Requires --instance-from.
+    #[arg(long, value_name = "NAMES", help_heading = "Multi-tenancy")]
+    instances_operators: Option<String>,
+    /// Create a tenant's instance on its first request [default: true]
+    ///
+    /// With false, only `kvtool instance` creates instances, so a deleted tenant stays deleted.
+    #[arg(
+        long,
+        value_name = "BOOL",
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "true",
+        value_parser = ["true", "false"],
+        help_heading = "Multi-tenancy"
+    )]
+    instances_create: Option<String>,
+    /// Maximum number of open instances [default: 1024]
     ///
     /// Applies only with --instance-from.
     #[arg(long, value_name = "COUNT", help_heading = "Multi-tenancy")]
@@ -603,7 +623,9 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("data-dir", "./kvtool.data"),
     ("instance", "default"),
     ("instance-from", ""),
-    ("instances-max", "64"),
+    ("instances-operators", ""),
+    ("instances-create", "true"),
+    ("instances-max", "1024"),
     ("instances-size", "none"),
     ("instances-requests", "none"),
     ("instances-write-bytes", "none"),

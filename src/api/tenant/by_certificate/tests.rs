@@ -1,6 +1,6 @@
 use super::*;
+use crate::api::tls::CertificateNames;
 use crate::mvcc::Overrides;
-use crate::mvcc::tenant::catalog;
 use crate::pb::etcdserverpb::PutRequest;
 use crate::store::Leadership;
 use crate::store::memory::Memory;
@@ -80,7 +80,7 @@ async fn cancelled_open_still_completes() {
     // The first instance is evicted for the second.
     let asked = origin("two");
     assert!(tenants.enter(&asked).now_or_never().is_none());
-    drop(tenants.0.changing.lock().await);
+    drop(tenants.0.lock_of("two").lock().await);
     let open = tenants.open_instances().await;
     assert_eq!(Vec::from_iter(open.iter().map(Instance::name)), ["two"]);
     tenants.close().await;
@@ -99,7 +99,7 @@ async fn slow_open_does_not_block_other_instances() {
         until: None,
     });
     let store = Store::Faulty(faulty);
-    let tenants = tenants_of(store.clone(), 2).await;
+    let tenants = tenants_of(store.clone(), 3).await;
     let first = tenants.enter(&origin("one")).await.unwrap();
     let two = origin("two");
     let mut opening = tenants.enter(&two);
@@ -107,6 +107,13 @@ async fn slow_open_does_not_block_other_instances() {
     while store.find_instance("two").await.unwrap().is_none() {
         tokio::task::yield_now().await;
     }
+    // Another instance begins to open although the second one has not finished.
+    let (three, begun) = (origin("three"), Instant::now());
+    assert!(tenants.enter(&three).now_or_never().is_none());
+    while store.find_instance("three").await.unwrap().is_none() {
+        sleep(Duration::from_millis(1)).await;
+    }
+    assert!(begun.elapsed() < Duration::from_millis(100));
     let open = tenants.open_instances().now_or_never().unwrap();
     assert_eq!(Vec::from_iter(open.iter().map(Instance::name)), ["one"]);
     let again = tenants.enter(&origin("one")).now_or_never().unwrap();

@@ -6,6 +6,7 @@ mod run;
 
 use crate::backup::{Archive, CredentialArgs};
 use crate::cli::interruptible;
+use crate::client::tenant;
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueHint};
 
@@ -42,7 +43,7 @@ struct ArchiveArgs {
     /// a credentials file or a web identity, and AWS_REGION or AWS_ENDPOINT_URL. GCS needs
     /// GOOGLE_APPLICATION_CREDENTIALS. Azure needs
     /// AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY.
-    #[arg(value_hint = ValueHint::DirPath)]
+    #[arg(id = "archive", value_name = "URL", value_hint = ValueHint::DirPath)]
     url: String,
     #[command(flatten)]
     credentials: CredentialArgs,
@@ -50,7 +51,8 @@ struct ArchiveArgs {
 
 impl ArchiveArgs {
     fn open(&self) -> Result<Archive> {
-        Archive::open(&self.url, self.credentials)
+        let archive = Archive::open(&self.url, self.credentials)?;
+        Ok(archive.of_tenant(tenant::selected().as_deref()))
     }
 }
 

@@ -5,10 +5,11 @@ use super::maintain::positive_duration;
 use crate::api::metrics::CONTENT_TYPE;
 use crate::backup::run::{Backup, Status};
 use crate::backup::{Archive, RecipientArgs};
+use crate::cli::commands::all_tenants::AllTenantsArgs;
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer};
 use crate::error::Interrupted;
-use crate::output::OutputArgs;
+use crate::output::{OutputArgs, progress};
 use crate::server::signals::Signals;
 use anyhow::{Context, Result, bail};
 use axum::Router;
@@ -33,9 +34,11 @@ Examples:
   kvtool backup run /mnt/backup --endpoints 10.0.0.5:2379,10.0.0.6:2379
   kvtool backup run s3://backups/prod --recipients-file backup.pub --keep 7d \\
       --listen-metrics 127.0.0.1:2382
+  kvtool backup run s3://backups/fleet --all-tenants --cert operator.pem --key operator.key
 
 JSON and YAML fields, printed at the end:
-  timeline, revision, time")]
+  timeline, revision, time
+  With --all-tenants: instances (their number)")]
 pub(super) struct RunArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
@@ -57,16 +60,24 @@ pub(super) struct RunArgs {
     #[arg(long, value_name = "IP:PORT")]
     listen_metrics: Option<SocketAddr>,
     #[command(flatten)]
+    all: AllTenantsArgs,
+    #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
     client: ClientArgs,
 }
 
 pub(super) async fn run(args: RunArgs) -> Result<()> {
+    let (is_all, recipients) = (args.all.is_set()?, args.recipients.load()?);
+    let dialer = Dialer::new(&args.client)?;
+    let archive = Archive::create(&args.archive.url, args.archive.credentials)?;
+    if recipients.id.is_none() {
+        progress::warn("the backup is not encrypted: --recipient turns encryption on");
+    }
     let backup = Backup {
-        recipients: Arc::new(args.recipients.load()?),
-        dialer: Dialer::new(&args.client)?,
-        archive: Archive::create(&args.archive.url, args.archive.credentials)?,
+        recipients: Arc::new(recipients),
+        archive: archive.of_tenant(dialer.tenant.as_deref()),
+        dialer,
         interval: args.interval,
         base_interval: args.base_interval,
         keep: args.keep,
@@ -83,19 +94,28 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         let _ = backup.stop.set(());
         tokio::time::timeout(STOP_TIMEOUT, signals.next()).await
     };
+    let running = async {
+        if is_all {
+            let count = Box::pin(backup.run_all()).await?;
+            let report = serde_json::json!({"instances": count});
+            let draw = |_: &_| format!("the archives of {count} instances are up to date");
+            return args.output.print(&report, draw);
+        }
+        Box::pin(backup.run()).await?;
+        args.output.print(&backup.status.newest(), |newest| {
+            format!(
+                "the archive ends at revision {} of timeline {}",
+                newest.revision, newest.timeline
+            )
+        })
+    };
     tokio::select! {
-        result = Box::pin(backup.run()) => result?,
+        result = running => result,
         second_signal = stop => match second_signal {
             Ok(()) => bail!(Interrupted),
             Err(_) => bail!(ConnectError::new("the last changes could not be stored in time")),
         },
     }
-    args.output.print(&backup.status.newest(), |newest| {
-        format!(
-            "the archive ends at revision {} of timeline {}",
-            newest.revision, newest.timeline
-        )
-    })
 }
 
 async fn serve_metrics(address: SocketAddr, status: Arc<Status>) -> Result<()> {

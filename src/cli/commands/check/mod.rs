@@ -9,6 +9,7 @@ mod cluster;
 mod etcd;
 mod replay;
 
+use super::all_tenants::{self, AllTenantsArgs, Reported};
 use crate::client::errors::error_message;
 use crate::client::{ConnectError, kine};
 use crate::error::{EXIT_DATA, Error, UsageError};
@@ -18,6 +19,7 @@ use crate::output::{OutputArgs, progress};
 use crate::source::store::Stored;
 use crate::source::{HashCheck, Location, Source, SourceArgs};
 use crate::store::{Store, StoreError};
+use crate::upstream::tenants::warn_of_others;
 use anyhow::{Result, bail};
 use clap::Args;
 use serde::Serialize;
@@ -47,13 +49,16 @@ The exit code is 5 if the data is damaged, and 3 if a member could not be checke
 JSON and YAML fields:
   source, revision (null if the source cannot be read), checked (counts), problem_count,
   problems (the first 1000), notes, not_verified
-  problems: kind (checksum, record, history, index, lease, blob, hash, alarm or member), message")]
+  problems: kind (checksum, record, history, index, lease, blob, hash, alarm or member), message
+  With --all-tenants: tenants (each with name, error and the fields above)")]
 pub struct CheckArgs {
     /// Revision at which to compare members, and keys with history
     ///
     /// Defaults to the latest revision. Stored data is always checked completely.
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     rev: Option<i64>,
+    #[command(flatten)]
+    all: AllTenantsArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -71,18 +76,40 @@ struct Report {
 
 pub(crate) async fn run(args: CheckArgs) -> Result<()> {
     let location = args.source.location()?.at_revision(args.rev);
+    if !args.all.is_set()? {
+        let (report, outcome) = run_one(&location, args.rev).await?;
+        let printed = args.output.print(&report, draw);
+        return outcome.and(printed);
+    }
+    let (Location::Server(client), None) = (&location, args.rev) else {
+        bail!(UsageError::new(
+            "--all-tenants needs a running server, and conflicts with --rev"
+        ));
+    };
+    let manifest = all_tenants::list(client).await?;
+    all_tenants::each(&manifest, &args.output, draw, async |_| {
+        run_one(&location, None).await
+    })
+    .await
+}
+
+async fn run_one(location: &Location, revision: Option<i64>) -> Result<Reported<Report>> {
     let mut report = Report {
         source: location.to_string(),
         ..Report::default()
     };
-    match check(&location, args.rev, &mut report).await {
+    match check(location, revision, &mut report).await {
         Err(error) if is_damage(&error) => {
             report.findings.add(Kind::Checksum, error_message(&error));
             report.not_verified.push("the data after that problem");
         }
         checked => checked?,
     }
-    let printed = args.output.print(&report, draw);
+    let outcome = verdict(&report);
+    Ok((report, outcome))
+}
+
+fn verdict(report: &Report) -> Result<()> {
     let Findings {
         problem_count,
         problems,
@@ -97,7 +124,7 @@ pub(crate) async fn run(args: CheckArgs) -> Result<()> {
             "the check is incomplete: a member did not respond"
         ));
     }
-    printed
+    Ok(())
 }
 
 fn is_damage(error: &anyhow::Error) -> bool {
@@ -138,6 +165,7 @@ async fn check(location: &Location, revision: Option<i64>, report: &mut Report) 
                      use the tools of its database"
                 ));
             }
+            warn_of_others(&server.dialer, &server.connect().await?, false).await?;
             let findings = &mut report.findings;
             cluster::compare_members(server, revision, findings).await?;
             let (revision, leased) = replay::check(&source, revision, findings).await?;

@@ -3,15 +3,17 @@
 mod estimate;
 mod samples;
 
+use super::all_tenants::{self, AllTenantsArgs, Reported};
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
 use crate::client::{Client, Dialer, is_compacted, is_learner};
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{
     CompactionRequest, DefragmentRequest, LeaseGrantRequest, LeaseRevokeRequest, StatusRequest,
 };
+use crate::upstream::tenants::warn_of_others;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use estimate::{Estimate, estimate};
@@ -53,6 +55,7 @@ JSON and YAML fields:
   db_size_in_use_bytes; after is null if the server did not report it),
   defragmented (a list of endpoint, seconds, before, after),
   estimate (with --dry-run, otherwise null: freed_bytes, freed_percent, db_size_in_use_bytes)
+  With --all-tenants: tenants (each with name, error and the fields above)
 
 The exit code is 0 if there was nothing to do or the revision was already compacted, and 4 if the
 revision does not exist yet. See kvtool --help for the other exit codes."
@@ -69,7 +72,7 @@ pub struct CompactArgs {
     older_than: Option<Duration>,
     /// State file for --older-than
     ///
-    /// By default, each combination of cluster, --endpoints and --cert has its own file in
+    /// By default, each combination of cluster, --endpoints, --cert and --tenant has its own file in
     /// $XDG_STATE_HOME/kvtool or ~/.local/state/kvtool.
     #[arg(long, value_name = "FILE", requires = "older_than")]
     state: Option<PathBuf>,
@@ -87,6 +90,8 @@ pub struct CompactArgs {
     /// The estimate reads the live keys at two revisions, and samples of the history.
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    all: AllTenantsArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -138,8 +143,29 @@ struct ServerState {
 }
 
 pub(crate) async fn run(args: CompactArgs) -> Result<()> {
+    if !args.all.is_set()? {
+        let (report, outcome) = run_one(&args).await?;
+        args.output.print(&report, draw)?;
+        return outcome;
+    }
+    // The marker lease of --older-than would keep every instance open.
+    if args.keep_last.is_none() || args.defrag {
+        bail!(UsageError::new(
+            "--all-tenants needs --keep-last, and conflicts with --defrag: to compact by age, use \
+             the server's --auto-compaction-retention"
+        ));
+    }
+    let manifest = all_tenants::list(&args.client).await?;
+    all_tenants::each(&manifest, &args.output, draw, async |_| {
+        run_one(&args).await
+    })
+    .await
+}
+
+async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
     let dialer = Dialer::new(&args.client)?;
     let mut client = dialer.connect().await?;
+    warn_of_others(&dialer, &client, false).await?;
     let now = server_state(&mut client).await?;
     // Only kine reports no revision, so no other server gets a further request.
     if now.revision == 0 && Kine::detect(&mut client).await?.is_some() {
@@ -208,11 +234,7 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
         defragmented,
         estimate: estimated,
     };
-    args.output.print(&report, draw)?;
-    match failure {
-        Some(error) => Err(error),
-        None => size_result,
-    }
+    Ok((report, failure.map_or(size_result, Err)))
 }
 
 impl CompactArgs {
@@ -244,7 +266,10 @@ impl CompactArgs {
             Some(file) => file.clone(),
             None => {
                 let cert = self.client.cert.as_deref();
-                default_file(&now.cluster_id, dialer.endpoints(), cert)?
+                // The instances of a Raft cluster share its ID.
+                let tenant = dialer.tenant.iter().map(|it| crc32c::crc32c(it.as_bytes()));
+                let keyspace = tenant.fold(now.cluster_id.clone(), |id, it| format!("{id}-{it:x}"));
+                default_file(&keyspace, dialer.endpoints(), cert)?
             }
         };
         let seconds = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();

@@ -10,6 +10,7 @@ mod plan;
 mod unversioned;
 mod verify;
 
+use super::all_tenants::{self, AllTenantsArgs};
 use super::restore_target::{Target, TargetArgs};
 use super::snapshot::REMOVAL_GRACE;
 use crate::cli::{interrupted, interruptible};
@@ -17,12 +18,15 @@ use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy};
+use crate::mvcc::tenant::restore::Settings;
 use crate::output::{OutputArgs, progress};
+use crate::server::settings::Backend;
 use crate::server::takeover::check_space_in;
 use crate::upstream::changes::HistoryGone;
+use crate::upstream::tenants::warn_of_others;
 use crate::upstream::{Snapshot, Upstream};
 use anyhow::{Context, Result, bail};
 use catch_up::{catch_up, with_remedy};
@@ -67,7 +71,8 @@ JSON and YAML fields:
   if the check was skipped, or if the source has compacted the copy's revision), comparison (hashes,
   keys or null), warnings
   With --dry-run: dry_run, endpoint, method (snapshot, listing or changes), revision (null without
-  a copy), source_revision, keys, leases (null if unknown), source_bytes, free_bytes")]
+  a copy), source_revision, keys, leases (null if unknown), source_bytes, free_bytes
+  With --all-tenants: tenants (each with name, error and the fields above)")]
 pub struct MigrateArgs {
     /// Stay caught up until the cut-over, and show the lag
     ///
@@ -95,6 +100,8 @@ pub struct MigrateArgs {
     /// that the copy lacks.
     #[arg(long)]
     anew: bool,
+    #[command(flatten)]
+    all: AllTenantsArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -125,18 +132,83 @@ struct Migration<'a> {
 }
 
 pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
+    if args.all.is_set()? {
+        return run_all(&args).await;
+    }
     let dialer = Dialer::new(&args.client)?;
-    let (backend, instance) = args.target.backend()?;
-    let mut source = Upstream::connect(&dialer).await?;
+    let target = args.target.clone().backend()?;
     if args.dry_run {
-        return interruptible(async {
-            let plan = plan::make(&mut source, backend, instance, args.anew)
-                .await
-                .map_err(with_remedy)?;
-            args.output.print(&plan, plan::draw)
-        })
+        let plan = interruptible(make_plan(&args, &dialer, target)).await?;
+        return args.output.print(&plan, plan::draw);
+    }
+    let report = copy(&args, &dialer, target, None).await?;
+    args.output.print(&report, draw)?;
+    if args.follow && report.source_revision > report.revision {
+        bail!("the cut-over is incomplete: stop all writers and run the command again");
+    }
+    Ok(())
+}
+
+/// Copies each instance under its own name, with its limits.
+async fn run_all(args: &MigrateArgs) -> Result<()> {
+    if args.follow {
+        bail!(UsageError::new(
+            "--all-tenants conflicts with --follow: run the command again to copy the new writes"
+        ));
+    }
+    let (backend, _) = args.target.clone().backend()?;
+    let manifest = all_tenants::list(&args.client).await?;
+    let target = |name: &str| (backend.clone(), name.to_owned());
+    if args.dry_run {
+        let plan_one = async |name: &str| {
+            Ok((
+                make_plan(args, &Dialer::new(&args.client)?, target(name)).await?,
+                Ok(()),
+            ))
+        };
+        return interruptible(all_tenants::each(
+            &manifest,
+            &args.output,
+            plan::draw,
+            plan_one,
+        ))
         .await;
     }
+    let copy_one = async |name: &str| {
+        let (dialer, settings) = (
+            Dialer::new(&args.client)?,
+            manifest.tenants[name].settings(),
+        );
+        Ok((
+            copy(args, &dialer, target(name), Some(settings.into())).await?,
+            Ok(()),
+        ))
+    };
+    all_tenants::each(&manifest, &args.output, draw, copy_one).await
+}
+
+async fn connect(dialer: &Dialer) -> Result<Upstream<'_>> {
+    let source = Upstream::connect(dialer).await?;
+    warn_of_others(dialer, &source.client, true).await?;
+    Ok(source)
+}
+
+async fn make_plan(
+    args: &MigrateArgs,
+    dialer: &Dialer,
+    (backend, instance): (Backend, String),
+) -> Result<plan::Plan> {
+    let plan = plan::make(&mut connect(dialer).await?, backend, instance, args.anew).await;
+    plan.map_err(with_remedy)
+}
+
+async fn copy(
+    args: &MigrateArgs,
+    dialer: &Dialer,
+    (backend, instance): (Backend, String),
+    settings: Option<Settings>,
+) -> Result<Report> {
+    let source = connect(dialer).await?;
     let target = Target::open(backend, instance).await?;
     let cut_over = args.follow.then(|| CutOver::new(args.until_quiet));
     let mut migration = Migration {
@@ -151,7 +223,11 @@ pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     let copying = async {
         let restored = migration.begin().await.context("nothing was copied")?;
         is_complete.set(true);
-        migration.complete(restored).await
+        let report = migration.complete(restored).await?;
+        if let Some(settings) = settings {
+            settings.save(&target.store, &target.instance).await?;
+        }
+        Ok(report)
     };
     let interruption = async {
         if let Some(cut_over) = &cut_over {
@@ -166,12 +242,7 @@ pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     };
     let closed = target.close(is_complete.get()).await;
     let report = copied.map_err(with_remedy)?;
-    closed?;
-    args.output.print(&report, draw)?;
-    if args.follow && report.source_revision > report.revision {
-        bail!("the cut-over is incomplete: stop all writers and run the command again");
-    }
-    Ok(())
+    closed.map(|()| report)
 }
 
 impl Migration<'_> {

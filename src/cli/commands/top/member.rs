@@ -1,6 +1,8 @@
 //! Polls the status and metrics of one endpoint.
 
+use super::TenantRow;
 use super::clients::Totals;
+use crate::cli::commands::tenant_load::Load;
 use crate::client::endpoint::Endpoint;
 use crate::client::errors::error_message;
 use crate::client::kine;
@@ -8,7 +10,7 @@ use crate::client::metrics::Metrics;
 use crate::client::{Client, Dialer, header};
 use crate::output::round;
 use crate::pb::etcdserverpb::{StatusRequest, StatusResponse};
-use crate::pb::kvtool::admin::v1::ListClientsRequest;
+use crate::pb::kvtool::admin::v1::{ListClientsRequest, Tenant};
 use anyhow::{Result, anyhow, ensure};
 use serde::Serialize;
 use std::time::{Duration, Instant};
@@ -53,6 +55,7 @@ pub struct Poll {
     pub has_read: bool,
     /// What the clients have asked for since the previous poll.
     pub clients: Totals,
+    pub(super) tenants: Vec<TenantRow>,
     pub problems: Vec<String>,
 }
 
@@ -64,6 +67,9 @@ pub struct Poller<'a> {
     client: Option<Client>,
     previous: Option<(Metrics, Instant)>,
     previous_clients: Option<Totals>,
+    previous_tenants: Option<(Vec<Tenant>, Instant)>,
+    /// Whether the server has said that it does not list tenants for this client.
+    lacks_tenants: bool,
     /// The ID of the member, if the endpoint comes from the member list.
     expected_id: Option<u64>,
 }
@@ -78,6 +84,8 @@ impl<'a> Poller<'a> {
             client: None,
             previous: None,
             previous_clients: None,
+            previous_tenants: None,
+            lacks_tenants: false,
             expected_id: None,
         }
     }
@@ -140,6 +148,7 @@ impl<'a> Poller<'a> {
                 Err(_) => poll.problems.push(format!("{url}: a read timed out")),
             }
         }
+        poll.tenants = self.tenants(&client).await;
         let mut clients = client.clients.clone();
         self.client = Some(client);
         let mut is_kvtool = false;
@@ -177,6 +186,30 @@ impl<'a> Poller<'a> {
             }
         }
         poll
+    }
+
+    /// Returns the load of the open instances since the previous poll.
+    async fn tenants(&mut self, client: &Client) -> Vec<TenantRow> {
+        let previous = self.previous_tenants.take();
+        if self.lacks_tenants || !client.may_have_tenants() {
+            return Vec::new();
+        }
+        let listed = timeout(STEP_TIMEOUT, client.tenants(true)).await;
+        self.lacks_tenants = matches!(&listed, Ok(Err(it)) if it.code() == Code::Unimplemented);
+        let Ok(Ok(listed)) = listed else {
+            return Vec::new();
+        };
+        let (now, _) = self
+            .previous_tenants
+            .insert((listed.tenants, Instant::now()));
+        let loads = previous.map(|(it, at)| Load::between(&it, now, at.elapsed().as_secs_f64()));
+        let loads = loads.unwrap_or_default();
+        let row = |tenant: &Tenant| TenantRow {
+            name: tenant.name().to_owned(),
+            size_bytes: tenant.instance.as_ref().and_then(|it| it.size_bytes),
+            load: loads.get(tenant.name()).copied().unwrap_or_default(),
+        };
+        now.iter().filter(|it| !it.is_own).map(row).collect()
     }
 
     /// Takes the connection, so that it is dropped if the request fails or the token has expired.

@@ -14,6 +14,7 @@ mod tables;
 mod writes;
 
 use super::inspect::prefixes::Naming;
+use super::tenant_load::Load;
 use crate::client::endpoint::ClientArgs;
 use crate::client::metrics::Metrics;
 use crate::client::scan::KeyRange;
@@ -26,6 +27,7 @@ use futures_util::future::join_all;
 use member::{Member, Poller};
 use requests::Method;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::io::IsTerminal;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -33,6 +35,8 @@ use std::time::{Duration, Instant};
 use tokio::time::sleep;
 use writes::{Prefix, Writes};
 
+/// The number of tenants in a sample.
+const TENANTS_MAX: usize = 20;
 /// The allowed values of `--interval`.
 const INTERVALS: RangeInclusive<Duration> = Duration::from_millis(100)..=Duration::from_secs(3600);
 
@@ -56,16 +60,18 @@ with --metrics=extensive. Writes by prefix come from a watch, which receives eve
 
 A client is one user at one address, including this command. While authentication is enabled, only
 a user with the root role sees the clients. LOAD is the mean number of a client's unary requests in
-progress. The client with the largest share of the requests, the bytes or the load comes first.
+progress. The client with the largest share of the requests, the bytes or the load comes first. An
+operator of a server with tenants also sees the busiest of those.
 
 JSON and YAML fields:
-  seconds, requests_per_second, members, requests, clients, prefixes, problems
+  seconds, requests_per_second, members, requests, clients, tenants, prefixes, problems
   members: endpoint, role (leader, follower, learner, no leader or unreachable), version, revision,
     lag, db_size_bytes, db_size_in_use_bytes, quota_bytes, read_ms, fsync_p99_ms, watchers,
     slow_watchers, resident_bytes, cpu_percent (each null if unknown), and only for a standby
     standby_lag_revisions and standby_lag_seconds (behind its source)
   requests: method, per_second, errors_per_second, p50_ms, p99_ms
   clients: address, user, requests_per_second, received_bytes_per_second, sent_bytes_per_second, load
+  tenants: name, size_bytes, calls_per_second, written_bytes_per_second, refusals_per_second
   prefixes: prefix (or prefix_base64), puts_per_second, deletes_per_second, bytes_per_second
 
 With one sample, the exit code is 3 if one of --endpoints is unreachable.")]
@@ -122,9 +128,34 @@ struct Sample {
     members: Vec<Member>,
     requests: Vec<Method>,
     clients: Vec<clients::Client>,
+    tenants: Vec<TenantRow>,
     prefixes: Vec<Prefix>,
     /// Alarms, and the reasons for missing values.
     problems: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct TenantRow {
+    name: String,
+    size_bytes: Option<u64>,
+    #[serde(flatten)]
+    load: Load,
+}
+
+/// Adds up the rows of all servers, and returns the busiest tenants.
+fn busiest_tenants(rows: Vec<TenantRow>) -> Vec<TenantRow> {
+    let mut sums = BTreeMap::<String, TenantRow>::new();
+    for row in rows {
+        let sum = sums.entry(row.name.clone()).and_modify(|sum| {
+            sum.size_bytes = sum.size_bytes.max(row.size_bytes);
+            sum.load.add(row.load);
+        });
+        sum.or_insert(row);
+    }
+    let mut rows = Vec::from_iter(sums.into_values());
+    rows.sort_by(|a, b| a.load.rank(&b.load));
+    rows.truncate(TENANTS_MAX);
+    rows
 }
 
 /// Takes consecutive samples.
@@ -151,6 +182,7 @@ impl Sampler<'_> {
             sample.members.push(poll.member);
             sample.problems.extend(poll.problems);
             clients.add(poll.clients);
+            sample.tenants.extend(poll.tenants);
             if let Some(growth) = poll.growth {
                 rates.add(growth);
                 own.statuses += 1.0;
@@ -159,6 +191,7 @@ impl Sampler<'_> {
         }
         member::set_lag(&mut sample.members);
         sample.problems.extend(watch_problem);
+        sample.tenants = busiest_tenants(sample.tenants);
         sample.clients = clients.busiest(seconds);
         sample.requests = requests::summarize(&rates, &own, seconds);
         let total = sample

@@ -108,12 +108,12 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
         false => Layout::vertical([Fill(1), Fill(1)]).areas(details),
     };
     draw_grid(frame, requests, " Requests ", tables::requests(sample));
-    draw_grid(
-        frame,
-        prefixes,
-        " Busiest prefixes ",
-        tables::prefixes(sample),
-    );
+    // The prefixes are those of one instance, so an operator needs them only if it has writes.
+    let (title, grid) = match sample.prefixes.is_empty() && !sample.tenants.is_empty() {
+        true => (" Busiest tenants ", tables::tenants(sample)),
+        false => (" Busiest prefixes ", tables::prefixes(sample)),
+    };
+    draw_grid(frame, prefixes, title, grid);
     draw_grid(frame, clients, " Busiest clients ", tables::clients(sample));
     let keys = format!(" q: quit   +/-: prefix depth ({depth})");
     frame.render_widget(Line::from(keys).dim(), help);

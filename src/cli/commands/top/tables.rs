@@ -111,6 +111,24 @@ pub fn clients(sample: &Sample) -> Grid {
     }
 }
 
+/// Returns a row for each of the busiest tenants.
+pub fn tenants(sample: &Sample) -> Grid {
+    let rows = sample.tenants.iter().map(|tenant| {
+        vec![
+            name(&tenant.name),
+            rate(tenant.load.calls_per_second),
+            bytes(tenant.load.written_bytes_per_second),
+            rate(tenant.load.refusals_per_second),
+            or_dash(tenant.size_bytes.map(bytes)),
+        ]
+    });
+    Grid {
+        columns: &["TENANT", "CALLS/S", "WRITTEN/S", "REFUSED/S", "SIZE"],
+        names: 1,
+        rows: rows.collect(),
+    }
+}
+
 /// Returns a row for each prefix that was written to.
 pub fn prefixes(sample: &Sample) -> Grid {
     let rows = sample.prefixes.iter().map(|row| {
@@ -139,7 +157,7 @@ pub fn problems(sample: &Sample) -> impl Iterator<Item = String> {
 
 /// Formats a whole sample as plain text.
 pub fn text(sample: &Sample) -> String {
-    let grids = [members, requests, clients, prefixes].map(|grid| grid(sample));
+    let grids = [members, requests, clients, tenants, prefixes].map(|grid| grid(sample));
     let tables = grids
         .into_iter()
         .filter(|grid| !grid.rows.is_empty())

@@ -1,32 +1,28 @@
 //! `kvtool instance`: manages the instances of a multi-tenant server.
 
+mod connection;
+mod list;
+mod restore;
+
 use super::confirm::confirm;
-use crate::client::ConnectError;
-use crate::client::endpoint::chain;
-use crate::error::UsageError;
-use crate::output::encoding::{NAME_CHARS_MAX, printable};
-use crate::output::{OutputArgs, bytes, or_dash, table};
-use crate::pb::kvtool::control::v1::instances_client::InstancesClient;
-use crate::pb::kvtool::control::v1::{
-    self, AllowRequest, Allowance, CreateRequest, DeleteRequest, ListRequest,
-};
+use crate::client::tenant::{explain, tenants_client};
+use crate::pb::kvtool::admin::v1::SuspendTenantRequest;
+use crate::pb::kvtool::control::v1::{AllowRequest, Allowance, CreateRequest, DeleteRequest};
 use crate::retry::is_transient;
-use crate::server::settings::HostUrl;
-use crate::units::{duration, limit};
+use crate::units::limit;
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
+use connection::Common;
 use serde::Serialize;
-use std::error::Error as _;
-use std::time::Duration;
-use tonic::transport::{Channel, Endpoint};
-use tonic::{Request, Response, Status};
+use tonic::{Response, Status};
 
-/// List, create, limit and delete instances
+/// List, create, limit, suspend, restore and delete instances
 ///
 /// An instance is an isolated keyspace. With --instance-from, a server selects the instance from
 /// each client's certificate. These subcommands connect to a running server's
-/// --listen-control-urls. If several servers share a store, any of them will do. Limits are stored
-/// with the instance, and every server that has it open applies them within a second.
+/// --listen-control-urls, or to --endpoints with an operator's certificate. If several servers share
+/// a store, any of them will do. Limits and suspensions are stored with the instance, and every
+/// server that has it open applies them within a second.
 ///
 /// An instance that reaches its size limit rejects writes, like a full etcd. After the limit is
 /// raised, its owner must clear the alarm (`etcdctl alarm disarm`). Requests above a rate limit
@@ -45,7 +41,8 @@ Examples:
 
 JSON and YAML fields:
   instances (each with name, open, revision, keys, size_bytes, quota_bytes, requests_per_second,
-  write_bytes_per_second; null means unknown or unlimited)
+  write_bytes_per_second, suspended and load; null means unknown or unlimited)
+  load: calls_per_second, written_bytes_per_second, refusals_per_second
   delete prints only deleted (the instance name)")]
 pub struct InstanceArgs {
     #[command(subcommand)]
@@ -55,6 +52,9 @@ pub struct InstanceArgs {
 #[derive(Debug, Subcommand)]
 enum Action {
     /// List all instances
+    ///
+    /// The load is that of the responding server during one second. The table is sorted by it, and
+    /// JSON and YAML by name.
     #[command(after_help = "Examples:\n  kvtool instance list -o json")]
     List {
         #[command(flatten)]
@@ -87,9 +87,17 @@ Examples:
         #[command(flatten)]
         common: Common,
     },
+    /// Refuse a tenant's clients, but keep its data
+    #[command(after_help = "Examples:\n  kvtool instance suspend team-a")]
+    Suspend(NameArgs),
+    /// Admit the clients of a suspended tenant again
+    #[command(after_help = "Examples:\n  kvtool instance resume team-a")]
+    Resume(NameArgs),
+    Restore(Box<restore::RestoreArgs>),
     /// Delete an instance and all its data
     ///
-    /// Clients that keep using it get a new, empty instance.
+    /// Clients that keep using it get a new, empty instance, unless the servers run with
+    /// --instances-create=false.
     #[command(after_help = "Examples:\n  kvtool instance delete team-a --yes")]
     Delete {
         /// Instance name
@@ -101,6 +109,15 @@ Examples:
         #[command(flatten)]
         common: Common,
     },
+}
+
+#[derive(Debug, Args)]
+struct NameArgs {
+    /// Instance name
+    #[arg(value_name = "NAME")]
+    name: String,
+    #[command(flatten)]
+    common: Common,
 }
 
 #[derive(Debug, Args)]
@@ -132,40 +149,6 @@ enum LimitValue {
     Default,
 }
 
-#[derive(Debug, Args)]
-struct Common {
-    #[command(flatten)]
-    output: OutputArgs,
-    /// Control URL: unix://PATH or http://127.0.0.1:PORT
-    #[arg(
-        long,
-        env = "KVTOOL_CONTROL_URL",
-        hide_env_values = true,
-        value_name = "URL"
-    )]
-    control_url: HostUrl,
-    /// Timeout for the request
-    #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration::parse)]
-    command_timeout: Duration,
-}
-
-#[derive(Debug, Serialize)]
-struct Report {
-    instances: Vec<Row>,
-}
-
-#[derive(Debug, Serialize)]
-struct Row {
-    name: String,
-    open: bool,
-    revision: Option<i64>,
-    keys: Option<u64>,
-    size_bytes: Option<u64>,
-    quota_bytes: Option<u64>,
-    requests_per_second: Option<u64>,
-    write_bytes_per_second: Option<u64>,
-}
-
 #[derive(Debug, Serialize)]
 struct Deleted {
     deleted: String,
@@ -173,32 +156,33 @@ struct Deleted {
 
 pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
     match args.action {
-        Action::List { common } => {
-            let mut client = common.connect().await?;
-            let response = client.list(common.request(ListRequest {})).await?;
-            let instances = response.into_inner().instances;
-            let instances = instances.into_iter().map(row).collect();
-            common.output.print(&Report { instances }, draw)
-        }
+        Action::List { common } => list::run(&common).await,
+        Action::Suspend(args) => suspend(args, true).await,
+        Action::Resume(args) => suspend(args, false).await,
+        Action::Restore(args) => restore::run(*args).await,
         Action::Create {
             name,
             bounds,
             common,
         } => {
-            let mut client = common.connect().await?;
+            let mut client = common.instances().await?;
             let request = CreateRequest {
                 allowance: Some(bounds.to_proto()),
                 name,
             };
             let made = client.create(common.request(request)).await;
-            common.print(unwrap_response(made, "no instance was created")?)
+            list::print_one(
+                &common,
+                unwrap_response(made, "no instance was created")?,
+                Some(false),
+            )
         }
         Action::Quota {
             name,
             bounds,
             common,
         } => {
-            let mut client = common.connect().await?;
+            let mut client = common.instances().await?;
             let request = AllowRequest {
                 allowance: Some(bounds.to_proto()),
                 name: name.clone(),
@@ -207,10 +191,8 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
                 default_write_bytes_per_second: bounds.write_bytes == Some(LimitValue::Default),
             };
             let changed = client.allow(common.request(request)).await;
-            common.print(unwrap_response(
-                changed,
-                &format!("{name} was not changed"),
-            )?)
+            let changed = unwrap_response(changed, &format!("{name} was not changed"))?;
+            list::print_one(&common, changed, None)
         }
         Action::Delete { name, yes, common } => {
             if !yes {
@@ -220,7 +202,7 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
                     &name,
                 )?;
             }
-            let mut client = common.connect().await?;
+            let mut client = common.instances().await?;
             let request = DeleteRequest { name: name.clone() };
             let deleted = client.delete(common.request(request)).await;
             unwrap_response(deleted, &format!("{name} was not deleted"))?;
@@ -232,6 +214,16 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
     }
 }
 
+async fn suspend(NameArgs { name, common }: NameArgs, is_suspended: bool) -> Result<()> {
+    let undone = format!("{name} was not changed");
+    let request = common.request(SuspendTenantRequest { name, is_suspended });
+    let changed = tenants_client(common.connect().await?)
+        .suspend_tenant(request)
+        .await;
+    let instance = unwrap_response(changed, &undone)?.instance;
+    list::print_one(&common, instance.unwrap_or_default(), Some(is_suspended))
+}
+
 /// Unwraps the response to a change. A definite failure gets the context `undone`. After a
 /// transient failure, the outcome is unknown.
 fn unwrap_response<T>(response: Result<Response<T>, Status>, undone: &str) -> Result<T> {
@@ -239,7 +231,10 @@ fn unwrap_response<T>(response: Result<Response<T>, Status>, undone: &str) -> Re
         Err(status) if is_transient(status) => "the outcome is unknown, see `kvtool instance list`",
         _ => undone,
     };
-    Ok(response.context(message.to_owned())?.into_inner())
+    Ok(response
+        .map_err(explain)
+        .context(message.to_owned())?
+        .into_inner())
 }
 
 /// Extends `parse` to accept `default`.
@@ -268,88 +263,6 @@ impl LimitArgs {
     }
 }
 
-impl Common {
-    async fn connect(&self) -> Result<InstancesClient<Channel>> {
-        let url = &self.control_url;
-        if !url.is_private() {
-            let message =
-                format!("{url} is not a control URL: use unix://PATH or http://127.0.0.1:PORT");
-            return Err(UsageError::new(message).into());
-        }
-        let connected = match Endpoint::from_shared(url.to_string()) {
-            Ok(endpoint) => {
-                endpoint
-                    .connect_timeout(self.command_timeout)
-                    .connect()
-                    .await
-            }
-            Err(error) => Err(error),
-        };
-        let channel = connected.map_err(|error| {
-            let cause = error.source().map_or_else(|| chain(&error), chain);
-            ConnectError::new(format!(
-                "cannot reach {url} ({cause}): check that it is in a server's \
-                 --listen-control-urls"
-            ))
-        })?;
-        Ok(InstancesClient::new(channel).max_decoding_message_size(usize::MAX))
-    }
-
-    fn request<T>(&self, message: T) -> Request<T> {
-        let mut request = Request::new(message);
-        request.set_timeout(self.command_timeout);
-        request
-    }
-
-    fn print(&self, instance: v1::Instance) -> Result<()> {
-        let instances = vec![row(instance)];
-        self.output.print(&Report { instances }, draw)
-    }
-}
-
-fn row(instance: v1::Instance) -> Row {
-    let limits = instance.allowance.unwrap_or_default();
-    Row {
-        name: instance.name,
-        open: instance.open,
-        revision: instance.revision,
-        keys: instance.keys,
-        size_bytes: instance.size_bytes,
-        quota_bytes: limits.size_bytes,
-        requests_per_second: limits.requests_per_second,
-        write_bytes_per_second: limits.write_bytes_per_second,
-    }
-}
-
-fn draw(report: &Report) -> String {
-    let columns = [
-        "NAME",
-        "OPEN",
-        "REVISION",
-        "KEYS",
-        "SIZE",
-        "QUOTA",
-        "REQUESTS/S",
-        "WRITES/S",
-    ];
-    let mut table = table(&columns, &columns[2..]);
-    let number = |number: Option<u64>| or_dash(number.map(|number| number.to_string()));
-    let amount = |amount: Option<u64>| or_dash(amount.map(bytes));
-    for row in &report.instances {
-        table.add_row([
-            printable(row.name.as_bytes(), NAME_CHARS_MAX),
-            if row.open { "yes" } else { "no" }.to_owned(),
-            or_dash(row.revision.map(|revision| revision.to_string())),
-            number(row.keys),
-            amount(row.size_bytes),
-            amount(row.quota_bytes),
-            number(row.requests_per_second),
-            amount(row.write_bytes_per_second),
-        ]);
-    }
-    table.draw()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -368,16 +281,5 @@ mod tests {
         }
         let message = message(Status::not_found("there is none"));
         assert_eq!(message, "a was not deleted: there is none");
-    }
-
-    #[test]
-    fn control_characters_in_names_are_escaped() {
-        let instance = v1::Instance {
-            name: "a\nb\u{1b}[0m".to_owned(),
-            ..v1::Instance::default()
-        };
-        let instances = vec![row(instance)];
-        let table = draw(&Report { instances });
-        assert!(table.contains(r"a\nb\u{1b}[0m"), "{table}");
     }
 }

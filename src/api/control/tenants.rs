@@ -1,0 +1,216 @@
+//! The services `Tenants` and `Selection` of `kvtool.admin.v1`.
+
+use super::{Control, requested_overrides};
+use crate::bolt::Database;
+use crate::error::{Error, Result};
+use crate::mvcc::Instance;
+use crate::mvcc::snapshot::BUMP_MAX;
+use crate::mvcc::tenant::catalog::{self, Details, Entry};
+use crate::mvcc::tenant::replace::original_of;
+use crate::mvcc::tenant::restore::{Restore, Settings};
+use crate::mvcc::tenant::suspension::Suspension;
+use crate::pb::kvtool::admin::v1::selection_server::{self, SelectionServer};
+use crate::pb::kvtool::admin::v1::{
+    GetSelectionRequest, GetSelectionResponse, ListTenantsRequest, ListTenantsResponse,
+    RestoreTenantRequest, RestoreTenantResponse, SuspendTenantRequest, Tenant, TenantSettings,
+    tenants_server,
+};
+use crate::pb::kvtool::control::v1::Allowance;
+use crate::store::check_name;
+use crate::store::disk::check_room;
+use rustix::fs::fstatvfs;
+use std::collections::HashMap;
+use std::sync::Arc;
+use tokio::io::AsyncWriteExt;
+use tokio::sync::oneshot;
+use tonic::{Request, Response, Status, Streaming, async_trait};
+
+/// The service that names the instance of a connection.
+pub(crate) struct Selection(Instance);
+
+pub(crate) fn selection(instance: &Instance) -> SelectionServer<Selection> {
+    SelectionServer::new(Selection(instance.clone()))
+}
+
+#[async_trait]
+impl selection_server::Selection for Selection {
+    async fn get_selection(
+        &self,
+        request: Request<GetSelectionRequest>,
+    ) -> Result<Response<GetSelectionResponse>, Status> {
+        let (instance, is_operator) = (self.0.name().to_owned(), self.0.is_for_operators());
+        let mut response = GetSelectionResponse {
+            instance,
+            is_operator,
+            ..GetSelectionResponse::default()
+        };
+        if is_operator && request.into_inner().wants_others {
+            let all = self.0.store().instances().await.map_err(Error::from)?;
+            let names = all.into_iter().map(|(name, _)| name);
+            response.others = names.filter(|it| *it != response.instance).collect();
+            response.revision = self.0.state().revision;
+        }
+        Ok(Response::new(response))
+    }
+}
+
+impl From<TenantSettings> for Settings {
+    fn from(settings: TenantSettings) -> Self {
+        Self {
+            overrides: requested_overrides(settings.overrides),
+            is_suspended: settings.is_suspended,
+        }
+    }
+}
+
+impl Control {
+    fn tenant(&self, details: Details, open: &HashMap<String, Instance>) -> Tenant {
+        let Details {
+            entry,
+            suspension,
+            version,
+        } = details;
+        let stats = open.get(&entry.name).map(Instance::stats);
+        let overrides = Allowance {
+            size_bytes: entry.overrides.size_bytes,
+            requests_per_second: entry.overrides.requests_per_second,
+            write_bytes_per_second: entry.overrides.write_bytes_per_second,
+        };
+        Tenant {
+            settings: Some(TenantSettings {
+                overrides: Some(overrides),
+                is_suspended: suspension.is_some(),
+            }),
+            is_own: entry.name == self.own.name(),
+            version,
+            requests: stats.map_or(0, |it| it.asked.get()),
+            written_bytes: stats.map_or(0, |it| it.write_bytes.get()),
+            refusals: stats.map_or(0, |it| it.refused_rate.get() + it.refused_space.get()),
+            instance: Some(self.describe_with(entry, open)),
+        }
+    }
+
+    fn check_tenant(&self, name: &str) -> Result<(), Status> {
+        check_name(name).map_err(|error| Status::invalid_argument(error.to_string()))?;
+        match name == self.own.name() || original_of(name).is_some() {
+            true => Err(Error::InstanceInUse.into()),
+            false => Ok(()),
+        }
+    }
+
+    /// Writes an uploaded snapshot to an unnamed file, and opens it.
+    async fn receive(
+        &self,
+        mut messages: Streaming<RestoreTenantRequest>,
+        total_bytes: u64,
+    ) -> Result<Database, Status> {
+        let failed = |it| Status::failed_precondition(format!("cannot receive the snapshot: {it}"));
+        let file = tempfile::tempfile_in(&self.own.options().scratch).map_err(failed)?;
+        // A full disk would stop the other tenants. The keyspace is about as large as its snapshot.
+        let copies = 1 + u64::from(self.own.store().is_on_disk());
+        let disk = fstatvfs(&file).map_err(|error| failed(error.into()))?;
+        check_room(&disk, total_bytes.saturating_mul(copies)).map_err(failed)?;
+        let (mut file, mut bytes) = (tokio::fs::File::from_std(file), 0);
+        while bytes <= total_bytes
+            && let Some(message) = messages.message().await?
+        {
+            file.write_all(&message.blob).await.map_err(failed)?;
+            bytes += message.blob.len() as u64;
+        }
+        if bytes != total_bytes {
+            let message = format!("received {bytes} bytes of a snapshot that has {total_bytes}");
+            return Err(Status::invalid_argument(message));
+        }
+        file.flush().await.map_err(failed)?;
+        Ok(Database::open(file.into_std().await, bytes).map_err(Error::from)?)
+    }
+}
+
+/// Returns what is known of an open instance without reading the store.
+fn unread(name: &str) -> Details {
+    let entry = Entry {
+        name: name.to_owned(),
+        overrides: Default::default(),
+        revision: None,
+        size_bytes: None,
+        is_size_told: false,
+    };
+    Details {
+        entry,
+        suspension: None,
+        version: String::new(),
+    }
+}
+
+#[async_trait]
+impl tenants_server::Tenants for Control {
+    async fn list_tenants(
+        &self,
+        request: Request<ListTenantsRequest>,
+    ) -> Result<Response<ListTenantsResponse>, Status> {
+        let mut all = match request.into_inner().only_open {
+            true => Vec::from_iter(self.open().await.keys().map(|name| unread(name))),
+            false => catalog::list_details(self.own.store()).await?,
+        };
+        all.sort_by(|a, b| a.entry.name.cmp(&b.entry.name));
+        let open = self.open().await;
+        Ok(Response::new(ListTenantsResponse {
+            tenants: all.into_iter().map(|it| self.tenant(it, &open)).collect(),
+            cluster_id: self.own.cluster_id(),
+        }))
+    }
+
+    async fn suspend_tenant(
+        &self,
+        request: Request<SuspendTenantRequest>,
+    ) -> Result<Response<Tenant>, Status> {
+        let SuspendTenantRequest { name, is_suspended } = request.into_inner();
+        self.check_tenant(&name)?;
+        let store = self.own.store();
+        let layout = catalog::layout(store, &name).await?;
+        Suspension::save(
+            is_suspended.then_some(Suspension::ByOperator),
+            store,
+            &layout,
+        )
+        .await?;
+        let details = catalog::details(store, &name, layout).await?;
+        Ok(Response::new(self.tenant(details, &self.open().await)))
+    }
+
+    async fn restore_tenant(
+        &self,
+        request: Request<Streaming<RestoreTenantRequest>>,
+    ) -> Result<Response<RestoreTenantResponse>, Status> {
+        let mut messages = request.into_inner();
+        let first = messages.message().await?.unwrap_or_default();
+        self.check_tenant(&first.name)?;
+        let restore = Restore {
+            store: self.own.store().clone(),
+            name: first.name,
+            may_replace: first.may_replace,
+            bump: first.bump.clamp(0, BUMP_MAX),
+            settings: first.settings.map(Settings::from),
+        };
+        restore.check().await?;
+        let database = Arc::new(self.receive(messages, first.total_bytes).await?);
+        let (control, (mut reply, replied)) = (self.clone(), oneshot::channel());
+        // A separate task cleans up or finishes the replacement if the client cancels.
+        tokio::spawn(async move {
+            let restored = restore.run(database, reply.closed()).await;
+            if let Ok(restored) = &restored {
+                let (name, revision) = (&restore.name, restored.revision);
+                tracing::info!(name, revision, "restored instance");
+                control.tenancy.release(name).await;
+            }
+            control.sweep();
+            let _ = reply.send(restored);
+        });
+        let restored = replied.await.unwrap_or(Err(Error::Stopped))?;
+        Ok(Response::new(RestoreTenantResponse {
+            revision: restored.revision,
+            keys: restored.keys as u64,
+            leases: restored.leases as u64,
+        }))
+    }
+}

@@ -1,0 +1,62 @@
+//! What a client certificate gives access to.
+
+use crate::api::tls::CertificateNames;
+use std::str::FromStr;
+
+/// Who may use which instances.
+#[derive(Debug, Clone)]
+pub(crate) struct Access {
+    /// The names of the certificates that can select any instance and change the cluster.
+    pub(crate) operators: Vec<String>,
+    /// Whether a tenant's first request creates its instance.
+    pub(crate) creates: bool,
+}
+
+impl Default for Access {
+    fn default() -> Self {
+        Self {
+            operators: Vec::new(),
+            creates: true,
+        }
+    }
+}
+
+/// Selects the certificate field that names the instance. The certificate must have exactly one
+/// such value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rule {
+    /// The subject common name.
+    CommonName,
+    /// The DNS subject alternative name.
+    Dns,
+    /// The URI subject alternative name.
+    Uri,
+}
+
+impl FromStr for Rule {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text {
+            "client-cert" | "client-cert:cn" => Ok(Self::CommonName),
+            "client-cert:san-dns" => Ok(Self::Dns),
+            "client-cert:san-uri" => Ok(Self::Uri),
+            _ => Err("expected client-cert, optionally followed by :cn, :san-dns or :san-uri"),
+        }
+    }
+}
+
+impl Rule {
+    /// Returns the instance name, or `None` unless the certificate has exactly one non-empty value.
+    pub(super) fn name(self, shown: &CertificateNames) -> Option<&str> {
+        let names = match self {
+            Self::CommonName => &shown.common_names,
+            Self::Dns => &shown.dns_names,
+            Self::Uri => &shown.uris,
+        };
+        match &names[..] {
+            [name] if !name.is_empty() => Some(name),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,262 @@
+//! Runs a backup for each instance of the source, but only while that instance changes. An idle
+//! instance can thus close.
+
+use super::{Backup, Status};
+use crate::backup::Time;
+use crate::error::UsageError;
+use crate::output::progress;
+use crate::pb::kvtool::admin::v1::ListTenantsResponse;
+use crate::upstream::tenants::{self, Manifest, Recorded, some_of};
+use anyhow::{Result, bail};
+use futures_util::StreamExt;
+use futures_util::future::{AbortHandle, Abortable, abortable};
+use futures_util::stream::FuturesUnordered;
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{Instant, interval, timeout};
+
+/// The instances are listed, and a failed backup is started again, after this many intervals.
+const INTERVALS_PER_LIST: u32 = 5;
+/// The backup of an instance stops after this many intervals without a change.
+const IDLE_INTERVALS: u32 = 60;
+/// The number of backups that start at once. Each opens its instance, and may download a snapshot.
+const STARTS_AT_ONCE: usize = 8;
+const SCHEDULE_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The instances of the source at one time.
+struct Listing {
+    listed: ListTenantsResponse,
+    time: Time,
+    /// Whether the backup ends when it has reached these versions.
+    is_last: bool,
+}
+
+/// The backup of one instance.
+struct Part {
+    status: Arc<Status>,
+    /// The last listed version, and the one that the archive is known to have.
+    version: String,
+    archived: Option<String>,
+    /// When the version last changed. It is unknown for an instance that was closed at the start.
+    changed_at: Option<Instant>,
+    failed_at: Option<Instant>,
+    run: Option<Run>,
+}
+
+struct Run {
+    backup: Arc<Backup>,
+    started_at: Instant,
+    /// The version when the backup was asked to stop, which it stores first.
+    stopped_at: Option<String>,
+    abort: AbortHandle,
+}
+
+impl Part {
+    fn is_archived(&self) -> bool {
+        self.run.is_none() && self.archived.as_ref() == Some(&self.version)
+    }
+}
+
+impl Backup {
+    /// Like [`run`](Self::run), for all instances. Returns their number at the end.
+    pub(crate) async fn run_all(&self) -> Result<usize> {
+        self.archive.check_writable().await?;
+        let mut manifest = self.archive.manifest().await?;
+        let (listings, receiver) = watch::channel(self.list(&mut manifest, false).await?);
+        let listing = async {
+            loop {
+                let pause = self.interval.saturating_mul(INTERVALS_PER_LIST);
+                let is_last = timeout(pause, self.stop.wait()).await.is_ok();
+                match self.list(&mut manifest, is_last).await {
+                    Ok(listing) => drop(listings.send_replace(listing)),
+                    Err(error) if is_last || error.is::<UsageError>() => return error,
+                    Err(error) => self.status.report(&error),
+                }
+                if is_last {
+                    return std::future::pending().await;
+                }
+            }
+        };
+        tokio::select! {
+            error = listing => Err(error),
+            count = self.schedule(receiver) => count,
+        }
+    }
+
+    /// Lists the instances, and brings the archive's `manifest` up to date.
+    async fn list(&self, manifest: &mut Option<Manifest>, is_last: bool) -> Result<Listing> {
+        self.status.set_active(false);
+        let time = Time::now();
+        let listed = tenants::list(&self.dialer.connect().await?).await?;
+        let mut new = Manifest::of(&listed);
+        if let Some(old) = manifest {
+            self.refuse_other_cluster(old.cluster, new.cluster)?;
+            // The archive of a deleted instance stays, and so do its limits.
+            for (name, recorded) in &old.tenants {
+                let mut deleted: Recorded = *recorded;
+                deleted.deleted_ms.get_or_insert(time.millis());
+                new.tenants.entry(name.clone()).or_insert(deleted);
+            }
+        }
+        if manifest.as_ref() != Some(&new) {
+            self.archive.put_manifest(&new).await?;
+            *manifest = Some(new);
+        }
+        self.status.set_active(true);
+        Ok(Listing {
+            listed,
+            time,
+            is_last,
+        })
+    }
+
+    /// Starts and stops the backups of the instances in `listings`.
+    async fn schedule(&self, mut listings: watch::Receiver<Listing>) -> Result<usize> {
+        let (mut parts, mut running) = (BTreeMap::new(), FuturesUnordered::new());
+        let (mut ticks, mut failed) = (interval(SCHEDULE_INTERVAL), Vec::new());
+        let mut is_last = false;
+        listings.mark_changed();
+        loop {
+            if listings.has_changed()? {
+                let listing = listings.borrow_and_update();
+                self.update(&mut parts, &listing);
+                is_last = listing.is_last;
+            }
+            for name in self.stop_idle_and_choose(&mut parts, is_last) {
+                if let Some(part) = parts.get_mut(&name).filter(|_| !failed.contains(&name)) {
+                    running.push(self.start(name, part));
+                }
+            }
+            self.status.summarize(parts.values().map(|it| &*it.status));
+            if is_last
+                && parts
+                    .iter()
+                    .all(|(name, it)| it.is_archived() || failed.contains(name))
+            {
+                match failed.is_empty() {
+                    true => return Ok(parts.len()),
+                    false => bail!("the last changes of {} were not stored", some_of(&failed)),
+                }
+            }
+            let (name, is_stored): (String, bool) = tokio::select! {
+                _ = ticks.tick() => continue,
+                Some(Ok(ended)) = running.next() => ended,
+            };
+            let Some(part) = parts.get_mut(&name) else {
+                continue;
+            };
+            part.status.set_active(false);
+            part.archived = part
+                .run
+                .take()
+                .and_then(|run| run.stopped_at)
+                .filter(|_| is_stored);
+            part.failed_at = (!is_stored).then(Instant::now);
+            failed.extend((is_last && !is_stored).then_some(name));
+        }
+    }
+
+    fn update(&self, parts: &mut BTreeMap<String, Part>, listing: &Listing) {
+        let tenants = &listing.listed.tenants;
+        let names: HashSet<_> = tenants.iter().map(|it| it.name()).collect();
+        parts.retain(|name, part| {
+            if names.contains(&**name) {
+                return true;
+            }
+            part.run.iter().for_each(|run| run.abort.abort());
+            progress::note(format_args!(
+                "{} was deleted, but its archive stays",
+                some_of(&[name])
+            ));
+            false
+        });
+        for tenant in tenants {
+            let is_open = tenant.instance.as_ref().is_some_and(|it| it.open);
+            let part = parts
+                .entry(tenant.name().to_owned())
+                .or_insert_with(|| Part {
+                    status: Arc::new(Status::part_of(&self.status)),
+                    version: tenant.version.clone(),
+                    archived: None,
+                    changed_at: is_open.then(Instant::now),
+                    failed_at: None,
+                    run: None,
+                });
+            if part.version != tenant.version {
+                (part.version, part.changed_at) = (tenant.version.clone(), Some(Instant::now()));
+            }
+            if part.is_archived() {
+                part.status.confirm(listing.time);
+            }
+        }
+    }
+
+    /// Asks the backups of idle instances to stop. Returns the instances whose backups are to start.
+    fn stop_idle_and_choose(
+        &self,
+        parts: &mut BTreeMap<String, Part>,
+        is_last: bool,
+    ) -> Vec<String> {
+        let has_passed =
+            |since: Instant, count| since.elapsed() >= self.interval.saturating_mul(count);
+        let (mut due, mut starting) = (Vec::new(), 0);
+        for (name, part) in parts {
+            let is_idle = is_last
+                || part
+                    .changed_at
+                    .is_none_or(|at| has_passed(at, IDLE_INTERVALS));
+            let may_retry = part
+                .failed_at
+                .is_none_or(|at| has_passed(at, INTERVALS_PER_LIST));
+            let is_due = may_retry && !part.is_archived();
+            match &mut part.run {
+                Some(run) if !part.status.is_active() => {
+                    // A backup that keeps failing must not hold up the others.
+                    starting += usize::from(!has_passed(run.started_at, IDLE_INTERVALS));
+                }
+                Some(run) if is_idle && run.backup.stop.set(()).is_ok() => {
+                    run.stopped_at = Some(part.version.clone());
+                }
+                None if is_due => {
+                    due.push((part.failed_at, part.changed_at.is_none(), name));
+                }
+                _ => {}
+            }
+        }
+        due.sort_unstable();
+        due.truncate(STARTS_AT_ONCE.saturating_sub(starting));
+        Vec::from_iter(due.into_iter().map(|(.., name)| name.clone()))
+    }
+
+    /// Returns the backup of an instance, which yields its name and whether it has succeeded.
+    fn start(
+        &self,
+        name: String,
+        part: &mut Part,
+    ) -> Abortable<impl Future<Output = (String, bool)> + use<>> {
+        let backup = Arc::new(Self {
+            archive: self.archive.of_tenant(Some(&name)),
+            dialer: self.dialer.for_tenant(Some(&name)),
+            recipients: self.recipients.clone(),
+            status: part.status.clone(),
+            stop: Default::default(),
+            ..*self
+        });
+        let shared = backup.clone();
+        let (running, abort) = abortable(async move {
+            let report = |error: &_| shared.status.report(error);
+            let running = async { Box::pin(shared.run()).await.inspect_err(report).is_ok() };
+            let is_stored = progress::about(&name, running).await;
+            (name, is_stored)
+        });
+        part.run = Some(Run {
+            backup,
+            started_at: Instant::now(),
+            stopped_at: None,
+            abort,
+        });
+        running
+    }
+}

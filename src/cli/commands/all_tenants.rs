@@ -1,0 +1,99 @@
+//! `--all-tenants`: repeats a command for each instance of a server.
+
+use crate::client::endpoint::ClientArgs;
+use crate::client::errors::error_message;
+use crate::client::{Client, tenant};
+use crate::error::{Interrupted, UsageError};
+use crate::output::{OutputArgs, progress};
+use crate::upstream::tenants::{self, Manifest, some_of};
+use anyhow::{Result, ensure};
+use clap::Args;
+use serde::Serialize;
+use std::io::IsTerminal;
+
+#[derive(Debug, Clone, Copy, Args)]
+pub(super) struct AllTenantsArgs {
+    /// Cover all instances of a server that has tenants
+    ///
+    /// The certificate must be in the server's --instances-operators. A failure does not keep the
+    /// command from the other instances.
+    #[arg(long)]
+    all_tenants: bool,
+}
+
+impl AllTenantsArgs {
+    pub(super) fn is_set(self) -> Result<bool> {
+        ensure!(
+            !self.all_tenants || tenant::selected().is_none(),
+            UsageError::new("--all-tenants conflicts with --tenant")
+        );
+        Ok(self.all_tenants)
+    }
+}
+
+/// A report, and whether the command has nevertheless failed.
+pub(super) type Reported<R> = (R, Result<()>);
+
+#[derive(Serialize)]
+struct Reports<R> {
+    tenants: Vec<Named<R>>,
+}
+
+#[derive(Serialize)]
+struct Named<R> {
+    name: String,
+    error: Option<String>,
+    #[serde(flatten)]
+    report: Option<R>,
+}
+
+/// Returns the instances of the server.
+pub(super) async fn list(client: &ClientArgs) -> Result<Manifest> {
+    let client = Client::connect(client).await?;
+    Ok(Manifest::of(&tenants::list(&client).await?))
+}
+
+/// Selects each instance in turn, calls `run`, and prints all reports at the end.
+pub(super) async fn each<R: Serialize>(
+    manifest: &Manifest,
+    output: &OutputArgs,
+    draw: impl Fn(&R) -> String,
+    mut run: impl AsyncFnMut(&str) -> Result<Reported<R>>,
+) -> Result<()> {
+    let (mut tenants, mut failed, mut first_error) = (Vec::new(), Vec::new(), None);
+    for (index, name) in manifest.tenants.keys().enumerate() {
+        // A progress bar would collide with those of the instance's steps.
+        if std::io::stderr().is_terminal() {
+            let (number, count) = (index + 1, manifest.tenants.len());
+            progress::note(format_args!("{number} of {count}: {}", some_of(&[name])));
+        }
+        tenant::select(Some(name));
+        let (report, outcome) = match progress::about(name, run(name)).await {
+            Ok((report, outcome)) => (Some(report), outcome),
+            Err(error) if error.is::<Interrupted>() => return Err(error),
+            Err(error) => (None, Err(error)),
+        };
+        let (name, error) = (name.clone(), outcome.as_ref().err().map(error_message));
+        failed.extend(error.is_some().then(|| name.clone()));
+        first_error = first_error.or(outcome.err());
+        tenants.push(Named {
+            name,
+            error,
+            report,
+        });
+    }
+    output.print(&Reports { tenants }, |Reports { tenants }| {
+        let part = |it: &Named<R>| {
+            let report = it.report.iter().map(&draw);
+            let lines = report.chain(it.error.iter().map(|error| format!("failed: {error}")));
+            let text = Vec::from_iter(lines)
+                .join("\n")
+                .trim_end()
+                .replace('\n', "\n  ");
+            format!("{}:\n  {text}\n", some_of(&[&it.name]))
+        };
+        tenants.iter().map(part).collect()
+    })?;
+    let failed = format!("the command failed for {}", some_of(&failed));
+    first_error.map_or(Ok(()), |error| Err(error.context(failed)))
+}

@@ -1,0 +1,86 @@
+//! Connects `kvtool instance` to a control port, or to a client port as an operator.
+
+use crate::client::endpoint::{ClientArgs, chain};
+use crate::client::{ConnectError, Dialer, Token, Transport};
+use crate::error::UsageError;
+use crate::output::OutputArgs;
+use crate::pb::kvtool::control::v1::instances_client::InstancesClient;
+use crate::server::settings::HostUrl;
+use crate::source::EndpointsFlag;
+use anyhow::{Result, bail};
+use clap::Args;
+use std::error::Error as _;
+use tonic::Request;
+use tonic::transport::Endpoint;
+
+#[derive(Debug, Args)]
+#[command(mut_arg("command_timeout", |arg| arg.default_value("60s").env(None::<&str>)))]
+pub(super) struct Common {
+    #[command(flatten)]
+    pub(super) output: OutputArgs,
+    /// Control URL: unix://PATH or http://127.0.0.1:PORT
+    ///
+    /// The flag --endpoints takes precedence.
+    #[arg(
+        long,
+        env = "KVTOOL_CONTROL_URL",
+        hide_env_values = true,
+        value_name = "URL"
+    )]
+    control_url: Option<HostUrl>,
+    #[command(flatten)]
+    endpoints_flag: EndpointsFlag,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+impl Common {
+    pub(super) async fn connect(&self) -> Result<Transport> {
+        match &self.control_url {
+            Some(url) if !self.endpoints_flag.0 => self.connect_to_control(url).await,
+            _ if self.client.cert.is_none() => bail!(UsageError::new(
+                "give --control-url, or --endpoints with an operator's --cert and --key"
+            )),
+            _ => Ok(Dialer::new(&self.client)?
+                .for_tenant(None)
+                .connect()
+                .await?
+                .transport),
+        }
+    }
+
+    pub(super) async fn instances(&self) -> Result<InstancesClient<Transport>> {
+        Ok(InstancesClient::new(self.connect().await?))
+    }
+
+    async fn connect_to_control(&self, url: &HostUrl) -> Result<Transport> {
+        if !url.is_private() {
+            let message =
+                format!("{url} is not a control URL: use unix://PATH or http://127.0.0.1:PORT");
+            return Err(UsageError::new(message).into());
+        }
+        let connected = match Endpoint::from_shared(url.to_string()) {
+            Ok(endpoint) => {
+                endpoint
+                    .connect_timeout(self.client.command_timeout)
+                    .connect()
+                    .await
+            }
+            Err(error) => Err(error),
+        };
+        let channel = connected.map_err(|error| {
+            let cause = error.source().map_or_else(|| chain(&error), chain);
+            ConnectError::new(format!(
+                "cannot reach {url} ({cause}): check that it is in a server's \
+                 --listen-control-urls"
+            ))
+        })?;
+        Ok(Transport::new(channel, Token::default()))
+    }
+
+    pub(super) fn request<T>(&self, message: T) -> Request<T> {
+        let mut request = Request::new(message);
+        request.set_timeout(self.client.command_timeout);
+        request
+    }
+}

@@ -1,0 +1,323 @@
+//! `kvtool instance restore`: uploads a snapshot, or a state of an archive, into a running cluster.
+
+use super::connection::Common;
+use super::unwrap_response;
+#[cfg(feature = "backup")]
+use crate::backup::{self, Archive, CredentialArgs, IdentityArgs, Target, catalog::Catalog};
+use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
+use crate::cli::commands::snapshot;
+use crate::client::Transport;
+use crate::client::tenant::{self, tenants_client};
+use crate::error::{Error, UsageError};
+use crate::mvcc::snapshot::{BUMP_MARGIN, BUMP_MAX};
+use crate::output::progress;
+use crate::pb::kvtool::admin::v1::RestoreTenantRequest;
+use crate::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of, some_of};
+use anyhow::{Context, Result, bail};
+use clap::{ArgGroup, Args};
+use futures_util::{StreamExt, stream};
+use serde::Serialize;
+use std::fs::File;
+use std::io::Read;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use tonic::Status;
+
+/// The size of one message of an upload.
+const CHUNK_BYTES: u64 = 256 << 10;
+
+/// Restore a tenant while the cluster is running
+///
+/// The server restores the data beside the instance and then replaces the instance in one step, so an
+/// interrupted restore changes nothing. Other tenants keep working. The tenant's watchers are
+/// cancelled, which makes Kubernetes reload its caches.
+///
+/// If the source has all tenants, the command takes the one with the same name, or the one that
+/// --tenant names. A new or empty instance gets the limits that the source has recorded.
+#[derive(Debug, Args)]
+#[command(
+    group = ArgGroup::new("source").required(true),
+    group = ArgGroup::new("instances").required(true).args(["name", "all_tenants"]),
+    after_help = "\
+Examples:
+  kvtool instance restore team-a --snapshot etcd.db
+  kvtool instance restore team-a --backup s3://backups/fleet --at '10m ago' --replace
+  kvtool instance restore team-a-old --tenant team-a --backup s3://backups/fleet --at 14:03
+  kvtool instance restore --all-tenants --snapshot backups/monday
+
+JSON and YAML fields:
+  source, revision, keys, leases
+  With --all-tenants: tenants (each with name, error and the fields above)"
+)]
+pub(super) struct RestoreArgs {
+    /// The instance to create or replace
+    name: Option<String>,
+    /// Snapshot file, or a directory of `snapshot save --all-tenants`
+    #[arg(long, value_name = "PATH", group = "source")]
+    snapshot: Option<PathBuf>,
+    #[cfg(feature = "backup")]
+    #[command(flatten)]
+    backup: BackupArgs,
+    /// Discard the data of an instance that has been written to
+    #[arg(long)]
+    replace: bool,
+    /// Increase the revision by this amount, and mark all history as compacted
+    ///
+    /// Clients that have seen newer revisions need this. The default is about a billion, or 0 for a
+    /// single snapshot file. A replaced instance always gets a higher revision than it had.
+    #[arg(long, value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX))]
+    bump_revision: Option<i64>,
+    #[command(flatten)]
+    all: AllTenantsArgs,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[cfg(feature = "backup")]
+#[derive(Debug, Args)]
+struct BackupArgs {
+    /// Archive of `kvtool backup run`
+    #[arg(long, value_name = "URL", group = "source")]
+    backup: Option<String>,
+    /// Time or revision in the archive [default: latest]
+    #[arg(long, value_name = "TIME", conflicts_with = "snapshot")]
+    at: Option<Target>,
+    /// Use only this timeline of the archive
+    #[arg(long, value_name = "NUMBER", conflicts_with_all = ["snapshot", "all_tenants"])]
+    timeline: Option<u64>,
+    #[command(flatten)]
+    identities: IdentityArgs,
+    #[command(flatten)]
+    credentials: CredentialArgs,
+}
+
+enum Source<'a> {
+    Snapshot(&'a Path),
+    #[cfg(feature = "backup")]
+    Archive(Archive, &'a BackupArgs),
+}
+
+/// A snapshot that is ready for the upload.
+struct Prepared {
+    description: String,
+    file: File,
+    bytes: u64,
+    bump: i64,
+}
+
+#[derive(Debug, Serialize)]
+struct Report {
+    source: String,
+    revision: i64,
+    keys: u64,
+    leases: u64,
+}
+
+pub(super) async fn run(args: RestoreArgs) -> Result<()> {
+    let (is_all, source) = (args.all.is_set()?, args.source()?);
+    let (manifest, transport) = (source.manifest().await?, args.common.connect().await?);
+    let restore = async |name: &str, from: Option<&str>| {
+        let recorded = from.and_then(|from| manifest.as_ref()?.tenants.get(from));
+        let prepared = source.prepare(from, is_all).await?;
+        let first = RestoreTenantRequest {
+            name: name.to_owned(),
+            may_replace: args.replace,
+            bump: args.bump_revision.unwrap_or(prepared.bump),
+            settings: recorded.map(|it| it.settings()),
+            total_bytes: prepared.bytes,
+            ..RestoreTenantRequest::default()
+        };
+        upload(transport.clone(), first, prepared).await
+    };
+    if let Some(name) = &args.name {
+        let from = tenant::selected().or(manifest.as_ref().map(|_| name.clone()));
+        return args
+            .common
+            .output
+            .print(&restore(name, from.as_deref()).await?, draw);
+    }
+    let Some(manifest) = manifest.clone() else {
+        bail!(UsageError::new(format!(
+            "the source has no {MANIFEST}, so it was not made with --all-tenants"
+        )));
+    };
+    let manifest = without_others(manifest, source.time_ms()?)?;
+    let restore_one = async |name: &str| Ok((restore(name, Some(name)).await?, Ok(())));
+    all_tenants::each(&manifest, &args.common.output, draw, restore_one).await
+}
+
+/// Leaves out the server's own instance, and the tenants that were deleted by `time_ms`.
+fn without_others(mut manifest: Manifest, time_ms: i64) -> Result<Manifest> {
+    let mut deleted = Vec::new();
+    manifest.tenants.retain(|name, recorded| {
+        let is_deleted = recorded.deleted_ms.is_some_and(|at| at <= time_ms);
+        if recorded.is_own {
+            progress::note(format_args!(
+                "{} is left out, because it is the server's own instance: if it had data, \
+                 `kvtool snapshot restore` restores it",
+                some_of(&[name])
+            ));
+        } else if is_deleted {
+            deleted.push(name.clone());
+        }
+        !recorded.is_own && !is_deleted
+    });
+    if !deleted.is_empty() {
+        progress::warn(format_args!(
+            "the deleted instances {} are left out: --at chooses an earlier time",
+            some_of(&deleted)
+        ));
+    }
+    match manifest.tenants.is_empty() {
+        true => bail!(UsageError::new("the source has no tenant to restore")),
+        false => Ok(manifest),
+    }
+}
+
+impl RestoreArgs {
+    fn source(&self) -> Result<Source<'_>> {
+        #[cfg(feature = "backup")]
+        if let Some(url) = &self.backup.backup {
+            let archive = Archive::open(url, self.backup.credentials)?;
+            return Ok(Source::Archive(archive, &self.backup));
+        }
+        Ok(Source::Snapshot(
+            self.snapshot.as_deref().context("there is no source")?,
+        ))
+    }
+}
+
+impl Source<'_> {
+    async fn manifest(&self) -> Result<Option<Manifest>> {
+        match self {
+            Self::Snapshot(path) if !path.is_dir() => Ok(None),
+            Self::Snapshot(directory) => {
+                let (path, mut bytes) = (directory.join(MANIFEST), Vec::new());
+                let read = |file: File| file.take(MANIFEST_BYTES_MAX).read_to_end(&mut bytes);
+                let failed = |it| UsageError::new(format!("cannot read {}: {it}", path.display()));
+                File::open(&path).and_then(read).map_err(failed)?;
+                Manifest::decode(&bytes).map(Some)
+            }
+            #[cfg(feature = "backup")]
+            Self::Archive(archive, _) => archive.manifest().await,
+        }
+    }
+
+    /// Returns the time to which all tenants are restored.
+    fn time_ms(&self) -> Result<i64> {
+        #[cfg(feature = "backup")]
+        if let Self::Archive(_, args) = self {
+            match args.at.unwrap_or_default() {
+                Target::Time(time) => return Ok(time.millis()),
+                Target::Revision(_) => bail!(UsageError::new(
+                    "each tenant has its own revisions: give --at a time"
+                )),
+                Target::Latest => {}
+            }
+        }
+        Ok(i64::MAX)
+    }
+
+    /// Returns the snapshot of the source, or that of one `tenant` in it.
+    async fn prepare(&self, tenant: Option<&str>, is_one_of_all: bool) -> Result<Prepared> {
+        match self {
+            Self::Snapshot(path) => {
+                let in_directory = tenant.map(|name| path.join(path_of(name) + ".db"));
+                let path = in_directory.unwrap_or(path.to_path_buf());
+                let description = path.display().to_string();
+                let opening = tokio::task::spawn_blocking(move || snapshot::open(&path, false));
+                let (_, bytes, file) = opening.await??;
+                let is_backup = is_one_of_all || tenant.is_some();
+                let bump = if is_backup { BUMP_MARGIN } else { 0 };
+                Ok(Prepared {
+                    description,
+                    file,
+                    bytes,
+                    bump,
+                })
+            }
+            #[cfg(feature = "backup")]
+            Self::Archive(archive, args) => {
+                let (archive, mut target) =
+                    (archive.of_tenant(tenant), args.at.unwrap_or_default());
+                // The archive of an idle tenant ends soon after its last change.
+                if let (Target::Time(time), true) = (target, is_one_of_all)
+                    && let Some(last) = Catalog::read_existing(&archive).await?.periods.last()
+                    && last.end.time < time
+                {
+                    target = Target::Latest;
+                }
+                let file = crate::input::TemporaryFile::new(Path::new(""))?.file;
+                let (identities, output) = (args.identities.load()?, file.try_clone()?);
+                let restored =
+                    backup::restore::restore(archive, identities, args.timeline, target, output);
+                let restored = restored.await?;
+                Ok(Prepared {
+                    description: restored.to_string(),
+                    bytes: crate::upstream::snapshot::database(&file)?.1,
+                    bump: restored.bump_revision,
+                    file,
+                })
+            }
+        }
+    }
+}
+
+async fn upload(
+    transport: Transport,
+    first: RestoreTenantRequest,
+    prepared: Prepared,
+) -> Result<Report> {
+    let Prepared {
+        description,
+        file,
+        bytes,
+        ..
+    } = prepared;
+    let (name, bar) = (some_of(&[&first.name]), progress::sized("uploading"));
+    let shown = bar.clone();
+    // After a failed read, the server refuses the snapshot because it is too short.
+    let chunks = (0..bytes)
+        .step_by(CHUNK_BYTES as usize)
+        .map_while(move |at| {
+            let mut blob = vec![0; CHUNK_BYTES.min(bytes - at) as usize];
+            file.read_exact_at(&mut blob, at)
+                .inspect_err(|it| progress::warn(it))
+                .ok()?;
+            progress::advance(&shown, at + blob.len() as u64, bytes);
+            if shown.position() == bytes {
+                shown.set_message("restoring");
+            }
+            Some(RestoreTenantRequest {
+                blob: blob.into(),
+                ..RestoreTenantRequest::default()
+            })
+        });
+    let messages = stream::iter([first]).chain(stream::iter(chunks));
+    let response = tenants_client(transport).restore_tenant(messages).await;
+    bar.finish_and_clear();
+    let exists = |it: &Status| it.message() == Error::InstanceExists.to_string();
+    let undone = match response.as_ref().is_err_and(exists) {
+        true => format!("{name} has data, which only --replace discards"),
+        false => format!("{name} was not changed"),
+    };
+    let restored = unwrap_response(response, &undone)?;
+    Ok(Report {
+        source: description,
+        revision: restored.revision,
+        keys: restored.keys,
+        leases: restored.leases,
+    })
+}
+
+fn draw(report: &Report) -> String {
+    let Report {
+        source,
+        revision,
+        keys,
+        leases,
+    } = report;
+    format!(
+        "restored {keys} keys and {leases} leases from {source}; the revision is now {revision}"
+    )
+}

@@ -1,0 +1,57 @@
+//! The load of each tenant, for `top` and `instance list`.
+
+use crate::output::round;
+use crate::pb::kvtool::admin::v1::Tenant;
+use serde::Serialize;
+use std::cmp::Ordering;
+use std::collections::HashMap;
+
+/// What a tenant has asked for during an interval.
+#[derive(Debug, Clone, Copy, Default, Serialize)]
+pub(super) struct Load {
+    pub(super) calls_per_second: f64,
+    pub(super) written_bytes_per_second: u64,
+    pub(super) refusals_per_second: f64,
+}
+
+impl Load {
+    /// Returns the load of each tenant between two lists of one server, which are `seconds` apart.
+    pub(super) fn between(
+        before: &[Tenant],
+        now: &[Tenant],
+        seconds: f64,
+    ) -> HashMap<String, Self> {
+        let totals = |it: &Tenant| [it.requests, it.written_bytes, it.refusals];
+        let before: HashMap<_, _> = before.iter().map(|it| (it.name(), totals(it))).collect();
+        let load = |tenant: &Tenant| {
+            let now = totals(tenant);
+            // The totals start again whenever the server opens the instance.
+            let is_earlier = |it: &&[u64; 3]| it.iter().zip(now).all(|(then, now)| *then <= now);
+            let then = before
+                .get(tenant.name())
+                .filter(is_earlier)
+                .unwrap_or(&[0; 3]);
+            let rate = |index: usize| (now[index] - then[index]) as f64 / seconds;
+            let load = Self {
+                calls_per_second: round(rate(0), 2),
+                written_bytes_per_second: rate(1) as u64,
+                refusals_per_second: round(rate(2), 2),
+            };
+            (tenant.name().to_owned(), load)
+        };
+        now.iter().map(load).collect()
+    }
+
+    /// Adds the load on another server.
+    pub(super) fn add(&mut self, other: Self) {
+        self.calls_per_second = round(self.calls_per_second + other.calls_per_second, 2);
+        self.written_bytes_per_second += other.written_bytes_per_second;
+        self.refusals_per_second = round(self.refusals_per_second + other.refusals_per_second, 2);
+    }
+
+    /// Orders the higher load first. Writing 4 KiB counts as much as a call.
+    pub(super) fn rank(&self, other: &Self) -> Ordering {
+        let weight = |it: &Self| it.calls_per_second + it.written_bytes_per_second as f64 / 4096.0;
+        weight(other).total_cmp(&weight(self))
+    }
+}

@@ -1,0 +1,154 @@
+//! Restores a snapshot into a tenant's instance while servers use the store.
+
+use super::catalog;
+use super::limits::Overrides;
+use super::replace::Original;
+use super::suspension::Suspension;
+use crate::bolt::Database;
+use crate::error::{Error, Result};
+use crate::mvcc::keyspace::Layout;
+use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, Restored, restore_with_progress};
+use crate::store::{Store, StoreError};
+use std::sync::Arc;
+
+/// What an operator has set for an instance, and a snapshot does not hold.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Settings {
+    pub(crate) overrides: Overrides,
+    pub(crate) is_suspended: bool,
+}
+
+impl Settings {
+    pub(crate) async fn save(self, store: &Store, name: &str) -> Result<()> {
+        let layout = catalog::layout(store, name).await?;
+        self.overrides.save(store, &layout).await?;
+        let suspension = self.is_suspended.then_some(Suspension::ByOperator);
+        Suspension::save(suspension, store, &layout).await
+    }
+}
+
+pub(crate) struct Restore {
+    pub(crate) store: Store,
+    pub(crate) name: String,
+    /// Whether the instance may have been written to.
+    pub(crate) may_replace: bool,
+    /// Unless it is 0, this is added to the revision, and all history is marked as compacted.
+    pub(crate) bump: i64,
+    /// These replace the instance's settings, unless it has been written to.
+    pub(crate) settings: Option<Settings>,
+}
+
+impl Restore {
+    /// Returns the instance's revision if it has been written to, and fails unless that is allowed.
+    pub(crate) async fn check(&self) -> Result<Option<i64>> {
+        let revision = match catalog::find(&self.store, &self.name).await {
+            Err(Error::InstanceNotFound) => None,
+            entry => entry?.revision.filter(|revision| *revision > 1),
+        };
+        match revision.is_none() || self.may_replace {
+            true => Ok(revision),
+            false => Err(Error::InstanceExists),
+        }
+    }
+
+    /// Restores `database` beside the instance, and then replaces it in one step. Nothing changes if
+    /// `cancelled` completes before that step. The caller must sweep the store afterwards.
+    pub(crate) async fn run(
+        &self,
+        database: Arc<Database>,
+        cancelled: impl Future<Output = ()>,
+    ) -> Result<Restored> {
+        let Self { store, name, .. } = self;
+        let layout = &self.find_or_reserve().await?;
+        let original = Original {
+            store,
+            name,
+            layout,
+        };
+        let copy = original.begin_copy().await?;
+        let loaded = tokio::select! {
+            loaded = self.load(&copy, database) => loaded,
+            () = cancelled => Err(Error::Stopped),
+        };
+        let error = match loaded {
+            // After an error, the replacement may still take effect, so the copy must stay.
+            Ok(restored) if original.replace_with(&copy).await? => return Ok(restored),
+            Ok(_) => StoreError::Fatal("another command has changed the instance".into()).into(),
+            Err(error) => error,
+        };
+        store.remove_instance(&copy).await?;
+        let left = catalog::details(store, name, catalog::layout(store, name).await?).await?;
+        if left.suspension == Some(Suspension::ByRestore) && left.entry.revision.is_none() {
+            store.remove_instance(name).await?;
+        }
+        Err(error)
+    }
+
+    /// A tenant must not find a new instance empty while its data is on the way.
+    async fn find_or_reserve(&self) -> Result<Layout> {
+        match catalog::layout(&self.store, &self.name).await {
+            Err(Error::InstanceNotFound) => {
+                let layout = Layout::new(self.store.instance_prefix(&self.name).await?);
+                Suspension::save(Some(Suspension::ByRestore), &self.store, &layout).await?;
+                Ok(layout)
+            }
+            found => found,
+        }
+    }
+
+    async fn load(&self, copy: &str, database: Arc<Database>) -> Result<Restored> {
+        let Self { store, name, .. } = self;
+        let replaced = self.check().await?;
+        // The tenant keeps writing during the restore.
+        let by = self.bump.max(replaced.map_or(0, |_| BUMP_MARGIN));
+        let mark_compacted = by > 0;
+        let (bump, revision_min) = (Bump { by, mark_compacted }, replaced.unwrap_or(0));
+        let restoring = restore_with_progress(store, copy, database, bump, revision_min, |_, _| {});
+        let restored = restoring.await?;
+        let old = catalog::details(store, name, catalog::layout(store, name).await?).await?;
+        if replaced.is_none() && old.entry.revision > Some(1) {
+            return Err(Error::InstanceExists);
+        }
+        let kept = Settings {
+            overrides: old.entry.overrides,
+            is_suspended: old.suspension == Some(Suspension::ByOperator),
+        };
+        let settings = self.settings.filter(|_| replaced.is_none());
+        settings.unwrap_or(kept).save(store, copy).await?;
+        Ok(restored)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::store::memory::Memory;
+    use std::future::{pending, ready};
+    use std::io::Write;
+
+    #[tokio::test]
+    async fn cancelled_restore_leaves_the_old_state() {
+        let (store, mut file) = (Store::Memory(Memory::new()), tempfile::tempfile().unwrap());
+        let snapshot = include_bytes!("../../fuzz/testdata/etcd.db");
+        file.write_all(snapshot).unwrap();
+        let database = Arc::new(Database::open(file, snapshot.len() as u64).unwrap());
+        let restore = Restore {
+            store: store.clone(),
+            name: "tenant".to_owned(),
+            may_replace: true,
+            bump: 0,
+            settings: None,
+        };
+        // The instance is missing at first, and exists in the second round.
+        for _ in 0..2 {
+            let before = store.instances().await.unwrap();
+            let cancelled = restore.run(database.clone(), ready(())).await;
+            assert_eq!(cancelled, Err(Error::Stopped));
+            assert_eq!(store.instances().await.unwrap(), before);
+            restore.run(database.clone(), pending()).await.unwrap();
+            let after = store.instances().await.unwrap();
+            assert!(after.len() == 1 && after != before);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! The record that keeps a tenant's clients out of its instance.
+
+use crate::error::Result;
+use crate::mvcc::keyspace::Layout;
+use crate::store::{Batch, BatchId, Op, Store, View};
+
+const META: &str = "suspended";
+const BY_RESTORE: &str = "restore";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Suspension {
+    ByOperator,
+    /// The instance is empty, and only reserves its name for a restore.
+    ByRestore,
+}
+
+impl Suspension {
+    pub(crate) async fn load(view: &View, layout: &Layout) -> Result<Option<Self>> {
+        let record = view.get(&layout.meta(META)).await?;
+        Ok(record.map(|record| match record == BY_RESTORE {
+            true => Self::ByRestore,
+            false => Self::ByOperator,
+        }))
+    }
+
+    pub(crate) async fn save(value: Option<Self>, store: &Store, layout: &Layout) -> Result<()> {
+        let key = layout.meta(META);
+        let op = match value {
+            Some(Self::ByOperator) => Op::Set(key, "operator".into()),
+            Some(Self::ByRestore) => Op::Set(key, BY_RESTORE.into()),
+            None => Op::Clear(key),
+        };
+        let id = BatchId {
+            writer: rand::random(),
+            sequence: 0,
+        };
+        let (guard, ops) = (None, vec![op]);
+        Ok(store.apply(Batch { id, guard, ops }).await?)
+    }
+}

@@ -1,0 +1,182 @@
+//! The instances of a source that has tenants: their record beside snapshots and archives, and the
+//! warning about those that a command leaves out.
+
+use super::snapshot::corrupt;
+use crate::client::tenant::explain;
+use crate::client::{Client, Dialer};
+use crate::error::UsageError;
+use crate::mvcc::tenant::replace::original_of;
+use crate::output::encoding::{NAME_CHARS_MAX, printable};
+use crate::output::progress;
+use crate::pb::kvtool::admin::v1::{ListTenantsResponse, Tenant, TenantSettings};
+use crate::pb::kvtool::control::v1::Allowance;
+use anyhow::{Context, Result, bail, ensure};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The name of the [`Manifest`], and of the folder beside it that has the snapshots or archives.
+pub(crate) const MANIFEST: &str = "tenants.json";
+const FOLDER: &str = "tenants";
+/// The limit on a manifest, which holds about 300,000 instances.
+pub(crate) const MANIFEST_BYTES_MAX: u64 = 64 << 20;
+const FORMAT: u32 = 1;
+/// The number of instances that a warning names.
+const NAMED_MAX: usize = 5;
+
+/// What is needed to create the instances again, apart from their data.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Manifest {
+    format: u32,
+    /// The cluster ID of the source's own instance.
+    pub(crate) cluster: u64,
+    pub(crate) tenants: BTreeMap<String, Recorded>,
+}
+
+/// A limit is `None` if each server's flag applies, and 0 if there is none.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Recorded {
+    size_bytes: Option<u64>,
+    requests_per_second: Option<u64>,
+    write_bytes_per_second: Option<u64>,
+    is_suspended: bool,
+    pub(crate) is_own: bool,
+    /// When a backup noticed that the instance was gone, in Unix milliseconds.
+    pub(crate) deleted_ms: Option<i64>,
+}
+
+impl Recorded {
+    fn of(tenant: &Tenant) -> Self {
+        let settings = tenant.settings.unwrap_or_default();
+        let overrides = settings.overrides.unwrap_or_default();
+        Self {
+            size_bytes: overrides.size_bytes,
+            requests_per_second: overrides.requests_per_second,
+            write_bytes_per_second: overrides.write_bytes_per_second,
+            is_suspended: settings.is_suspended,
+            is_own: tenant.is_own,
+            deleted_ms: None,
+        }
+    }
+
+    pub(crate) fn settings(&self) -> TenantSettings {
+        TenantSettings {
+            overrides: Some(Allowance {
+                size_bytes: self.size_bytes,
+                requests_per_second: self.requests_per_second,
+                write_bytes_per_second: self.write_bytes_per_second,
+            }),
+            is_suspended: self.is_suspended,
+        }
+    }
+}
+
+impl Manifest {
+    pub(crate) fn of(listed: &ListTenantsResponse) -> Self {
+        let record = |tenant: &Tenant| (tenant.name().to_owned(), Recorded::of(tenant));
+        Self {
+            format: FORMAT,
+            cluster: listed.cluster_id,
+            tenants: listed.tenants.iter().map(record).collect(),
+        }
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+        #[derive(Deserialize)]
+        struct Front {
+            format: u32,
+        }
+        let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+        let malformed = |error| corrupt(&format!("{MANIFEST} is malformed: {error}"));
+        let Front { format } = serde_json::from_slice(bytes).map_err(malformed)?;
+        ensure!(
+            format <= FORMAT,
+            UsageError::new(format!(
+                "{MANIFEST} has the format {format}: upgrade kvtool"
+            ))
+        );
+        Ok(serde_json::from_slice(bytes).map_err(malformed)?)
+    }
+
+    pub(crate) fn encode(&self) -> Result<String> {
+        Ok(serde_json::to_string_pretty(self)? + "\n")
+    }
+}
+
+/// Returns the path of an instance's archive, or of its snapshot without `.db`. A name can hold any
+/// text, so each unusual byte becomes `_` and two hexadecimal digits.
+pub(crate) fn path_of(name: &str) -> String {
+    let escaped = name.bytes().enumerate().map(|(index, byte)| {
+        match byte.is_ascii_alphanumeric() || byte == b'-' || (byte == b'.' && index > 0) {
+            true => char::from(byte).to_string(),
+            false => format!("_{byte:02x}"),
+        }
+    });
+    format!("{FOLDER}/{}", String::from_iter(escaped))
+}
+
+/// Lists the instances of a source, without those that a restore has not finished.
+pub(crate) async fn list(client: &Client) -> Result<ListTenantsResponse> {
+    let listed = client.tenants(false).await.map_err(explain);
+    let mut listed = listed.context("cannot list the instances")?;
+    listed.tenants.retain(|it| original_of(it.name()).is_none());
+    Ok(listed)
+}
+
+/// Returns the first of `names`, and the number of the others.
+pub(crate) fn some_of(names: &[impl AsRef<str>]) -> String {
+    let shown = names.iter().take(NAMED_MAX);
+    let shown = shown.map(|name| printable(name.as_ref().as_bytes(), NAME_CHARS_MAX));
+    let shown = Vec::from_iter(shown).join(", ");
+    match names.len().saturating_sub(NAMED_MAX) {
+        0 => shown,
+        more => format!("{shown} and {more} more"),
+    }
+}
+
+/// Says which instances a command without `--tenant` leaves out. If the command `copies` data, it
+/// fails when the operator's instance has none.
+pub(crate) async fn warn_of_others(dialer: &Dialer, client: &Client, copies: bool) -> Result<()> {
+    if dialer.tenant.is_some() {
+        return Ok(());
+    }
+    // The command's own requests report a server that refuses this one.
+    let Ok(Some(selection)) = client.selection().await else {
+        return Ok(());
+    };
+    let (own, others) = (some_of(&[selection.instance]), some_of(&selection.others));
+    let fix = "add --all-tenants, or choose one with --tenant";
+    if !selection.is_operator {
+        progress::note(format_args!(
+            "the server has tenants, and this covers only the instance {own}, which the \
+             certificate selects"
+        ));
+    } else if copies && selection.revision <= 1 && !others.is_empty() {
+        bail!(UsageError::new(format!(
+            "the server's own instance is empty, and the instances {others} would be left out: {fix}"
+        )));
+    } else if !others.is_empty() {
+        progress::warn(format_args!("the instances {others} are left out: {fix}"));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_stay_inside_the_folder_and_apart() {
+        let names = ["team-a.example", "..", "spiffe://x", "a_2fb", "a/b"];
+        let expected = [
+            "team-a.example",
+            "_2e.",
+            "spiffe_3a_2f_2fx",
+            "a_5f2fb",
+            "a_2fb",
+        ];
+        assert_eq!(
+            names.map(path_of),
+            expected.map(|it| format!("tenants/{it}"))
+        );
+    }
+}

@@ -1,0 +1,230 @@
+//! What operators can do with tenants, and tenants cannot.
+
+use super::*;
+use crate::support::server::Program;
+use tonic::codegen::http;
+use tower::ServiceExt;
+
+/// Returns the path of every method in the contracts below `directory`.
+fn methods(directory: &Path) -> Vec<String> {
+    let mut paths = Vec::new();
+    for entry in directory.read_dir().unwrap().map(|it| it.unwrap().path()) {
+        if entry.is_dir() {
+            paths.extend(methods(&entry));
+            continue;
+        }
+        let text = std::fs::read_to_string(entry).unwrap();
+        let (mut package, mut service) = ("", "");
+        for line in text.lines() {
+            match Vec::from_iter(line.trim().split([' ', '(', ';']))[..] {
+                ["package", name, ..] => package = name,
+                ["service", name, ..] => service = name,
+                ["rpc", name, ..] => paths.push(format!("/{package}.{service}/{name}")),
+                _ => {}
+            }
+        }
+    }
+    paths
+}
+
+/// Sends an empty request, and returns the gRPC status or else the HTTP status.
+async fn status_of(channel: &Channel, path: &str, selected: Option<&str>) -> String {
+    let (content_type, body) = match path.contains('.') {
+        true => ("application/grpc", "\0\0\0\0\0"),
+        false => ("application/json", "{}"),
+    };
+    let mut request = http::Request::post(path).header("content-type", content_type);
+    if let Some(name) = selected {
+        request = request.header("kvtool-tenant", name);
+    }
+    let request = request
+        .body(tonic::body::Body::new(body.to_owned()))
+        .unwrap();
+    let response = channel.clone().oneshot(request).await.unwrap();
+    let status = response
+        .headers()
+        .get("grpc-status")
+        .map(|it| it.to_str().unwrap());
+    status.unwrap_or(response.status().as_str()).to_owned()
+}
+
+#[tokio::test]
+async fn no_request_of_a_tenant_selects_another_instance() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    site.client("two")
+        .await
+        .kv
+        .put(put("a", value()))
+        .await
+        .unwrap();
+    let methods = methods(&Path::new(env!("CARGO_MANIFEST_DIR")).join("proto"));
+    assert!(methods.len() > 60, "{methods:?}");
+    let routes = [
+        "/v3/kv/range",
+        "/v3/watch",
+        "/health",
+        "/readyz",
+        "/metrics",
+        "/version",
+        "/debug/vars",
+    ];
+    let bound = site.channel("one").await;
+    for path in methods
+        .iter()
+        .filter(|it| it.contains(".Tenants/") || it.contains(".control."))
+    {
+        assert_eq!(status_of(&bound, path, None).await, "12", "{path}");
+    }
+    for other in [site.name("two"), site.name("own")] {
+        for channel in [&bound, &site.channel("one").await] {
+            for path in &methods {
+                let status = status_of(channel, path, Some(&other)).await;
+                // Another server that looks for the leader gets the status 412.
+                assert!(status == "7" || status == "412", "{path}: {status}");
+            }
+            for path in routes {
+                assert_eq!(
+                    status_of(channel, path, Some(&other)).await,
+                    "403",
+                    "{path}"
+                );
+            }
+        }
+    }
+    let own = Some(site.name("one"));
+    assert_eq!(
+        status_of(&site.channel("one").await, "/version", own.as_deref()).await,
+        "405"
+    );
+}
+
+#[tokio::test]
+async fn operator_uses_any_instance_and_learns_what_is_left_out() {
+    for (site, fdb) in TenantServer::apart("an operator on FoundationDB", &[]) {
+        let (name, mut one) = (site.name("one"), site.client("one").await);
+        one.kv.put(put("a", "1".into())).await.unwrap();
+        one.kv.put(put("a", SECRET.into())).await.unwrap();
+        one.enable_auth().await;
+        assert!(
+            site.operate(&["dump", "--tenant", &name], 0)
+                .0
+                .contains(SECRET)
+        );
+        assert_eq!(site.operate(&["dump"], 0).0, "");
+        // The operator's connection has not opened the instance to the tenant's anonymous clients.
+        site.client("one")
+            .await
+            .kv
+            .range(everything())
+            .await
+            .unwrap_err();
+        assert!(
+            site.operate(&["dump", "--tenant", &site.name("typo")], 4)
+                .1
+                .contains("not found")
+        );
+        assert_eq!(site.listed("typo"), Value::Null);
+
+        for command in [
+            &["snapshot", "save", "a.db"][..],
+            &["backup", "run", "a"],
+            &["migrate"],
+        ] {
+            assert!(site.operate(command, 2).1.contains(&name), "{command:?}");
+        }
+        for command in [&["check"][..], &["compact", "--keep-last=0"]] {
+            assert!(site.operate(command, 0).1.contains(&name), "{command:?}");
+            let (output, _) = site.operate(&[command, &["--all-tenants", "-ojson"]].concat(), 0);
+            let report = &serde_json::from_str::<Value>(&output).unwrap()["tenants"][0];
+            assert_eq!(
+                (&report["name"], &report["revision"]),
+                (&name.as_str().into(), &3.into())
+            );
+        }
+        assert!(
+            site.operate(&["dump", "--tenant", &name, "--rev=2"], 4)
+                .1
+                .contains("compacted")
+        );
+
+        if fdb.is_none() {
+            let url = format!("--peer-urls=http://127.0.0.1:{}", free_port());
+            site.operate(&["member", "add", "second", "--learner", &url], 0);
+        }
+    }
+    // This server would otherwise compact its only keyspace.
+    let directory = tempfile::tempdir().unwrap();
+    let plain = Server::start(&Program::Kvtool, directory.path(), &[]);
+    let mut compact = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    compact.args([
+        "compact",
+        "--keep-last=0",
+        "--tenant=a",
+        "--endpoints",
+        &plain.endpoint(),
+    ]);
+    assert_eq!(compact.output().unwrap().status.code(), Some(4));
+}
+
+#[tokio::test]
+async fn suspended_and_deleted_tenants_are_refused() {
+    for (site, _fdb) in
+        TenantServer::apart("suspension on FoundationDB", &["--instances-create=false"])
+    {
+        let (name, mut one) = (site.name("one"), site.client("one").await);
+        let refusal = async |client: &mut Client| {
+            client
+                .kv
+                .range(everything())
+                .await
+                .err()
+                .map(|it| it.message().to_owned())
+        };
+        assert_eq!(refusal(&mut one).await.unwrap(), "keyspace not found");
+        site.operate(&["instance", "create", &name], 0);
+        one.kv.put(put("a", SECRET.into())).await.unwrap();
+
+        site.operate(&["instance", "suspend", &name], 0);
+        let suspended = Some("the keyspace is suspended".to_owned());
+        eventually("a refusal", async || refusal(&mut one).await == suspended).await;
+        assert!(
+            site.operate(&["dump", "--tenant", &name], 0)
+                .0
+                .contains(SECRET)
+        );
+        assert_eq!(refusal(&mut site.client("one").await).await, suspended);
+        assert_eq!(site.listed("one")["suspended"], true);
+        site.operate(&["instance", "resume", &name], 0);
+        eventually("a response", async || refusal(&mut one).await.is_none()).await;
+        assert_eq!(
+            one.kv.range(everything()).await.unwrap().into_inner().count,
+            1
+        );
+
+        site.operate(&["instance", "delete", &name, "--yes"], 0);
+        assert_eq!(refusal(&mut one).await.unwrap(), "keyspace not found");
+        assert_eq!(site.listed("one"), Value::Null);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn busiest_tenant_comes_first() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    site.client("a").await.kv.range(everything()).await.unwrap();
+    let mut busy = site.client("b").await;
+    site.operate(&["instance", "create", &site.name("b"), "--requests=2"], 0);
+    tokio::spawn(async move {
+        loop {
+            let _ = busy.kv.range(everything()).await;
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    });
+    eventually("the load shows", async || {
+        let (table, _) = site.operate(&["instance", "list"], 0);
+        let top: Value = serde_json::from_str(&site.operate(&["top", "-ojson"], 0).0).unwrap();
+        table.lines().nth(1).unwrap().starts_with(&site.name("b"))
+            && top["tenants"][0]["name"] == site.name("b")
+            && top["tenants"][0]["refusals_per_second"].as_f64() > Some(0.0)
+    })
+    .await;
+}

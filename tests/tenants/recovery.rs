@@ -1,0 +1,221 @@
+//! Backs up tenants, and restores one of them or all.
+
+use super::*;
+use futures_util::{StreamExt, stream};
+use std::time::SystemTime;
+
+async fn value_in(client: &mut Client) -> String {
+    let mut found = None;
+    // The first request can still reach the instance that was replaced.
+    eventually("a read", async || {
+        found = client.kv.range(everything()).await.ok();
+        found.is_some()
+    })
+    .await;
+    String::from_utf8_lossy(&found.unwrap().into_inner().kvs[0].value).into_owned()
+}
+
+fn start_backup(site: &TenantServer) -> Server {
+    let command = site.operator(&[
+        "backup",
+        "run",
+        "archive",
+        "--all-tenants",
+        "--interval=20ms",
+    ]);
+    Server::run(command, ([127, 0, 0, 1], 0).into())
+}
+
+async fn wait_for_archived(site: &TenantServer, tenant: &str, value: &str) {
+    let mut dump = site.operator(&["dump", "--backup=archive", "--tenant", &site.name(tenant)]);
+    eventually(value, async || {
+        String::from_utf8_lossy(&dump.output().unwrap().stdout).contains(value)
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn one_tenant_goes_back_in_time_while_another_keeps_working() {
+    for (site, _fdb) in TenantServer::apart("a tenant's restore on FoundationDB", &[]) {
+        let (name, mut one) = (site.name("one"), site.client("one").await);
+        one.kv.put(put("a", "good".into())).await.unwrap();
+        site.operate(&["instance", "quota", &name, "--requests=9000"], 0);
+        let mut backup = start_backup(&site);
+        wait_for_archived(&site, "one", "good").await;
+        // The backup of an idle tenant stops, and starts again after a write.
+        let line = format!("{name}: backing up");
+        eventually("a second start", async || {
+            tokio::time::sleep(Duration::from_secs(2)).await;
+            one.kv.put(put("a", "good".into())).await.unwrap();
+            backup.logged(&line) > 1
+        })
+        .await;
+        let at = format!(
+            "--at={}",
+            humantime::format_rfc3339_millis(SystemTime::now())
+        );
+        tokio::time::sleep(Duration::from_millis(10)).await;
+        let written = one.kv.put(put("a", "mistake".into())).await.unwrap();
+        let last = written.into_inner().header.unwrap().revision;
+        let mut two = site.client("two").await;
+        two.kv.put(put("a", "new tenant".into())).await.unwrap();
+        wait_for_archived(&site, "one", "mistake").await;
+        wait_for_archived(&site, "two", "new tenant").await;
+
+        let create = RequestUnion::CreateRequest(WatchCreateRequest {
+            key: "a".into(),
+            ..WatchCreateRequest::default()
+        });
+        let requests = stream::iter([WatchRequest {
+            request_union: Some(create),
+        }]);
+        let watched = one.watch.watch(requests.chain(stream::pending())).await;
+        let mut events = watched.unwrap().into_inner();
+        assert!(events.message().await.unwrap().unwrap().created);
+
+        let restore = ["instance", "restore", "--backup=archive", &at];
+        let (_, errors) = site.operate(&[&restore[..], &[&name]].concat(), 4);
+        assert!(errors.contains("--replace"), "{errors}");
+        site.operate(
+            &[&restore[..], &[&site.name("copy"), "--tenant", &name]].concat(),
+            0,
+        );
+        assert_eq!(value_in(&mut site.client("copy").await).await, "good");
+        assert_eq!(value_in(&mut one).await, "mistake");
+        site.operate(
+            &[&restore[..], &[&name, "--replace", "--bump-revision=0"]].concat(),
+            0,
+        );
+        assert!(
+            events
+                .message()
+                .await
+                .unwrap_err()
+                .message()
+                .contains("compacted")
+        );
+        assert_eq!(value_in(&mut one).await, "good");
+        let listed = site.listed("one");
+        assert!(listed["revision"].as_i64() > Some(last) && listed["requests_per_second"] == 9000);
+        assert_eq!(value_in(&mut two).await, "new tenant");
+
+        // The backup follows the restore, and stores the last changes when it stops.
+        one.kv.put(put("a", "afterwards".into())).await.unwrap();
+        wait_for_archived(&site, "one", "afterwards").await;
+        two.kv.put(put("a", "at the end".into())).await.unwrap();
+        assert!(backup.terminate().success(), "{}", backup.log());
+        wait_for_archived(&site, "two", "at the end").await;
+    }
+}
+
+#[tokio::test]
+async fn lost_cluster_is_rebuilt_with_its_tenants_and_their_limits() {
+    for (old, _fdb) in TenantServer::apart("a rebuild from FoundationDB", &[]) {
+        for tenant in ["one", "two", "gone"] {
+            old.client(tenant)
+                .await
+                .kv
+                .put(put("a", tenant.into()))
+                .await
+                .unwrap();
+        }
+        old.operate(&["instance", "quota", &old.name("one"), "--size=1GiB"], 0);
+        old.operate(&["instance", "suspend", &old.name("two")], 0);
+        let mut backup = start_backup(&old);
+        wait_for_archived(&old, "gone", "gone").await;
+        old.operate(&["instance", "delete", &old.name("gone"), "--yes"], 0);
+        assert!(backup.terminate().success(), "{}", backup.log());
+        old.operate(&["snapshot", "save", "snapshots", "--all-tenants"], 0);
+        old.operate(&["migrate", "--data-dir=migrated", "--all-tenants"], 0);
+
+        let path = |name| old.directory.path().join("operator").join(name);
+        for flag in ["--backup", "--snapshot", "migrate"] {
+            let mut new = TenantServer::stopped(vec!["--store=raft".to_owned()]);
+            new.mark = old.mark;
+            if flag == "migrate" {
+                std::fs::rename(path("migrated"), new.directory.path().join("data")).unwrap();
+                new.start();
+            } else {
+                new.start();
+                let source = path(if flag == "--backup" {
+                    "archive"
+                } else {
+                    "snapshots"
+                });
+                new.operate(
+                    &[
+                        "instance",
+                        "restore",
+                        "--all-tenants",
+                        flag,
+                        source.to_str().unwrap(),
+                    ],
+                    0,
+                );
+            }
+            assert_eq!(
+                value_in(&mut new.client("one").await).await,
+                "one",
+                "{flag}"
+            );
+            let refused = new.client("two").await.kv.range(everything()).await;
+            assert_eq!(
+                refused.unwrap_err().code(),
+                Code::FailedPrecondition,
+                "{flag}"
+            );
+            assert!(
+                new.operate(&["dump", "--tenant", &new.name("two")], 0)
+                    .0
+                    .contains("two")
+            );
+            assert_eq!(new.listed("one")["quota_bytes"], 1 << 30, "{flag}");
+            assert_eq!(new.listed("gone"), Value::Null, "{flag}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn snapshot_moves_in_with_its_revisions_and_manifest_format_1_is_read() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    site.client("one")
+        .await
+        .kv
+        .put(put("a", value()))
+        .await
+        .unwrap();
+    let directory = site.directory.path().join("sample");
+    std::fs::create_dir_all(directory.join("tenants")).unwrap();
+    let sample =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/formats/tenants-1.json");
+    std::fs::copy(sample, directory.join("tenants.json")).unwrap();
+    let (file, name) = ("../sample/tenants/team_2fa.db", site.name("one"));
+    site.operate(&["snapshot", "save", file, "--tenant", &name], 0);
+
+    site.operate(
+        &["instance", "restore", &site.name("two"), "--snapshot", file],
+        0,
+    );
+    let history = |name: &str| site.operate(&["dump", "--history", "--tenant", name], 0).0;
+    assert_eq!(history(&site.name("two")), history(&name));
+    assert_eq!(site.listed("two")["revision"], 2);
+
+    let (_, errors) = site.operate(
+        &[
+            "instance",
+            "restore",
+            "--all-tenants",
+            "--snapshot=../sample",
+        ],
+        0,
+    );
+    assert!(errors.contains("gone"), "{errors}");
+    let listed = site.run_json(&["list"]);
+    let mut instances = listed["instances"].as_array().unwrap().iter();
+    let restored = instances.find(|it| it["name"] == "team/a").unwrap();
+    assert!(
+        restored["suspended"] == true && restored["requests_per_second"] == 500,
+        "{restored}"
+    );
+    assert_eq!(restored["write_bytes_per_second"], Value::Null);
+}
