@@ -118,7 +118,9 @@ pub(crate) fn path_of(name: &str) -> String {
 pub(crate) async fn list(client: &Client) -> Result<ListTenantsResponse> {
     let listed = client.tenants(false).await.map_err(explain);
     let mut listed = listed.context("cannot list the instances")?;
-    listed.tenants.retain(|it| original_of(it.name()).is_none());
+    listed
+        .tenants
+        .retain(|it| original_of(it.name()).is_none() && !it.version.is_empty());
     Ok(listed)
 }
 

@@ -32,7 +32,8 @@ pub struct Entry {
 pub(crate) struct Details {
     pub(crate) entry: Entry,
     pub(crate) suspension: Option<Suspension>,
-    /// Changes whenever the keys or the users change, or the instance is replaced.
+    /// Changes whenever the keys or the users change, or the instance is replaced. It is empty while
+    /// the instance only reserves its name for a restore, so that no backup takes it for the tenant.
     pub(crate) version: String,
 }
 
@@ -147,9 +148,13 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
     };
     // The first open changes nothing that a client can see.
     let (revision, auth) = state.map_or((1, 0), |it| (it.revision, it.auth.revision));
+    let suspension = Suspension::load(&view, &layout).await?;
     Ok(Details {
         entry,
-        suspension: Suspension::load(&view, &layout).await?,
-        version: format!("{:x}-{revision}-{}", layout.prefix(), auth.max(1)),
+        suspension,
+        version: match suspension {
+            Some(Suspension::ByRestore) => String::new(),
+            _ => format!("{:x}-{revision}-{}", layout.prefix(), auth.max(1)),
+        },
     })
 }

@@ -140,6 +140,10 @@ mod tests {
             bump: 0,
             settings: None,
         };
+        let layout = restore.find_or_reserve().await.unwrap();
+        let reserved = catalog::details(&store, "tenant", layout).await.unwrap();
+        assert_eq!(reserved.version, "");
+        store.remove_instance("tenant").await.unwrap();
         // The instance is missing at first, and exists in the second round.
         for _ in 0..2 {
             let before = store.instances().await.unwrap();

@@ -1,13 +1,13 @@
 # shellcheck shell=bash disable=SC2154
 certificate ca
 certificate s ca
+certificate operator ca
+mv operator.crt operator.pem
 mv ca.crt ca.pem
 mv s.crt s.pem
 terminal "Set up"
 eventually kvtool instance list --control-url unix:///run/kvtool-control.sock
 block "Manage instances" team-a
-certificate operator ca
-mv operator.crt operator.pem
 block "Work as an operator" "team-b:"
 terminal "Back up and restore"
 eventually kvtool backup list fleet --tenant team-b
