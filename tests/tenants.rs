@@ -2,6 +2,7 @@
 //! independent limits, and that `kvtool instance` manages those limits.
 #![allow(clippy::unwrap_used)]
 
+mod kamaji;
 mod operators;
 mod recovery;
 
@@ -597,7 +598,11 @@ async fn tenant_writes_are_forwarded_to_the_leader() {
         .await;
     }
     // Two followers each forward for two instances: their own and the tenant's.
+    // A follower that has opened the tenant before the leader connects after the next write.
+    let mut last = 0;
     eventually("writes are forwarded", async || {
+        let written = clients[0].kv.put(put("0", value())).await.unwrap();
+        last = written.into_inner().header.unwrap().revision;
         let count: usize = members.iter().map(|member| member.logged(LOG_LINE)).sum();
         count >= 4
     })
@@ -605,7 +610,7 @@ async fn tenant_writes_are_forwarded_to_the_leader() {
     for (number, client) in clients.iter_mut().enumerate() {
         let written = client.kv.put(put(&format!("{number}"), value())).await;
         let revision = written.unwrap().into_inner().header.unwrap().revision;
-        assert_eq!(revision, 2 + number as i64);
+        assert_eq!(revision, last + 1 + number as i64);
         let read = client.kv.range(everything()).await.unwrap().into_inner();
         assert_eq!(read.kvs.len(), number + 1);
     }

@@ -3,6 +3,8 @@
 use crate::client::{Client, header, is_compacted};
 use crate::pb::etcdserverpb::CompactionRequest;
 use bytes::Bytes;
+use std::cell::Cell;
+use std::convert::Infallible;
 use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -13,30 +15,40 @@ use tonic::Status;
 ///
 /// Returns the output of `work` with the number of compactions, or with the error that ended them.
 pub async fn compact_during<T>(
-    mut client: Client,
+    client: Client,
     key: Bytes,
     interval: Duration,
     work: impl Future<Output = T>,
 ) -> (T, Result<u64, Status>) {
-    let (mut work, mut count) = (pin!(work), 0);
-    let compacting = async {
-        loop {
-            let due = Instant::now() + interval;
-            let request = CompactionRequest {
-                revision: header(&mut client, key.clone()).await?.revision,
-                physical: false,
-            };
-            sleep_until(due).await;
-            match client.kv.compact(request).await {
-                Ok(_) => count += 1,
-                // The server may also compact on its own.
-                Err(status) if is_compacted(&status) => {}
-                Err(status) => return Err::<(), _>(status),
-            }
-        }
-    };
+    let (mut work, count) = (pin!(work), Cell::new(0));
+    let compacting = compact_forever(client, key, interval, interval, &count);
     tokio::select! {
-        output = &mut work => (output, Ok(count)),
+        output = &mut work => (output, Ok(count.get())),
         Err(status) = compacting, if !interval.is_zero() => (work.await, Err(status)),
+    }
+}
+
+/// Compacts after `first` and then at every `interval`, and counts the compactions.
+pub async fn compact_forever(
+    mut client: Client,
+    key: Bytes,
+    first: Duration,
+    interval: Duration,
+    count: &Cell<u64>,
+) -> Result<Infallible, Status> {
+    let mut due = Instant::now() + first;
+    loop {
+        let request = CompactionRequest {
+            revision: header(&mut client, key.clone()).await?.revision,
+            physical: false,
+        };
+        sleep_until(due).await;
+        match client.kv.compact(request).await {
+            Ok(_) => count.set(count.get() + 1),
+            // The server may also compact on its own.
+            Err(status) if is_compacted(&status) => {}
+            Err(status) => return Err(status),
+        }
+        due = Instant::now() + interval;
     }
 }

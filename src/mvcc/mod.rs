@@ -28,13 +28,13 @@
 //! - [`tenant`]: the catalog of instances, their limits and their usage.
 //! - `commit`: a committed batch, in the form in which it is published.
 //! - [`watch`]: delivers events to watchers.
+//! - `resources`: what all instances of a server share.
 //! - `cache`: the live versions of keys, in memory.
 //! - `count`: the number of live keys in each part of the keyspace.
 //! - [`auth`]: users, roles, permissions and tokens.
 //! - `cluster`: the records that each server keeps about itself in the store.
 //! - [`keyspace`]: the key layout, the record encodings and basic reads of records.
 //! - [`stats`]: the counters and histograms of an instance.
-//! - `resources`: what all instances of a server share.
 //! - `offload`: moves slow work off a connection's task.
 //! - `oversize`: logs requests that exceed the size limit.
 //!

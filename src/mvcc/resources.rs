@@ -1,6 +1,7 @@
 //! What all instances of a server share.
 
 use super::cache::Caches;
+use super::cluster::host::Host;
 use super::offload::Threads;
 use crate::line_queue::LineQueue;
 use crate::memory::Memory;
@@ -20,6 +21,8 @@ pub(crate) struct Resources {
     pub(crate) disk: Threads,
     /// The log of `--audit-log`.
     pub(crate) audit_log: Option<Arc<LineQueue>>,
+    /// The server's own instance, in the resources of a tenant.
+    pub(crate) host: Option<Arc<Host>>,
 }
 
 impl Default for Resources {
@@ -30,6 +33,7 @@ impl Default for Resources {
             long: Threads::default(),
             disk: Threads::default(),
             audit_log: None,
+            host: None,
         }
     }
 }

@@ -96,7 +96,7 @@ impl Memory {
     fn with(limits: Limits, is_shared: bool) -> Self {
         Self(Arc::new(Shared {
             state: Mutex::new(Some(State::default())),
-            changes: ChangeNotifier::new(),
+            changes: ChangeNotifier::default(),
             leadership: watch::Sender::new(Leadership::alone(1)),
             limits,
             is_shared,

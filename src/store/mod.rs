@@ -27,6 +27,7 @@ mod erased;
 pub mod fdb;
 pub mod local;
 pub mod memory;
+mod notifier;
 pub mod raft;
 #[cfg(test)]
 pub(crate) mod testing;
@@ -38,6 +39,7 @@ pub use batch::{ApplyError, Batch, BatchId, Guard, Limits, Op};
 use bytes::Bytes;
 pub use directory::{APPENDED_KEY_BYTES, APPENDED_SUBSPACE, STATE_KEY, check_name, is_bulk};
 use futures_util::future::BoxFuture;
+use notifier::ChangeNotifier;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 #[cfg(test)]
@@ -139,28 +141,6 @@ pub(crate) const IS_CORRUPT: &str =
 /// Returns the error message for calls on a closed store.
 fn closed() -> Arc<str> {
     "the store is closed".into()
-}
-
-/// Notifies waiters that a batch was applied.
-struct ChangeNotifier(watch::Sender<()>);
-
-impl ChangeNotifier {
-    fn new() -> Self {
-        Self(watch::Sender::new(()))
-    }
-
-    fn notify(&self) {
-        self.0.send_replace(());
-    }
-
-    /// Completes at the first notification after this call, or when the store is dropped.
-    fn next(&self) -> BoxFuture<'static, ()> {
-        let mut receiver = self.0.subscribe();
-        Box::pin(async move {
-            // An error means that the store was dropped, which must also wake waiters.
-            let _ = receiver.changed().await;
-        })
-    }
 }
 
 /// How the appended keys of a batch are stored, in a store that [packs](Store::packs).
@@ -299,10 +279,9 @@ impl Store {
     /// before reading the key. Spurious wake-ups are possible.
     pub fn changed(&self, key: &[u8]) -> BoxFuture<'static, ()> {
         match (self, key) {
-            // All keys share one channel, which is cheap because a store has few instances.
             (Store::Memory(store), _) => store.changed(),
-            (Store::Local(store), _) => store.changed(),
-            (Store::Raft(store), _) => store.changed(),
+            (Store::Local(store), key) => store.changed_key(key),
+            (Store::Raft(store), key) => store.state().changed_key(key),
             (Store::Fdb(store), key) => store.changed(key),
             #[cfg(test)]
             (Store::Faulty(store), key) => store.changed(key),
@@ -315,7 +294,7 @@ impl Store {
         match (self, self.member()) {
             #[cfg(test)]
             (Store::Faulty(store), _) => store.changed_elsewhere(key),
-            (_, Some(member)) => member.changed_elsewhere(),
+            (_, Some(member)) => member.key_changed_elsewhere(key),
             (Store::Fdb(store), _) => store.changed_elsewhere(key),
             _ => self.changed(key),
         }

@@ -12,6 +12,8 @@
 mod apiserver;
 #[cfg(feature = "backup")]
 mod backup;
+#[cfg(feature = "backup")]
+mod fleet;
 mod kubeadm;
 mod node;
 mod shapes;

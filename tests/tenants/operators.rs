@@ -228,3 +228,19 @@ async fn busiest_tenant_comes_first() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn benchmark_deletes_only_the_instances_that_it_has_created() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    site.operate(&["instance", "create", "bench-00002"], 0);
+    let bench = "bench kubernetes --tenants=3 --nodes=40 --pods-per-node=1 --watches=5 \
+                 --duration=1s --compact-interval=300ms --settle=1ms --cleanup -ojson";
+    let (report, _) = site.operate(&Vec::from_iter(bench.split(' ')), 0);
+    let step = &serde_json::from_str::<Value>(&report).unwrap()["servers"][0]["steps"][0];
+    assert_eq!(step["clusters"], 3);
+    assert!(step["compactions"].as_u64() > Some(0), "{step}");
+    assert!(step["kinds"][6]["operations"].as_u64() > Some(10), "{step}");
+    let (listed, _) = site.operate(&["instance", "list"], 0);
+    assert_eq!(listed.matches("bench-").count(), 1, "{listed}");
+    assert_eq!(site.operate(&["dump", "--tenant=bench-00002"], 0).0, "");
+}

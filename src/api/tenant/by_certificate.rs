@@ -6,12 +6,13 @@ use crate::api::origin::{HeldInstance, Origin};
 use crate::error::{Error, Result};
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::mvcc::tenant::{catalog, replace};
-use crate::mvcc::{Instance, Options, TenantLimits};
+use crate::mvcc::{Instance, Options, Resources, TenantLimits};
 use crate::store::{Consistency, Store};
-use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, join_all, ready, try_join_all};
+use futures_util::future::{BoxFuture, join_all, ready};
+use futures_util::{FutureExt, StreamExt};
 use parking_lot::Mutex;
 use std::collections::HashMap;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, oneshot, watch};
@@ -22,8 +23,6 @@ use tokio::time::{Instant, sleep};
 const IDLE: Duration = Duration::from_secs(60);
 /// Minimum interval between warnings about failed opens, since clients retry continuously.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
-/// How often the server looks for tenants that have been suspended or resumed.
-const SUSPENSION_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of instances that open in parallel. New ones conflict in the store's directory.
 const OPENS_AT_ONCE: usize = 16;
 
@@ -36,6 +35,7 @@ struct Shared {
     access: Access,
     store: Store,
     options: Options,
+    resources: Resources,
     operators: Instance,
     receiver: ForwardReceiver,
     /// The open instances. The lock is never held across an await, so lookups do not wait.
@@ -112,6 +112,7 @@ impl CertificateTenancy {
                 snapshots: Options::default().snapshots,
                 ..options
             },
+            resources: operators.resources_for_tenants(),
             operators,
             receiver,
             open: Mutex::default(),
@@ -124,60 +125,45 @@ impl CertificateTenancy {
         }))
     }
 
-    /// Closes idle and suspended instances until `stop` completes, then closes all instances.
+    /// Closes idle instances until `stop` completes, then closes all instances.
     pub async fn close_idle(self, stop: oneshot::Receiver<()>) {
         let closing_idle = async {
             loop {
                 sleep(IDLE).await;
+                (self.0.changing.lock()).retain(|_, lock| Arc::strong_count(lock) > 1);
                 for (entry, changing) in self.0.take_unused() {
                     tracing::debug!(name = entry.instance.name(), "closing idle instance");
                     self.spawn_close(entry, changing);
                 }
             }
         };
-        let following = async {
-            loop {
-                sleep(SUSPENSION_INTERVAL).await;
-                (self.0.changing.lock()).retain(|_, lock| Arc::strong_count(lock) > 1);
-                if let Err(error) = self.apply_suspensions().await {
-                    tracing::debug!(%error, "could not look for suspended instances");
-                }
-            }
-        };
         tokio::select! {
             _ = stop => {}
             () = closing_idle => {}
-            () = following => {}
         }
         self.close().await;
     }
 
-    /// Closes the instances that have been suspended, and admits the tenants of resumed ones.
-    async fn apply_suspensions(&self) -> Result<()> {
-        let instances = self.open_instances().await;
-        if instances.is_empty() {
-            return Ok(());
-        }
-        let view = self.0.store.view(Consistency::Linearizable).await?;
-        let found = instances
-            .iter()
-            .map(|it| Suspension::load(&view, it.layout()));
-        for (instance, suspension) in instances.iter().zip(try_join_all(found).await?) {
-            let (name, mut open) = (instance.name(), self.0.open.lock());
+    /// Closes an instance when it is suspended, and admits its tenant when it is resumed.
+    async fn apply_suspensions(&self, instance: &Instance) {
+        let name = instance.name();
+        let mut changes = pin!(Suspension::follow(self.0.store.clone(), instance.layout()));
+        while let Some(is_suspended) = changes.next().await {
+            let changing = self.0.lock_of(name).lock_owned().await;
+            let mut open = self.0.open.lock();
             let entry = open.get_mut(name);
             let Some(entry) = entry.filter(|it| it.instance.open_id() == instance.open_id()) else {
-                continue;
+                return;
             };
-            if suspension.is_none() {
+            if !is_suspended {
                 entry.is_suspended = false;
             } else if !entry.is_suspended
-                && let Some((entry, changing)) = self.0.try_remove(&mut open, name)
+                && let Some(entry) = open.remove(name)
             {
                 tracing::info!(name, "closing suspended instance");
                 self.spawn_close(entry, changing);
             }
         }
-        Ok(())
     }
 
     async fn close(&self) {
@@ -216,13 +202,13 @@ impl CertificateTenancy {
         }
     }
 
-    /// Closes an instance as soon as it fails. Clients that only watch would otherwise never
-    /// notice.
+    /// Closes an instance as soon as it fails or is suspended. Clients that only watch would
+    /// otherwise never notice.
     async fn close_when_over(self, instance: Instance) {
-        let mut closed = self.0.closed.subscribe();
         let reason = tokio::select! {
             reason = instance.failed() => reason,
-            _ = closed.wait_for(|()| instance.is_closed()) => return,
+            () = instance.closing() => return,
+            () = self.apply_suspensions(&instance) => return,
         };
         let name = instance.name();
         tracing::warn!(name, %reason, "closing failed instance");
@@ -270,7 +256,7 @@ impl CertificateTenancy {
             return Err(Error::InstanceSuspended);
         }
         let slot = self.free_slot().await?;
-        let resources = self.0.operators.resources().clone();
+        let resources = self.0.resources.clone();
         let opening = Instance::open_if(store, name, options, resources, may_create);
         let instance = self.0.unless_closing(opening).await?;
         self.0.receiver.begin(&instance);
@@ -345,7 +331,7 @@ impl Shared {
                 entry.used = Instant::now();
             }
             // The leases of an instance expire only while it is open.
-            if entry.used.elapsed() >= IDLE && !entry.instance.has_just_written() {
+            if entry.used.elapsed() >= IDLE && !entry.instance.has_leases() {
                 names.push(name.clone());
             }
         }

@@ -1,9 +1,10 @@
 //! Sends the mix at a fixed rate for one step, and measures requests and watch delivery.
 
 use super::KubernetesArgs;
+use super::cluster::{AT_ONCE, Cluster, Clusters};
 use super::mix::{Kind, MIX, PAGE_KEYS, Resource, Size, Verb};
-use super::objects::{Objects, SCATTER};
-use crate::bench::compactor::compact_during;
+use super::objects::SCATTER;
+use crate::bench::compactor::compact_forever;
 use crate::bench::h2_client::Connection;
 use crate::bench::pacing::{Gate, Ticket};
 use crate::bench::plan::Limit;
@@ -12,14 +13,14 @@ use crate::bench::stop::Stop;
 use crate::bench::watch::{self, WatchStream};
 use crate::bench::worker::RESPONSE_GRACE;
 use crate::bench::workload::{put_if_with_lease, revision_after};
-use crate::client::Dialer;
-use crate::client::endpoint::ClientArgs;
+use crate::client::Client;
 use crate::client::errors::status_message;
 use crate::client::scan::KeyRange;
 use crate::mvcc::keyspace::successor;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{LeaseGrantRequest, RangeRequest};
 use anyhow::Result;
+use futures_util::{StreamExt, TryStreamExt, stream};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -31,7 +32,7 @@ use tonic::Status;
 /// The index of watch delivery in a record. The kinds of [`MIX`] come before it.
 pub const WATCH: usize = MIX.len();
 /// The requests that one API server has in flight at most, as kube-apiserver does by default.
-const IN_FLIGHT: usize = 600;
+const IN_FLIGHT: u64 = 600;
 /// kube-apiserver shares a lease among this many events, for at most this long and for at most this
 /// part of the TTL.
 const LEASE_EVENTS: u64 = 1000;
@@ -60,92 +61,128 @@ struct SharedLease {
     events: u64,
 }
 
-/// The state that the clients and watchers of one step share.
-struct Step {
-    objects: Rc<Objects>,
-    size: Size,
-    gate: Gate,
-    record: RefCell<Record>,
+/// The state of one cluster during a step.
+struct Running {
+    cluster: Rc<Cluster>,
+    /// Like kube-apiserver, each API server has one connection per resource.
+    connections: Vec<Connection>,
+    /// The unused clones of each connection. Cloning for each request would cost too much.
+    spare: Vec<RefCell<Vec<Connection>>>,
     /// The position of each kind in its round of the objects.
     cursors: [Cell<u64>; MIX.len()],
     lease: Mutex<Option<SharedLease>>,
+}
+
+/// The state that the clients and watchers of one step share.
+struct Step {
+    clusters: Vec<Running>,
+    size: Size,
+    gate: Gate,
+    record: RefCell<Record>,
     event_ttl: i64,
     api_servers: u64,
     /// The number of requests and watch events that have yet to complete.
     pending: Cell<i64>,
     value_bytes: Cell<u64>,
+    compactions: Cell<u64>,
 }
 
-/// Runs one step on the current [`LocalSet`](tokio::task::LocalSet). Fails if it cannot connect or
-/// watch.
-pub async fn run(
+/// Opens the connections and the watch streams of a cluster, and a client for its compactions.
+async fn connect(
     args: &KubernetesArgs,
-    client: &ClientArgs,
-    objects: &Rc<Objects>,
-    size: Size,
-    stop: &Arc<Stop>,
-) -> Result<Outcome> {
-    let dialer = &Arc::new(Dialer::new(client)?);
+    cluster: Rc<Cluster>,
+) -> Result<(Running, Vec<WatchStream>, Client)> {
+    let dialer = &cluster.dialer;
     let compactor = dialer.connect().await?;
-    // Like kube-apiserver, each API server has one connection per resource.
     let numbers = 0..args.api_servers * Resource::COUNT as u64;
     let connections = Connection::open_many(dialer, dialer.endpoints(), numbers).await?;
     let mut streams = Vec::new();
     for connections in connections.chunks(Resource::COUNT) {
-        for resource in Resource::WATCHED {
-            let range = KeyRange::prefix(objects.directory(resource).as_bytes());
+        for (number, connection) in (0..args.watches as usize).zip(connections.iter().cycle()) {
+            let directory = match Resource::WATCHED.get(number) {
+                Some(resource) => cluster.objects.directory(*resource),
+                None => format!("{}resource-{number}/", args.prefix()),
+            };
+            let range = KeyRange::prefix(directory.as_bytes());
             let create = watch::create_request(range.start, range.end, true);
-            streams.push(watch::open(&connections[resource as usize].watch, vec![create]).await?);
+            streams.push(watch::open(&connection.watch, vec![create]).await?);
         }
     }
-    let clients = (0..IN_FLIGHT).flat_map(|_| connections.chunks(Resource::COUNT));
-    let clients: Vec<_> = clients.map(<[_]>::to_vec).collect();
+    let running = Running {
+        cluster,
+        spare: vec![RefCell::default(); connections.len()],
+        connections,
+        cursors: std::array::from_fn(|_| Cell::new(rand::random::<u32>().into())),
+        lease: Mutex::new(None),
+    };
+    Ok((running, streams, compactor))
+}
+
+/// The clusters, each with its watch streams and its client for compactions.
+pub struct Connected(Vec<Running>, Vec<Vec<WatchStream>>, Vec<Client>);
+
+/// Opens all connections of a step on the current [`LocalSet`](tokio::task::LocalSet).
+pub async fn connect_all(args: &KubernetesArgs, clusters: &Clusters) -> Result<Connected> {
+    let bar = progress::counted("connecting", "clusters");
+    let connecting = stream::iter((0..).zip(&clusters.0)).map(|(number, cluster)| {
+        progress::advance(&bar, number, clusters.0.len() as u64);
+        connect(args, cluster.clone())
+    });
+    let (clusters, streams, compactors) = connecting.buffered(AT_ONCE).try_collect().await?;
+    Ok(Connected(clusters, streams, compactors))
+}
+
+/// Runs one step.
+pub async fn run(
+    args: &KubernetesArgs,
+    connected: Connected,
+    size: Size,
+    stop: &Arc<Stop>,
+) -> Outcome {
+    let Connected(clusters, streams, compactors) = connected;
     let rate = size.total_rate();
     let requests = (rate * args.duration.as_secs_f64()).ceil() as u64;
     let (start, limit) = (Instant::now(), Limit::Total(requests));
     let step = Rc::new(Step {
-        objects: objects.clone(),
+        clusters,
         size,
         gate: Gate::new(start, Duration::ZERO, limit, Some(rate), stop.clone()),
         record: RefCell::new(Record::new(start, WATCH + 1, &[])),
-        cursors: std::array::from_fn(|_| Cell::new(rand::random::<u32>().into())),
-        lease: Mutex::new(None),
         event_ttl: args.event_ttl,
         api_servers: args.api_servers,
         pending: Cell::new(requests as i64),
         value_bytes: Cell::new(0),
+        compactions: Cell::new(0),
     });
     // Dropping the set ends the watches and abandons the requests in flight.
     let mut tasks = JoinSet::new();
-    for stream in streams {
-        tasks.spawn_local(step.clone().watch(stream));
+    for (number, (streams, compactor)) in streams.into_iter().zip(compactors).enumerate() {
+        for stream in streams {
+            tasks.spawn_local(step.clone().watch(number, stream));
+        }
+        if !args.compact_interval.is_zero() {
+            let (prefix, interval) = (args.prefix(), args.compact_interval);
+            tasks.spawn_local(step.clone().compact(number, compactor, prefix, interval));
+        }
     }
-    for connections in clients {
-        tasks.spawn_local(step.clone().send_all(connections));
+    for _ in 0..IN_FLIGHT * args.api_servers {
+        tasks.spawn_local(step.clone().send_all());
     }
-    let waiting = step.wait(requests, args.duration + RESPONSE_GRACE, stop);
-    let (key, interval) = (args.prefix().into(), args.compact_interval);
-    let (unfinished, compactions) = compact_during(compactor, key, interval, waiting).await;
-    let (mut record, now) = (step.record.borrow().clone(), Instant::now());
+    let unfinished = step
+        .wait(requests, args.duration + RESPONSE_GRACE, stop)
+        .await;
+    let mut record = step.record.borrow().clone();
     record.abandoned(unfinished, 0);
-    if let Err(status) = &compactions {
-        record.failed(
-            now,
-            now,
-            format!("cannot compact: {}", status_message(status)),
-        );
-    }
-    let elapsed = if stop.is_set() {
-        now - start
-    } else {
-        args.duration
+    let elapsed = match stop.is_set() {
+        true => start.elapsed().min(args.duration),
+        false => args.duration,
     };
-    Ok(Outcome {
+    Outcome {
         record,
         value_bytes: step.value_bytes.get(),
-        compactions: compactions.unwrap_or(0),
-        seconds: elapsed.min(args.duration).as_secs_f64(),
-    })
+        compactions: step.compactions.get(),
+        seconds: elapsed.as_secs_f64(),
+    }
 }
 
 impl Step {
@@ -164,16 +201,39 @@ impl Step {
         0
     }
 
-    async fn send_all(self: Rc<Self>, mut connections: Vec<Connection>) {
+    /// Compacts one cluster. The first compactions of the clusters are spread over an interval.
+    async fn compact(
+        self: Rc<Self>,
+        number: usize,
+        client: Client,
+        prefix: String,
+        interval: Duration,
+    ) {
+        let first = interval.mul_f64((number + 1) as f64 / self.size.clusters as f64);
+        let compacting = compact_forever(client, prefix.into(), first, interval, &self.compactions);
+        let Err(status) = compacting.await;
+        let (now, reason) = (Instant::now(), status_message(&status));
+        let mut record = self.record.borrow_mut();
+        record.failed(now, now, format!("cannot compact: {reason}"));
+    }
+
+    async fn send_all(self: Rc<Self>) {
         while let Some(ticket) = self.gate.ticket(Instant::now()).await {
+            let running = &self.clusters[rand::random_range(0..self.clusters.len())];
             let number = self.kind_of(ticket);
             let kind = &MIX[number];
             let objects = self.size.objects(kind.resource);
             let count = objects.div_ceil(kind.objects_each());
-            let cursor = &self.cursors[number];
+            let cursor = &running.cursors[number];
             let index = cursor.replace(cursor.get() + 1) % count * SCATTER % count;
-            let connection = &mut connections[kind.resource as usize];
-            let sent = self.send(connection, kind, index, ticket.due).await;
+            let api_server = (ticket.index % self.api_servers) as usize;
+            let at = api_server * Resource::COUNT + kind.resource as usize;
+            let spare = running.spare[at].borrow_mut().pop();
+            let mut connection = spare.unwrap_or_else(|| running.connections[at].clone());
+            let sent = self
+                .send(running, &mut connection, kind, index, ticket.due)
+                .await;
+            running.spare[at].borrow_mut().push(connection);
             self.finish(number, ticket.due, sent);
         }
     }
@@ -200,17 +260,18 @@ impl Step {
     /// Sends one request for object `index` or, in a list, for namespace `index`.
     async fn send(
         &self,
+        running: &Running,
         connection: &mut Connection,
         kind: &Kind,
         index: u64,
         due: Instant,
     ) -> Result<(), Status> {
-        let (objects, resource) = (&self.objects, kind.resource);
+        let (objects, resource) = (&running.cluster.objects, kind.resource);
         let (lease, watchers) = match kind.verb {
-            Verb::Get => return self.get(connection, resource, index).await,
-            Verb::List => return self.list(connection, resource, index).await,
+            Verb::Get => return running.get(connection, resource, index).await,
+            Verb::List => return running.list(connection, resource, index).await,
             Verb::Update => (0, self.api_servers),
-            Verb::Create => (self.lease(connection).await?, 0),
+            Verb::Create => (running.lease(connection, self.event_ttl).await?, 0),
         };
         let (key, value) = (objects.key(resource, index), objects.value(resource, due));
         // The watch events are counted first, because they may arrive before the response.
@@ -234,6 +295,27 @@ impl Step {
         Ok(())
     }
 
+    async fn watch(self: Rc<Self>, number: usize, mut stream: WatchStream) {
+        let objects = &self.clusters[number].cluster.objects;
+        let broken = loop {
+            let response = match stream.next().await {
+                Ok(response) => response,
+                Err(broken) => break broken,
+            };
+            let written = response.events.iter().filter_map(|event| event.kv.as_ref());
+            for due in written.filter_map(|kv| objects.due(&kv.value)) {
+                // A write that an earlier step abandoned may still be applied.
+                if due >= self.gate.measured_from() {
+                    self.finish(WATCH, due, Ok(()));
+                }
+            }
+        };
+        let now = Instant::now();
+        self.record.borrow_mut().failed(now, now, broken);
+    }
+}
+
+impl Running {
     async fn get(
         &self,
         connection: &mut Connection,
@@ -241,7 +323,7 @@ impl Step {
         index: u64,
     ) -> Result<(), Status> {
         let request = RangeRequest {
-            key: self.objects.key(resource, index),
+            key: self.cluster.objects.key(resource, index),
             limit: 1,
             ..RangeRequest::default()
         };
@@ -260,7 +342,12 @@ impl Step {
         resource: Resource,
         namespace: u64,
     ) -> Result<(), Status> {
-        let range = KeyRange::prefix(self.objects.namespace(resource, namespace).as_bytes());
+        let range = KeyRange::prefix(
+            self.cluster
+                .objects
+                .namespace(resource, namespace)
+                .as_bytes(),
+        );
         let mut request = RangeRequest {
             key: range.start,
             range_end: range.end,
@@ -280,8 +367,8 @@ impl Step {
     }
 
     /// Returns the lease for the next event, and grants a new one if the current one is used up.
-    async fn lease(&self, connection: &mut Connection) -> Result<i64, Status> {
-        let reuse = LEASE_REUSE.min(Duration::from_secs(self.event_ttl as u64) / LEASE_REUSE_PART);
+    async fn lease(&self, connection: &mut Connection, ttl: i64) -> Result<i64, Status> {
+        let reuse = LEASE_REUSE.min(Duration::from_secs(ttl as u64) / LEASE_REUSE_PART);
         let mut current = self.lease.lock().await;
         if let Some(lease) = current.as_mut()
             && lease.events < LEASE_EVENTS
@@ -290,10 +377,7 @@ impl Step {
             lease.events += 1;
             return Ok(lease.id);
         }
-        let request = LeaseGrantRequest {
-            ttl: self.event_ttl,
-            id: 0,
-        };
+        let request = LeaseGrantRequest { ttl, id: 0 };
         let id = connection.lease.lease_grant(request).await?.into_inner().id;
         *current = Some(SharedLease {
             id,
@@ -301,23 +385,5 @@ impl Step {
             events: 1,
         });
         Ok(id)
-    }
-
-    async fn watch(self: Rc<Self>, mut stream: WatchStream) {
-        let broken = loop {
-            let response = match stream.next().await {
-                Ok(response) => response,
-                Err(broken) => break broken,
-            };
-            let written = response.events.iter().filter_map(|event| event.kv.as_ref());
-            for due in written.filter_map(|kv| self.objects.due(&kv.value)) {
-                // A write that an earlier step abandoned may still be applied.
-                if due >= self.gate.measured_from() {
-                    self.finish(WATCH, due, Ok(()));
-                }
-            }
-        };
-        let now = Instant::now();
-        self.record.borrow_mut().failed(now, now, broken);
     }
 }

@@ -74,6 +74,8 @@ pub struct Size {
     pub nodes: u64,
     /// The number of pods on each node.
     pub pods_per_node: u64,
+    /// The number of clusters of this size. Only the totals include all of them.
+    pub clusters: u64,
 }
 
 impl Resource {
@@ -113,9 +115,10 @@ impl Size {
         }
     }
 
-    /// Returns the requests per second of one kind.
+    /// Returns the requests per second of one kind, in all clusters.
     pub fn rate(self, kind: &Kind) -> f64 {
-        self.objects(kind.resource) as f64 / (kind.objects_each() * u64::from(kind.period)) as f64
+        (self.clusters * self.objects(kind.resource)) as f64
+            / (kind.objects_each() * u64::from(kind.period)) as f64
     }
 
     /// Returns the requests per second of all kinds.
@@ -126,7 +129,7 @@ impl Size {
     /// Returns the total size of the live values, without events.
     pub fn live_bytes(self) -> u64 {
         let size = |resource| self.objects(resource) * Resource::value_bytes(resource) as u64;
-        Resource::WATCHED.into_iter().map(size).sum()
+        self.clusters * Resource::WATCHED.into_iter().map(size).sum::<u64>()
     }
 }
 
@@ -145,6 +148,7 @@ pub fn help() -> String {
     let size = Size {
         nodes: 1000,
         pods_per_node: PODS_PER_NODE,
+        clusters: 1,
     };
     let columns = ["KIND", "OBJECTS", "VALUE", "EACH EVERY", "REQUESTS/S"];
     let rows = MIX.iter().map(|kind| {

@@ -1,9 +1,11 @@
 //! `kvtool bench kubernetes`: sends the requests of a Kubernetes cluster of a given size.
 //!
 //! - `mix` defines the objects and rates per node, and `objects` writes the objects.
+//! - `cluster` prepares the keyspace of each simulated cluster.
 //! - `load` runs one step at a fixed size, and `search` chooses the size of the next.
 //! - `report` summarizes the steps.
 
+mod cluster;
 mod load;
 mod mix;
 mod objects;
@@ -17,17 +19,14 @@ use super::storage::{Meter, StorageArgs};
 use super::target::{BenchServers, ask_password};
 use super::{check_interrupted, seconds, stop_on_signals};
 use crate::client::endpoint::ClientArgs;
-use crate::client::scan::KeyRange;
 use crate::error::UsageError;
 use crate::output::{OutputArgs, progress};
-use crate::pb::etcdserverpb::DeleteRangeRequest;
 use crate::units::duration;
 use anyhow::{Context, Result};
 use clap::Args;
-use mix::Size;
-use objects::Objects;
+use cluster::Clusters;
+use mix::{Resource, Size};
 use report::{KubernetesReport, ServerReport, StepReport};
-use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::{LocalSet, spawn_blocking};
@@ -36,6 +35,8 @@ use tokio::task::{LocalSet, spawn_blocking};
 const NODES_MAX: u64 = 1_000_000;
 const PODS_PER_NODE_MAX: u64 = 250;
 const API_SERVERS_MAX: u64 = 16;
+const TENANTS_MAX: u64 = 10_000;
+const WATCHES_MAX: u64 = 1000;
 
 /// Flags of `bench kubernetes`.
 #[derive(Debug, Args)]
@@ -49,6 +50,16 @@ pub struct KubernetesArgs {
     /// Number of API servers, which each receive all watch events
     #[arg(long, value_name = "N", default_value_t = 1)]
     api_servers: u64,
+    /// Number of watch streams per API server, of which three receive events
+    #[arg(long, value_name = "N", default_value_t = Resource::WATCHED.len() as u64)]
+    watches: u64,
+    /// Run this many clusters of --nodes each
+    ///
+    /// With an operator's certificate, the clusters use the instances bench-00001 and so on, which
+    /// are created if necessary. A server without tenants needs one endpoint for each cluster, and
+    /// each endpoint must be a separate etcd. The latencies and totals cover all clusters.
+    #[arg(long, value_name = "N")]
+    tenants: Option<u64>,
     /// Duration of the run, or of each step of a search
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::parse)]
     duration: Duration,
@@ -83,7 +94,7 @@ pub struct KubernetesArgs {
     /// Prefix of all keys, to which kubernetes/ is added
     #[arg(long, value_name = "TEXT", default_value = "bench/")]
     prefix: String,
-    /// Delete all keys under PREFIXkubernetes/ afterwards
+    /// Delete all keys under PREFIXkubernetes/, and the instances that this run created, afterwards
     #[arg(long)]
     cleanup: bool,
     /// Fail if more than this percentage of operations fails
@@ -131,11 +142,13 @@ Examples:
   kvtool bench kubernetes --nodes 5000 --max-p99 100ms --duration 10s --compact-interval 6s \\
       --name kvtool --compare 127.0.0.1:12379,etcd
   kvtool bench kubernetes --nodes 100 --compact-interval 0 --cleanup
+  kvtool bench kubernetes --tenants 100 --nodes 6 --pods-per-node 210 --watches 60 --cleanup
 
 Fields of -o json and yaml:
-  machine, interrupted, pods_per_node, api_servers, duration_seconds, max_p99_us, servers (server,
-  largest_held, smallest_missed, steps with nodes, stored_nodes, live_bytes, requests_per_second,
-  held, unfinished, compactions, kinds, errors, process, others, and storage as in bench all)";
+  machine, interrupted, pods_per_node, api_servers, watches, duration_seconds, max_p99_us, servers
+  (server, largest_held, smallest_missed, steps with clusters, nodes, stored_nodes, live_bytes,
+  requests_per_second, held, unfinished, compactions, kinds, errors, process, others, and storage as
+  in bench all)";
     format!("{}\n\n{examples}", mix::help())
 }
 
@@ -168,9 +181,14 @@ async fn measure_all(args: &KubernetesArgs, sides: &BenchServers, stop: &Arc<Sto
             search: Default::default(),
             steps: Vec::new(),
         };
-        outcome = outcome.and(measure(args, meter, &mut server, stop).await);
+        let mut clusters = Clusters::default();
+        let measuring = async {
+            clusters.create(args, &meter.side.client, stop).await?;
+            measure(args, meter, &clusters, &mut server, stop).await
+        };
+        outcome = outcome.and(measuring.await);
         if args.cleanup {
-            let deleted = clean_up(args, meter).await;
+            let deleted = async { clusters.delete(args, &meter.connect().await?).await }.await;
             outcome = outcome.and(deleted.context("cannot delete the benchmark's keys"));
         }
         if !server.steps.is_empty() {
@@ -188,29 +206,29 @@ async fn measure_all(args: &KubernetesArgs, sides: &BenchServers, stop: &Arc<Sto
 async fn measure(
     args: &KubernetesArgs,
     meter: &Meter<'_>,
+    clusters: &Clusters,
     report: &mut ServerReport,
     stop: &Arc<Stop>,
 ) -> Result<()> {
-    let objects = Rc::new(Objects::new(args.prefix()));
-    let (mut next, mut idle) = (Some(args.nodes), None);
+    let mut next = Some(args.nodes);
     while let Some(nodes) = next.take() {
         let size = Size {
             nodes,
             pods_per_node: args.pods_per_node,
+            clusters: args.tenants.unwrap_or(1),
         };
-        let before = match idle.filter(|_| nodes <= objects.nodes()) {
-            Some(reading) => reading,
-            None => {
-                objects.grow(&meter.connect().await?, size, stop).await?;
-                meter.read(stop).await?
-            }
-        };
+        if nodes > clusters.nodes() {
+            clusters.grow(size, stop).await?;
+        }
         check_interrupted(stop)?;
-        let outcome = load::run(args, &meter.side.client, &objects, size, stop).await?;
+        let connected = load::connect_all(args, clusters).await?;
+        let before = meter.read(stop).await?;
+        check_interrupted(stop)?;
+        let outcome = load::run(args, connected, size, stop).await;
         let is_complete = !stop.is_set();
         let after = meter.read(stop).await?;
         let readings = (&before, &after);
-        let mut step = StepReport::new(&report.server, size, objects.nodes(), &outcome, readings);
+        let mut step = StepReport::new(&report.server, size, clusters.nodes(), &outcome, readings);
         let mut checked = Ok(());
         match args.max_p99 {
             _ if !is_complete => {}
@@ -223,30 +241,13 @@ async fn measure(
                     report.server
                 ));
                 step.held = Some(held);
-                next = report
-                    .search
-                    .next(nodes, held, args.precision, args.max_nodes);
+                let max = args.max_nodes.min(NODES_MAX / size.clusters);
+                next = report.search.next(nodes, held, args.precision, max);
             }
         }
         report.steps.push(step);
         checked?;
-        idle = Some(after);
     }
-    Ok(())
-}
-
-async fn clean_up(args: &KubernetesArgs, meter: &Meter<'_>) -> Result<()> {
-    let (client, range) = (
-        meter.connect().await?,
-        KeyRange::prefix(args.prefix().as_bytes()),
-    );
-    let mut kv = client.kv.clone();
-    let deleting = kv.delete_range(DeleteRangeRequest {
-        key: range.start,
-        range_end: range.end,
-        prev_kv: false,
-    });
-    progress::waiting("deleting the keys".to_owned(), &client, deleting).await?;
     Ok(())
 }
 
@@ -261,6 +262,16 @@ impl KubernetesArgs {
         bounded("--nodes", self.nodes, self.max_nodes)?;
         bounded("--pods-per-node", self.pods_per_node, PODS_PER_NODE_MAX)?;
         bounded("--api-servers", self.api_servers, API_SERVERS_MAX)?;
+        bounded("--tenants", self.tenants.unwrap_or(1), TENANTS_MAX)?;
+        bounded("--watches", self.watches, WATCHES_MAX)?;
+        let all_nodes = self.nodes * self.tenants.unwrap_or(1);
+        bounded("--nodes times --tenants", all_nodes, NODES_MAX)?;
+        if self.watches < Resource::WATCHED.len() as u64 {
+            return Err(UsageError::new("--watches must be 3 or more"));
+        }
+        if self.tenants.is_some() && crate::client::tenant::selected().is_some() {
+            return Err(UsageError::new("give either --tenant or --tenants"));
+        }
         bounded("--precision", self.precision, 100)?;
         for (flag, is_zero) in [
             ("--duration", self.duration.is_zero()),

@@ -4,7 +4,6 @@ use super::mix::{NAMESPACE_PODS, Resource, Size};
 use crate::bench::prefill;
 use crate::bench::stop::Stop;
 use crate::client::Client;
-use crate::output::progress;
 use crate::pb::etcdserverpb::TxnRequest;
 use anyhow::{Context, Result};
 use bytes::{BufMut, Bytes};
@@ -26,10 +25,11 @@ const WORDS: &str = "metadata namespace labels annotations ownerReferences manag
 /// A prime above every object count, so that multiplying by it permutes the objects.
 pub const SCATTER: u64 = 2_654_435_761;
 
-/// The objects that have been written to one server.
+/// The objects that have been written to one cluster.
+#[derive(Clone)]
 pub struct Objects {
     prefix: String,
-    text: Vec<u8>,
+    text: Bytes,
     /// The time from which the timestamps in values count.
     epoch: Instant,
     /// The last known mod revisions, by resource and index. Those of events are not kept.
@@ -124,9 +124,14 @@ impl Objects {
     }
 
     /// Writes the objects that a cluster of `size` has beyond those already written. A stop leaves
-    /// the cluster incomplete.
-    pub async fn grow(&self, client: &Client, size: Size, stop: &Stop) -> Result<()> {
-        let bar = progress::counted("writing", "objects");
+    /// the cluster incomplete. `advance` gets the size of each transaction.
+    pub async fn grow(
+        &self,
+        client: &Client,
+        size: Size,
+        stop: &Stop,
+        advance: impl Fn(u64),
+    ) -> Result<()> {
         for resource in Resource::WATCHED {
             let to = size.objects(resource);
             let txns = (self.count(resource)..to).step_by(prefill::TXN_PUTS as usize);
@@ -149,7 +154,7 @@ impl Objects {
                 let (count, revision) = written
                     .with_context(|| format!("cannot write the objects of {} nodes", size.nodes))?;
                 self.revisions.borrow_mut()[resource as usize].extend(repeat_n(revision, count));
-                progress::advance(&bar, self.count(resource), to);
+                advance(count as u64);
             }
         }
         Ok(())

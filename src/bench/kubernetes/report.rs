@@ -23,6 +23,7 @@ pub struct KubernetesReport {
     pub interrupted: bool,
     pods_per_node: u64,
     api_servers: u64,
+    watches: u64,
     duration_seconds: f64,
     max_p99_us: Option<f64>,
     /// The servers that completed at least one step.
@@ -44,6 +45,7 @@ pub struct ServerReport {
 /// The results for one cluster size.
 #[derive(Debug, Serialize)]
 pub struct StepReport {
+    clusters: u64,
     nodes: u64,
     /// The nodes on the server, which exceed `nodes` after a larger step.
     stored_nodes: u64,
@@ -68,6 +70,7 @@ impl KubernetesReport {
             interrupted: false,
             pods_per_node: args.pods_per_node,
             api_servers: args.api_servers,
+            watches: args.watches,
             duration_seconds: args.duration.as_secs_f64(),
             max_p99_us: args.max_p99.map(microseconds),
             servers: Vec::new(),
@@ -133,6 +136,7 @@ impl StepReport {
         let kind = |(index, name)| Kind::of(name, record.kind(index), outcome.seconds);
         let usage = before.server.zip(after.server);
         Self {
+            clusters: size.clusters,
             nodes: size.nodes,
             stored_nodes,
             live_bytes: size.live_bytes(),
@@ -177,8 +181,12 @@ impl StepReport {
     }
 
     fn text(&self) -> String {
+        let clusters = match self.clusters {
+            1 => String::new(),
+            count => format!("{count} clusters of "),
+        };
         let mut text = format!(
-            "{} nodes on {}: {:.0} requests per second on {} of values, {} compactions, {} errors, \
+            "{clusters}{} nodes on {}: {:.0} requests per second on {} of values, {} compactions, {} errors, \
              {} unfinished\n\n{}\n\n",
             self.nodes,
             self.storage.server,

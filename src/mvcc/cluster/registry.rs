@@ -4,7 +4,7 @@
 //! close. A record may be stale, which shows only when connecting to it.
 
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::background::{Job, pause_after, with_shutdown_timeout};
+use crate::mvcc::keyspace::background::{Activity, Job, pause_after, with_shutdown_timeout};
 use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::{Layout, PeerRecord, successor};
 use crate::store::version::{UNANNOUNCED, VERSION};
@@ -67,11 +67,13 @@ impl Registration {
     }
 
     /// Renews the record periodically, unless a later open under the same name has replaced it.
-    pub async fn renew_forever(mut self) {
+    /// The record of an idle tenant may become stale, since only writes need it.
+    pub(crate) async fn renew_forever(mut self, mut activity: Activity) {
         // The record has just been written.
         let mut pause = RENEWAL_INTERVAL;
         loop {
             tokio::time::sleep(pause).await;
+            activity.wait().await;
             self.record.written_ms = clock::now_ms();
             pause = match self.renew().await {
                 Ok(()) => RENEWAL_INTERVAL,

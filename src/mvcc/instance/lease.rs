@@ -9,7 +9,6 @@ use crate::mvcc::write::request::{Request, Response};
 use crate::mvcc::{lease, overlay};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Direction, PageLimit, View};
-use std::time::Duration;
 use tokio::time::timeout;
 
 /// Page size for scanning the attached keys of all leases.
@@ -184,10 +183,9 @@ impl Instance {
         }
     }
 
-    /// Returns whether this server has just written a batch, as it does every second while it
-    /// counts down leases. Closing the instance would stop that countdown.
-    pub(crate) fn has_just_written(&self) -> bool {
-        self.inner.publisher.lease_clock.since_stamp() < Duration::from_secs(5)
+    /// Returns whether this server counts down leases. Closing the instance would stop that.
+    pub(crate) fn has_leases(&self) -> bool {
+        self.inner.publisher.lease_clock.has_leases()
     }
 
     /// Rejects a caller that may not read every key attached to any lease. Uses one scan, because a

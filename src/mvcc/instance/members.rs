@@ -85,7 +85,9 @@ impl Instance {
         let mut peers = Vec::new();
         if store.is_shared() {
             let view = store.view(Consistency::Linearizable).await?;
-            peers = registry::all(&view, &self.inner.layout, clock::now_ms()).await?;
+            let host = self.inner.resources.host.as_ref();
+            let layout = host.map_or(&self.inner.layout, |host| &host.layout);
+            peers = registry::all(&view, layout, clock::now_ms()).await?;
         }
         // Always include this server, even if its record is missing.
         let own = self.inner.member_id;

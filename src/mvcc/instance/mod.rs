@@ -19,6 +19,7 @@ pub use observe::Observation;
 pub use options::{Advertised, Options};
 
 use super::Resources;
+use super::cluster::host::Host;
 use super::cluster::registry::Registration;
 use super::keyspace::background::with_shutdown_timeout;
 use super::keyspace::lookup;
@@ -284,6 +285,19 @@ impl Instance {
         &self.inner.resources
     }
 
+    /// Returns the resources for the tenants of the server whose own instance this is.
+    pub(crate) fn resources_for_tenants(&self) -> Resources {
+        let host = Host::new(
+            self.inner.member_id,
+            self.leadership(),
+            self.layout().clone(),
+        );
+        Resources {
+            host: Some(Arc::new(host)),
+            ..self.resources().clone()
+        }
+    }
+
     /// Returns the name of the user that this handle acts for, if it has authenticated.
     pub(crate) fn user_name(&self) -> Option<&Arc<str>> {
         match &self.caller {
@@ -300,6 +314,12 @@ impl Instance {
     /// Returns whether the instance is closing or closed.
     pub fn is_closed(&self) -> bool {
         *self.inner.closing.borrow()
+    }
+
+    /// Completes when the instance begins to close.
+    pub(crate) async fn closing(&self) {
+        // This cannot fail, since `self` holds the sender.
+        let _ = self.inner.closing.subscribe().wait_for(|it| *it).await;
     }
 
     /// Returns whether the instance can no longer serve, because it is closed or deleted or its

@@ -98,6 +98,7 @@ impl Instance {
             job,
             inner.publisher.clone(),
             inner.sequencer.clone(),
+            inner.resources.host.clone(),
         ));
         Ok(instance)
     }
@@ -118,12 +119,21 @@ impl Instance {
         resources: Resources,
         may_create: bool,
     ) -> Result<Self> {
-        let (layout, identity) = find_or_create(&store, name, &options.name, may_create).await?;
+        let (layout, mut identity) =
+            find_or_create(&store, name, &options.name, may_create).await?;
         let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
         let loaded = load(&store, &layout, &options, resources).await?;
+        let host = loaded.resources.host.as_ref();
+        let leadership = match host {
+            Some(host) => {
+                identity.member_id = host.member_id;
+                host.leadership.clone()
+            }
+            None => wait_for_leader(&store, &layout, identity.member_id).await,
+        };
         let job = Job {
-            runs_everywhere: options.is_tenant && store.member().is_some(),
-            leadership: wait_for_leader(&store, &layout, identity.member_id).await,
+            runs_everywhere: host.is_some() || options.is_tenant && store.member().is_some(),
+            leadership,
             store,
             layout,
             writer,
@@ -253,7 +263,12 @@ impl Inner {
         // A standby applies only the compactions of its source.
         let promoted = OptionFuture::from(self.standby.as_ref().map(Standby::promoted));
         self.spawn(promoted.then(|_| compacting));
-        self.spawn(gc::collect_forever(job.clone(), options.is_tenant));
+        let activity = self.publisher.activity(job);
+        self.spawn(gc::collect_forever(
+            job.clone(),
+            options.is_tenant,
+            activity,
+        ));
         self.spawn(observe::count_leaders(
             job.leadership.clone(),
             self.stats.clone(),
@@ -283,7 +298,8 @@ impl Inner {
             // The sequencer would only notice on the next write, which may never come.
             failed.send_replace(Some(reason));
         });
-        self.spawn(self.registration.clone().renew_forever());
+        let activity = self.publisher.activity(job);
+        self.spawn(self.registration.clone().renew_forever(activity));
         let (publisher, sequencer) = (self.publisher.clone(), self.sequencer.clone());
         self.spawn(sync_clock_forever(job.clone(), publisher, sequencer));
         let (name, urls) = (options.name.clone(), options.advertised.client_urls.clone());

@@ -4,8 +4,11 @@
 //! because each write is guarded or idempotent. The election only avoids duplicate work.
 
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::Layout;
-use crate::store::{BatchId, Leadership, Progress, Store, StoreError};
+use crate::mvcc::keyspace::{Layout, State};
+use crate::store::{BatchId, Consistency, Leadership, Progress, Store, StoreError};
+use bytes::Bytes;
+use futures_util::future::{BoxFuture, OptionFuture};
+use futures_util::{Stream, stream};
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -36,6 +39,33 @@ pub async fn with_shutdown_timeout(work: impl Future<Output = Result<()>>) -> Re
     done.unwrap_or(Err(Error::Timeout))
 }
 
+/// Yields the record at `key` now and after each change. A value can appear twice.
+pub(crate) fn follow_record(store: Store, key: Bytes) -> impl Stream<Item = Option<Bytes>> {
+    const RETRY_PAUSE: Duration = Duration::from_secs(1);
+    let next = |(store, key, changed): (Store, Bytes, Option<BoxFuture<'static, ()>>)| async move {
+        OptionFuture::from(changed).await;
+        loop {
+            let changed = store.changed(&key);
+            match store.view_and_get(&key, Consistency::Serializable).await {
+                Ok((_, record)) => return Some((record, (store, key, Some(changed)))),
+                Err(error) => tracing::debug!(%error, "could not reload a setting of the instance"),
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
+    };
+    stream::unfold((store, key, None), next)
+}
+
+/// Holds back the periodic tasks of a tenant while nothing is written to it.
+pub(crate) struct Activity(pub(crate) Option<watch::Receiver<State>>);
+
+impl Activity {
+    /// Waits until a tenant has had a batch since the last call. Other instances do not wait.
+    pub(crate) async fn wait(&mut self) {
+        OptionFuture::from(self.0.as_mut().map(watch::Receiver::changed)).await;
+    }
+}
+
 /// The context of a background task: its store, its writer ID and whether it should act.
 #[derive(Clone)]
 pub struct Job {
@@ -48,7 +78,7 @@ pub struct Job {
     /// The current leader.
     pub leadership: watch::Receiver<Leadership>,
     /// Whether every server that has the instance open runs its tasks. This is set for tenants,
-    /// which the Raft leader may not have open.
+    /// which the leader may not have open.
     pub runs_everywhere: bool,
 }
 

@@ -8,7 +8,8 @@
 //! A committed batch or a successful expiry scan *confirms* that the keyspace is available. A long
 //! time without a confirmation is an outage, and does not count. While leases exist, the leader
 //! commits a batch at least every [`CHECKPOINT_INTERVAL`]. That keeps the other servers' clocks
-//! running, and limits the time that a lease gains in a crash.
+//! running, and limits the time that a lease gains in a crash. A tenant commits less often, since
+//! each of its servers confirms the clock itself.
 
 use super::WriterRecord;
 use crate::error::Result;
@@ -95,6 +96,8 @@ struct Inner {
     grace_until: Instant,
     /// The time of the last tick, if stall detection is running.
     ticked: Option<Instant>,
+    /// Whether the last expiry scan found a lease.
+    has_leases: bool,
 }
 
 impl Inner {
@@ -128,6 +131,7 @@ impl LeaseClock {
             stamped: now,
             grace_until: now,
             ticked: None,
+            has_leases: false,
         }))
     }
 
@@ -146,6 +150,14 @@ impl LeaseClock {
     /// Returns the time since this server last stamped a batch, or since it opened the keyspace.
     pub fn since_stamp(&self) -> Duration {
         self.0.lock().stamped.elapsed()
+    }
+
+    pub(crate) fn set_has_leases(&self, has_leases: bool) {
+        self.0.lock().has_leases = has_leases;
+    }
+
+    pub(crate) fn has_leases(&self) -> bool {
+        self.0.lock().has_leases
     }
 
     /// Records that the keyspace is available now.

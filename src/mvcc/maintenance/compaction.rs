@@ -439,9 +439,11 @@ async fn compact_old(
     mode: AutoCompaction,
     is_tenant: bool,
 ) -> Result<()> {
+    let state = publisher.state();
     let revision = match mode {
         AutoCompaction::Off => return Ok(()),
-        AutoCompaction::Revisions(keep) => publisher.state().revision - keep,
+        AutoCompaction::Revisions(keep) => state.revision - keep,
+        AutoCompaction::Periodic(_) if is_tenant && state.revision <= state.compacted => 0,
         AutoCompaction::Periodic(age) => older_than(job, publisher, age, is_tenant).await?,
     };
     if revision > publisher.state().compacted.max(0) {

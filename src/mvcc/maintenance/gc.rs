@@ -2,7 +2,7 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::cluster::{registry, writer_record};
-use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::background::{Activity, Job};
 use crate::mvcc::keyspace::{blob, clock};
 use std::time::Duration;
 
@@ -11,8 +11,9 @@ const INTERVAL: Duration = Duration::from_secs(3600);
 
 /// Collects garbage periodically while this server is the leader. Tenant instances skip the
 /// store-wide sweep.
-pub async fn collect_forever(job: Job, is_tenant: bool) {
+pub async fn collect_forever(job: Job, is_tenant: bool, mut activity: Activity) {
     let mut ticks = tokio::time::interval(INTERVAL);
+    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut marks = blob::Marks::new();
     loop {
         ticks.tick().await;
@@ -38,6 +39,7 @@ pub async fn collect_forever(job: Job, is_tenant: bool) {
             let swept = job.store.sweep().await.map(|()| 0);
             report("keys of deleted keyspaces", swept.map_err(Error::from));
         }
+        activity.wait().await;
     }
 }
 

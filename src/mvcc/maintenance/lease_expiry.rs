@@ -1,6 +1,7 @@
 //! The leader's background task that revokes expired leases, and keeps the lease clock running.
 
 use crate::error::{Error, Result};
+use crate::mvcc::cluster::host::Host;
 use crate::mvcc::keyspace::Due;
 use crate::mvcc::keyspace::background::{Job, pause_after};
 use crate::mvcc::keyspace::lease_clock::{CHECKPOINT_INTERVAL, LeaseClock};
@@ -10,7 +11,7 @@ use crate::mvcc::lease::{
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request, Response};
-use crate::store::{Consistency, Direction, Leadership, PageLimit, StoreError};
+use crate::store::{BatchId, Consistency, Direction, Leadership, PageLimit, StoreError};
 use futures_util::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,9 +35,17 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// ones, and an intermittently failing store must not keep the leases of dead clients alive.
 const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
+/// A tenant records its lease clock only after this fraction of the time until its next expiry.
+const TENANT_CHECKPOINT_DIVISOR: u64 = 4;
+
 /// Revokes expired leases while this server is the leader, and suspends expiry after every leader
 /// change.
-pub async fn expire_forever(job: Job, publisher: Arc<Publisher>, sequencer: Handle) {
+pub(crate) async fn expire_forever(
+    job: Job,
+    publisher: Arc<Publisher>,
+    sequencer: Handle,
+    host: Option<Arc<Host>>,
+) {
     let (mut leadership, mut leader) = (job.leadership.clone(), None);
     loop {
         let leader_change = async {
@@ -46,7 +55,7 @@ pub async fn expire_forever(job: Job, publisher: Arc<Publisher>, sequencer: Hand
             };
             leadership.wait_for(is_new_leader).await.is_ok()
         };
-        let expiry = Expiry::new(job.clone(), &publisher, &sequencer);
+        let expiry = Expiry::new(job.clone(), &publisher, &sequencer, host.as_deref());
         tokio::select! {
             // A new leader must see the leader change before it expires anything.
             biased;
@@ -68,6 +77,10 @@ struct Expiry<'a> {
     publisher: &'a Publisher,
     clock: &'a LeaseClock,
     sequencer: &'a Handle,
+    /// The server's own instance, if this one is a tenant.
+    host: Option<&'a Host>,
+    /// The last batch before a scan that found nothing due, and the time of the next expiry.
+    scanned: Option<(BatchId, Option<i64>)>,
     /// Where the next scan starts.
     from: Due,
     /// When a scan last started at the very first entry.
@@ -77,12 +90,19 @@ struct Expiry<'a> {
 }
 
 impl<'a> Expiry<'a> {
-    fn new(job: Job, publisher: &'a Publisher, sequencer: &'a Handle) -> Self {
+    fn new(
+        job: Job,
+        publisher: &'a Publisher,
+        sequencer: &'a Handle,
+        host: Option<&'a Host>,
+    ) -> Self {
         Self {
             job,
             publisher,
             clock: &publisher.lease_clock,
             sequencer,
+            host,
+            scanned: None,
             from: shortly_before(0),
             last_full_scan: Instant::now(),
             outage: None,
@@ -96,12 +116,16 @@ impl<'a> Expiry<'a> {
                 (self.from, self.last_full_scan) = (shortly_before(0), Instant::now());
             }
             let begin = Instant::now();
-            let pause = match self.scan().await {
+            let pause = match self.check().await {
                 Ok(pause) => pause.min(POLL_INTERVAL),
                 Err(Error::Stopped) => return,
                 Err(error) => {
-                    tracing::warn!(%error, "could not scan for expired leases");
-                    if let Error::Store(StoreError::Unavailable(_)) = error {
+                    let is_outage = matches!(error, Error::Store(StoreError::Unavailable(_)));
+                    // The server's own instance reports an outage for all tenants.
+                    if !is_outage || self.host.is_none() {
+                        tracing::warn!(%error, "could not scan for expired leases");
+                    }
+                    if is_outage {
                         // Protect keep-alives that get through before the next scan.
                         let since = *self.outage.get_or_insert(begin);
                         self.suspend_after_outage(since);
@@ -121,11 +145,51 @@ impl<'a> Expiry<'a> {
         }
     }
 
+    /// Like [`scan`](Self::scan), but a tenant does not read a schedule that it already knows.
+    async fn check(&mut self) -> Result<Duration> {
+        let (batch, now_ms) = (self.publisher.state().batch, self.clock.now_ms());
+        if let (Some(host), Some((scanned, next_ms))) = (self.host, self.scanned)
+            && scanned == batch
+            && next_ms.is_none_or(|next_ms| next_ms > now_ms)
+        {
+            host.check_available(&self.job.store).await?;
+            self.confirm();
+            return Ok(self.record_clock(next_ms).await);
+        }
+        self.scanned = None;
+        self.scan(batch).await
+    }
+
+    fn confirm(&mut self) {
+        self.clock.confirm();
+        if let Some(since) = self.outage.take() {
+            self.suspend_after_outage(since);
+        }
+    }
+
+    /// Records the lease clock if that is due. `next_ms` is the first entry of the schedule. Returns
+    /// the longest time until the next scan.
+    async fn record_clock(&self, next_ms: Option<i64>) -> Duration {
+        let Some(next_ms) = next_ms else {
+            return POLL_INTERVAL;
+        };
+        let left_ms = || u64::try_from(next_ms - self.clock.now_ms()).ok();
+        let interval_ms = self.host.and(left_ms()).unwrap_or(0) / TENANT_CHECKPOINT_DIVISOR;
+        let (begin, left) = (Instant::now(), left_ms().filter(|it| *it > 0));
+        if self.clock.since_stamp() >= CHECKPOINT_INTERVAL.max(Duration::from_millis(interval_ms))
+            && let Err(error) = self.sequencer.submit(Call::no_op()).await
+        {
+            tracing::debug!(%error, "could not record the lease clock");
+        }
+        let pause = left.map_or(POLL_INTERVAL, Duration::from_millis);
+        pause.saturating_sub(begin.elapsed())
+    }
+
     /// Expires one page of due leases. Returns the longest time until the next scan.
     ///
     /// The next scan starts shortly before the first due lease that is not corrupt or, without one,
     /// shortly before the current time.
-    async fn scan(&mut self) -> Result<Duration> {
+    async fn scan(&mut self, batch: BatchId) -> Result<Duration> {
         if self.publisher.state().is_partial() {
             // Any write waits for the large transaction, or undoes it if its server is gone.
             self.sequencer.submit(Call::no_op()).await?;
@@ -138,34 +202,28 @@ impl<'a> Expiry<'a> {
         let start = self.job.layout.due(self.from);
         let (_, end) = self.job.layout.subspace(b'd');
         let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
-        self.clock.confirm();
-        if let Some(since) = self.outage.take() {
-            self.suspend_after_outage(since);
-        }
+        self.confirm();
+        self.clock.set_has_leases(!page.items.is_empty());
         let (now_ms, mut due) = (self.clock.now_ms(), Vec::new());
-        let mut next = POLL_INTERVAL;
+        let mut next_ms = None;
         for (key, _) in &page.items {
             let entry = self.job.layout.due_entry(key)?;
             if entry.due_ms > now_ms {
-                next = Duration::from_millis(entry.due_ms.abs_diff(now_ms));
+                next_ms = Some(entry.due_ms);
                 break;
             }
             due.push(entry);
         }
         self.from = shortly_before(due.first().map_or(now_ms, |first| first.due_ms));
-        if page.items.is_empty() || !self.job.leads() {
-            return Ok(next);
+        if !self.job.leads() {
+            return Ok(POLL_INTERVAL);
         }
-        if !due.is_empty() && !self.clock.is_expiry_suspended() {
-            return self.expire_due(&due, now_ms).await;
+        match due.first() {
+            None => self.scanned = Some((batch, next_ms)),
+            Some(first) if self.clock.is_expiry_suspended() => next_ms = Some(first.due_ms),
+            Some(_) => return self.expire_due(&due, now_ms).await,
         }
-        let begin = Instant::now();
-        if self.clock.since_stamp() >= CHECKPOINT_INTERVAL
-            && let Err(error) = self.sequencer.submit(Call::no_op()).await
-        {
-            tracing::debug!(%error, "could not record the lease clock");
-        }
-        Ok(next.saturating_sub(begin.elapsed()))
+        Ok(self.record_clock(next_ms).await)
     }
 
     /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.

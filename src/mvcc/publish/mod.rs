@@ -10,6 +10,7 @@ pub(crate) mod tailer;
 use super::commit::Committed;
 use crate::mvcc::auth::RulesCache;
 use crate::mvcc::cache::Cache;
+use crate::mvcc::keyspace::background::{Activity, Job};
 use crate::mvcc::keyspace::clock::{self, Clock};
 use crate::mvcc::keyspace::lease_clock::{LeaseClock, Stamp};
 use crate::mvcc::keyspace::{State, WriterRecord};
@@ -138,5 +139,9 @@ impl Publisher {
     /// Subscribes to the latest published state.
     pub fn states(&self) -> watch::Receiver<State> {
         self.hub.states()
+    }
+
+    pub(crate) fn activity(&self, job: &Job) -> Activity {
+        Activity(job.runs_everywhere.then(|| self.states()))
     }
 }

@@ -29,7 +29,8 @@ const PUBLISH_GRACE: Duration = Duration::from_millis(100);
 /// Pause before the store is read again after an error.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// Interval at which the tailer polls the store as a fallback. It polls while the leader relays
-/// batches, in case the relay fails silently, and while there are watchers.
+/// batches, in case the relay fails silently, and while there are watchers. An idle tenant
+/// relies on the store's notifications alone.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long after the last read this server still wants full batches instead of summaries. Unit
 /// tests use a low value to exercise both.
@@ -102,18 +103,21 @@ impl Tailer {
     /// Tails the store until the instance is deleted, restored or given a newer format, and returns
     /// that error.
     pub async fn run(self: Arc<Self>) -> Error {
+        let mut last = None;
         loop {
+            let state = self.publisher.state();
+            let is_idle = self.job.runs_everywhere && last.replace(state) == Some(state);
             // Subscribe before reading, so that no write after the read is missed.
-            let changed = match self.relaying() {
-                NO_WRITER => self.job.store.changed_elsewhere(&self.job.layout.state()),
-                _ => tokio::time::sleep(POLL_INTERVAL).boxed(),
+            let changed = match is_idle || self.relaying() == NO_WRITER {
+                true => self.job.store.changed_elsewhere(&self.job.layout.state()),
+                false => tokio::time::sleep(POLL_INTERVAL).boxed(),
             };
             match self.poll_store(Consistency::Serializable).await {
                 Ok(_) => tokio::select! {
                     () = changed => {}
                     () = self.missed.notified() => {}
                     // This limits the delay for watchers if the store ever fails to notify.
-                    () = tokio::time::sleep(POLL_INTERVAL), if self.publisher.is_watched() => {}
+                    () = tokio::time::sleep(POLL_INTERVAL), if !is_idle && self.publisher.is_watched() => {}
                 },
                 Err(
                     error @ (Error::InstanceDeleted

@@ -106,7 +106,8 @@ impl CountLoader {
     /// Warms the cache after the instance is opened, then keeps the counts and their checkpoint
     /// complete. Runs in the background while requests are served.
     pub async fn run(self: Arc<Self>) {
-        let mut cold = Some(KeyRange::Span(Bytes::new(), None));
+        // A server opens many tenants at once, and their values do not all fit in its memory.
+        let mut cold = (!self.job.runs_everywhere).then(|| KeyRange::Span(Bytes::new(), None));
         loop {
             let round = async {
                 self.work(&mut cold).await?;

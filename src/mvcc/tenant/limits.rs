@@ -3,10 +3,11 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Layout;
-use crate::mvcc::keyspace::background::Job;
-use crate::store::{Batch, BatchId, Consistency, Op, Store, View};
+use crate::mvcc::keyspace::background::{Job, follow_record};
+use crate::store::{Batch, BatchId, Op, Store, View};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use std::time::Duration;
+use futures_util::StreamExt;
+use std::pin::pin;
 use tokio::sync::watch;
 
 /// The metadata record that holds the overrides.
@@ -15,9 +16,6 @@ pub const META: &str = "allowance";
 const RECORD_BYTES: usize = 24;
 /// Encodes a limit that is not overridden. Older builds read it as a limit that is never reached.
 const UNSET: u64 = u64::MAX;
-/// How often a server reloads the limits. Polling costs one small read, whereas change
-/// notifications would add a cost to every batch.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The limits of one instance. `None` means unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -125,18 +123,13 @@ impl Overrides {
     }
 }
 
-/// Polls the instance's overrides and sends the effective limits to `limits`.
+/// Sends the effective limits to `limits` whenever the instance's overrides change.
 pub async fn follow_forever(job: Job, default: TenantLimits, limits: watch::Sender<TenantLimits>) {
-    let mut ticks = tokio::time::interval(POLL_INTERVAL);
-    loop {
-        ticks.tick().await;
-        let found = async {
-            let view = job.store.view(Consistency::Serializable).await?;
-            Overrides::load(&view, &job.layout).await
-        };
-        match found.await {
+    let mut records = pin!(follow_record(job.store, job.layout.meta(META)));
+    while let Some(record) = records.next().await {
+        match record.map(Overrides::decode).transpose() {
             Ok(found) => {
-                let found = found.over(default);
+                let found = found.unwrap_or_default().over(default);
                 limits.send_if_modified(|known| std::mem::replace(known, found) != found);
             }
             // Keep the previous limits.

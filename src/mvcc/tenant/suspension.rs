@@ -2,7 +2,9 @@
 
 use crate::error::Result;
 use crate::mvcc::keyspace::Layout;
+use crate::mvcc::keyspace::background::follow_record;
 use crate::store::{Batch, BatchId, Op, Store, View};
+use futures_util::{Stream, StreamExt};
 
 const META: &str = "suspended";
 const BY_RESTORE: &str = "restore";
@@ -21,6 +23,11 @@ impl Suspension {
             true => Self::ByRestore,
             false => Self::ByOperator,
         }))
+    }
+
+    /// Yields whether the instance is suspended, now and after each change.
+    pub(crate) fn follow(store: Store, layout: &Layout) -> impl Stream<Item = bool> + use<> {
+        follow_record(store, layout.meta(META)).map(|record| record.is_some())
     }
 
     pub(crate) async fn save(value: Option<Self>, store: &Store, layout: &Layout) -> Result<()> {

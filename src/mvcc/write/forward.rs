@@ -31,6 +31,8 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(8);
 /// killed earlier process of this server appears to be the leader for less time than this.
 const DUPLICATE_NAME_TIMEOUT: Duration = Duration::from_secs(30);
 
+const NOT_REGISTERED: &str = "the leader has not registered its address";
+
 /// The outcome of a forwarded request.
 #[derive(Debug)]
 pub enum ForwardOutcome {
@@ -144,6 +146,7 @@ pub async fn connect_forever(
 ) {
     let mut pause = RETRY_PAUSE;
     let mut logged = None;
+    let mut activity = tailer.publisher.activity(&job);
     loop {
         let leadership = *job.leadership.borrow_and_update();
         let other = leadership.leader.filter(|leader| *leader != member_id);
@@ -185,19 +188,25 @@ pub async fn connect_forever(
                 }
             }
             Err(reason) => {
-                if logged.as_ref() != Some(&reason) {
+                // The leader need not have every tenant open.
+                let is_usual = job.runs_everywhere && reason == NOT_REGISTERED;
+                if !is_usual && logged.as_ref() != Some(&reason) {
                     tracing::info!(leader, reason, "cannot forward writes to the leader");
                     logged = Some(reason);
                 }
                 pause = RETRY_PAUSE_MAX.min(2 * pause);
             }
         }
+        let retry = async {
+            tokio::time::sleep(pause).await;
+            activity.wait().await;
+        };
         tokio::select! {
             changed = job.leadership.changed() => match changed {
                 Ok(()) => pause = RETRY_PAUSE,
                 Err(_) => return,
             },
-            () = tokio::time::sleep(pause) => {}
+            () = retry => {}
         }
     }
 }
@@ -236,7 +245,7 @@ async fn connect(
             }
             peers.connect(record, tailer.clone()).await
         }
-        Ok(None) => Err("the leader has not registered its address".to_owned()),
+        Ok(None) => Err(NOT_REGISTERED.to_owned()),
         Err(error) => Err(error.to_string()),
     }
 }

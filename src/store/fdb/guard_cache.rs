@@ -12,8 +12,8 @@ use std::ops::Bound;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// Maximum number of cached keys. Each served instance needs two, and background jobs need a few.
-const GUARDS_MAX: usize = 1024;
+/// Maximum number of cached keys. Each open instance needs four, and background jobs need a few.
+const GUARDS_MAX: usize = 32 * 1024;
 /// Maximum age of a cached version. An older one may expire before the commit arrives, or predate a
 /// restore of the cluster.
 const AGE_MAX: Duration = Duration::from_secs(3);

@@ -394,6 +394,8 @@ impl Connection {
         let wanted = [
             DatabaseOption::TransactionTimeout(milliseconds),
             DatabaseOption::SnapshotRywDisable,
+            // Each open instance has three watches. This is the highest value.
+            DatabaseOption::MaxWatches(1_000_000),
         ];
         for option in wanted {
             database.set_option(option).map_err(failed)?;

@@ -19,6 +19,8 @@ use tokio::time::timeout;
 
 /// Maximum time that a change goes unnoticed if FoundationDB loses a watch.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The number of keys that are polled per interval. With more keys, each is polled less often.
+const POLLED_KEYS_MAX: usize = 16;
 /// Watching resumes once this process has not written the key for this long.
 const QUIET: Duration = Duration::from_millis(5);
 /// Delay after a failed read.
@@ -65,6 +67,11 @@ impl Watches {
         })
     }
 
+    fn poll_interval(&self) -> Duration {
+        let keys = self.0.lock().len().max(1);
+        POLL_INTERVAL * keys.div_ceil(POLLED_KEYS_MAX) as u32
+    }
+
     /// Wakes all waiters.
     pub(super) fn end(&self) {
         self.0.lock().clear();
@@ -102,6 +109,7 @@ async fn watch_key(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Chang
         match observed {
             Ok((look, changed)) => {
                 let is_own = own.is_some() || strong.guards.is_own(&key, &look.value);
+                let interval = strong.notices.poll_interval();
                 drop(strong);
                 // The first value counts as a change for waiters that subscribed before it was
                 // read. So does a fired watch, because the value may have changed and changed back.
@@ -111,7 +119,7 @@ async fn watch_key(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Chang
                         noticed.elsewhere += u64::from(!is_own);
                     });
                 }
-                let waited = timeout(POLL_INTERVAL, changed).await;
+                let waited = timeout(interval, changed).await;
                 has_fired = matches!(waited, Ok(Ok(())));
                 let own = |shared: Arc<Shared>| shared.guards.writing(&key, look.version);
                 if let Some(writing) = shared.upgrade().and_then(own) {

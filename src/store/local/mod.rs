@@ -161,9 +161,9 @@ impl Shared {
         }
     }
 
-    /// Notifies waiters of a write.
-    pub(super) fn notify(&self) {
-        self.changes.notify();
+    /// Notifies waiters of a write to `keys`.
+    pub(super) fn notify(&self, keys: &[Bytes]) {
+        self.changes.notify_keys(keys);
     }
 
     /// Returns `true` once after each round of reclaiming, when the Raft log should be shortened.
@@ -217,7 +217,7 @@ impl Shared {
         *held = Ok(engine.clone());
         self.generation.fetch_add(1, Ordering::Relaxed);
         drop(held);
-        self.notify();
+        self.changes.notify();
         if let Err(error) = engine.remove_replaced() {
             // NFS keeps a deleted file in its directory while a view has it open.
             tracing::warn!(%error, "cannot remove the previous state; it uses disk space until the next start");
@@ -270,7 +270,7 @@ impl Local {
             reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
             corrupt_reads: AtomicU64::new(0),
-            changes: ChangeNotifier::new(),
+            changes: ChangeNotifier::default(),
             leadership: watch::Sender::new(Leadership::alone(term)),
             disk: Mutex::new(Disk::of(path)),
         });
@@ -353,7 +353,7 @@ impl Local {
             reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
             corrupt_reads: AtomicU64::new(0),
-            changes: ChangeNotifier::new(),
+            changes: ChangeNotifier::default(),
             leadership: watch::Sender::new(Leadership::alone(0)),
             disk: Mutex::new(Disk::of(path)),
         });
@@ -407,6 +407,10 @@ impl Local {
     /// Completes after the next batch, whichever keys it writes.
     pub fn changed(&self) -> BoxFuture<'static, ()> {
         self.shared.changes.next()
+    }
+
+    pub(super) fn changed_key(&self, key: &[u8]) -> BoxFuture<'static, ()> {
+        self.shared.changes.next_of(key)
     }
 
     /// Returns the leadership, which this server always holds. The term counts how often the

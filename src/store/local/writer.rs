@@ -7,7 +7,9 @@
 use super::engine::Engine;
 use super::{LIMITS, Shared, closed, errors};
 use crate::store::apply::{ApplyResult, Overlay};
+use crate::store::notifier::tracked;
 use crate::store::{Batch, Op, StoreError};
+use bytes::Bytes;
 use std::path::Path;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
@@ -48,8 +50,8 @@ fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
             results.map_err(|error| engine.store_error("writing", &error).to_string().into())
         });
         match committed {
-            Ok(results) => {
-                shared.changes.notify();
+            Ok((results, keys)) => {
+                shared.notify(&keys);
                 for (reply, result) in group.replies.into_iter().zip(results) {
                     // The caller may have been cancelled.
                     let _ = reply.send(result);
@@ -103,16 +105,21 @@ impl CommitGroup {
     }
 }
 
-/// Commits the batches that pass their checks, and returns the result of each.
-pub(super) fn commit(engine: &Engine, batches: Vec<Batch>) -> fjall::Result<Vec<ApplyResult>> {
+/// Commits the batches that pass their checks, and returns the result of each, with the keys that
+/// tasks may wait for.
+pub(super) fn commit(
+    engine: &Engine,
+    batches: Vec<Batch>,
+) -> fjall::Result<(Vec<ApplyResult>, Vec<Bytes>)> {
     engine.rotate_if_full()?;
     let mut state = Overlay::new(engine, LIMITS.batch_bytes);
     let mut results = Vec::with_capacity(batches.len());
     for batch in batches {
         results.push(state.add(batch)?);
     }
+    let keys = tracked(state.changes.keys());
     if !state.changes.is_empty() {
         engine.commit(state.changes)?;
     }
-    Ok(results)
+    Ok((results, keys))
 }

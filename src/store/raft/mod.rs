@@ -297,6 +297,10 @@ impl Raft {
         self.driver.status.remote_changes.next()
     }
 
+    pub(super) fn key_changed_elsewhere(&self, key: &[u8]) -> BoxFuture<'static, ()> {
+        self.driver.status.remote_changes.next_of(key)
+    }
+
     /// Returns a receiver for the current leadership and its changes.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.driver.leadership.clone()

@@ -99,6 +99,8 @@ struct Plan {
     estimated_bytes: Option<u64>,
     /// The previous serializable view.
     stale: Option<View>,
+    /// The number of views that have been opened.
+    views: u64,
 }
 
 struct Zombie {
@@ -159,6 +161,7 @@ impl Faulty {
             delay: Duration::ZERO,
             estimated_bytes: None,
             stale: None,
+            views: 0,
         };
         Self {
             inner: Box::new(inner),
@@ -199,6 +202,11 @@ impl Faulty {
         self.plan.lock().failing_key = Some((key, time, error));
     }
 
+    /// Returns the number of views that have been opened.
+    pub fn views(&self) -> u64 {
+        self.plan.lock().views
+    }
+
     /// Makes every view expire after this many reads.
     pub fn expire_after(&self, reads: u32) {
         self.plan.lock().view_reads = Some(reads);
@@ -234,6 +242,7 @@ impl Faulty {
         self.apply_due_zombies().await;
         let reads_left = {
             let mut plan = self.plan.lock();
+            plan.views += 1;
             plan.check_available()?;
             let expires = plan.rates.view_expired;
             let expires = plan.random.random_bool(expires);

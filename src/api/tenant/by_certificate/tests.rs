@@ -2,7 +2,6 @@ use super::*;
 use crate::api::tls::CertificateNames;
 use crate::mvcc::Overrides;
 use crate::pb::etcdserverpb::PutRequest;
-use crate::store::Leadership;
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Faulty, Rates};
 use futures_util::{StreamExt, stream};
@@ -90,32 +89,20 @@ async fn cancelled_open_still_completes() {
 #[tokio::test(start_paused = true)]
 async fn slow_open_does_not_block_other_instances() {
     let faulty = Faulty::new(Store::Memory(Memory::shared()), 0, Rates::default());
-    // An open waits for a while to learn the leader.
-    faulty.elect(Leadership {
-        is_leader: false,
-        leader: None,
-        is_heard: true,
-        term: 1,
-        until: None,
-    });
-    let store = Store::Faulty(faulty);
+    let store = Store::Faulty(faulty.clone());
     let tenants = tenants_of(store.clone(), 3).await;
     let first = tenants.enter(&origin("one")).await.unwrap();
+    let layout = crate::mvcc::keyspace::Layout::new(store.instance_prefix("two").await.unwrap());
+    faulty.corrupt(layout.state(), IDLE);
     let two = origin("two");
     let mut opening = tenants.enter(&two);
     assert!((&mut opening).now_or_never().is_none());
-    while store.find_instance("two").await.unwrap().is_none() {
-        tokio::task::yield_now().await;
-    }
-    // Another instance begins to open although the second one has not finished.
-    let (three, begun) = (origin("three"), Instant::now());
-    assert!(tenants.enter(&three).now_or_never().is_none());
-    while store.find_instance("three").await.unwrap().is_none() {
-        sleep(Duration::from_millis(1)).await;
-    }
+    sleep(Duration::from_secs(1)).await;
+    let begun = Instant::now();
+    tenants.enter(&origin("three")).await.unwrap();
     assert!(begun.elapsed() < Duration::from_millis(100));
     let open = tenants.open_instances().now_or_never().unwrap();
-    assert_eq!(Vec::from_iter(open.iter().map(Instance::name)), ["one"]);
+    assert_eq!(open.len(), 2);
     let again = tenants.enter(&origin("one")).now_or_never().unwrap();
     assert_eq!(again.unwrap().open_id(), first.open_id());
     tenants.close().await;
@@ -245,4 +232,36 @@ async fn instance_stays_open_until_its_leases_have_expired() {
         tokio::time::sleep(IDLE * 3 / 2).await;
         assert_eq!(tenants.0.take_unused().len(), unused);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn idle_tenants_cause_no_periodic_work_and_their_leases_expire_in_time() {
+    const TTL: Duration = Duration::from_secs(600);
+    let mut views = Vec::new();
+    for count in [1, 10] {
+        let faulty = Faulty::new(Store::Memory(Memory::shared()), 0, Rates::default());
+        let tenants = tenants_of(Store::Faulty(faulty.clone()), count).await;
+        let (mut open, begun) = (Vec::new(), Instant::now());
+        for number in 0..count {
+            let tenant = tenants.enter(&origin(&number.to_string())).await.unwrap();
+            let ttl = TTL.as_secs() as i64;
+            let grant = crate::pb::etcdserverpb::LeaseGrantRequest { ttl, id: 1 };
+            tenant.lease_grant(grant).await.unwrap();
+            open.push(tenant);
+        }
+        sleep(Duration::from_secs(10)).await;
+        let before = (faulty.views(), open[0].state());
+        sleep(Duration::from_secs(100)).await;
+        views.push(faulty.views() - before.0);
+        assert_eq!(open[0].state(), before.1);
+        let margin = Duration::from_secs(2);
+        for (at, has_leases) in [(TTL - margin, true), (TTL + margin, false)] {
+            tokio::time::sleep_until(begun + at).await;
+            assert!(open.iter().all(|it| it.has_leases() == has_leases));
+        }
+        // The lease clock was recorded now and then.
+        assert!((10..40).contains(&open[0].state().batch.sequence));
+        tenants.close().await;
+    }
+    assert!(views[1] <= views[0] + 10, "{views:?}");
 }

@@ -59,6 +59,8 @@ use unpublished::Unpublished;
 const MAX_BATCH_REQUESTS: usize = 1024;
 /// Size of ops and responses above which a batch takes no more requests.
 const MAX_BATCH_BYTES: usize = 8 << 20;
+/// The same size for a tenant, because the writes of all other tenants wait for its batch.
+const TENANT_BATCH_BYTES: usize = 256 << 10;
 /// Number of times a batch is retried without a pause. Conflicts have their own backoff.
 const MAX_IMMEDIATE_ATTEMPTS: u32 = 16;
 /// Number of consecutive conflicts after which the batch is halved. A batch that is slow to
@@ -266,9 +268,13 @@ impl Sequencer {
     /// Returns the limits for the next batch.
     fn batch_limits(&self) -> BatchLimits {
         let store = &self.context.job.store;
+        let bytes = match self.context.job.runs_everywhere {
+            true => TENANT_BATCH_BYTES,
+            false => MAX_BATCH_BYTES,
+        };
         BatchLimits {
             requests: self.max_requests,
-            bytes: MAX_BATCH_BYTES.min(store.target_batch_bytes()),
+            bytes: bytes.min(store.target_batch_bytes()),
             batch_bytes: store.limits().batch_bytes,
             has_replicas: self.context.job.has_replicas(),
         }

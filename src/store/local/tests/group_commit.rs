@@ -52,7 +52,7 @@ proptest! {
         let limit = PageLimit { items: 100, bytes: 100_000 };
         for group in rounds {
             let want: Vec<_> = group.iter().map(|batch| model.apply(batch.clone())).collect();
-            prop_assert_eq!(writer::commit(&engine, group).unwrap(), want);
+            prop_assert_eq!(writer::commit(&engine, group).unwrap().0, want);
             let range = (Bound::Included(b"a".as_slice()), Bound::Excluded(b"z".as_slice()));
             let found = engine.snapshot().range(range, Direction::Forward);
             let found = collect(found.map(|item| Ok(item.unwrap())), limit);

@@ -3,6 +3,7 @@
 use super::Driver;
 use super::compaction::LOG_MEMTABLES;
 use crate::store::local::{Engine, POINT_KEY};
+use crate::store::notifier::tracked;
 use crate::store::raft::Malformed;
 use crate::store::raft::apply::{ApplyFailure, evaluate};
 use crate::store::raft::failure::Failure;
@@ -128,6 +129,7 @@ impl Driver {
         let key = Bytes::from_static(POINT_KEY);
         outcome.changes.insert(key, Some(record));
         engine.acknowledge(outcome.point.index).map_err(fault)?;
+        let keys = tracked(outcome.changes.keys());
         let has_new_members = members.is_some();
         // Callers may continue as soon as every new view includes the changes.
         let notify = || {
@@ -147,10 +149,10 @@ impl Driver {
             self.save_position();
         }
         if has_batches {
-            self.shared.notify();
+            self.shared.notify(&keys);
         }
         if has_remote_batches {
-            self.publisher.status.remote_changes.notify();
+            self.publisher.status.remote_changes.notify_keys(&keys);
         }
         Ok(self.compact_log(engine, LOG_MEMTABLES)?)
     }

@@ -48,7 +48,7 @@ impl Publisher {
             members: watch::Sender::new(members),
             status: Arc::new(Status {
                 progress: ArcSwap::from_pointee(Progress::default()),
-                remote_changes: ChangeNotifier::new(),
+                remote_changes: ChangeNotifier::default(),
                 is_full: AtomicBool::default(),
                 repairs: RepairStatus::default(),
                 failure: OnceLock::new(),

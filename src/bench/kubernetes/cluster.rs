@@ -1,0 +1,146 @@
+//! The simulated clusters of one server: a single one, or one for each tenant.
+
+use super::KubernetesArgs;
+use super::mix::{Resource, Size};
+use super::objects::Objects;
+use crate::bench::stop::Stop;
+use crate::client::endpoint::ClientArgs;
+use crate::client::scan::KeyRange;
+use crate::client::{Client, Dialer, tenant};
+use crate::error::{Error, UsageError};
+use crate::output::progress;
+use crate::pb::etcdserverpb::DeleteRangeRequest;
+use crate::pb::kvtool::control::v1::instances_client::InstancesClient;
+use crate::pb::kvtool::control::v1::{CreateRequest, DeleteRequest};
+use anyhow::{Context, Result, bail};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use std::cell::Cell;
+use std::rc::Rc;
+use std::sync::Arc;
+
+/// The number of clusters that are prepared at the same time.
+pub const AT_ONCE: usize = 4;
+
+/// The keyspace of one Kubernetes cluster.
+pub struct Cluster {
+    pub dialer: Arc<Dialer>,
+    pub objects: Objects,
+    /// The name of the instance, if this run has created it.
+    created: Option<String>,
+}
+
+/// The clusters of one server.
+#[derive(Default)]
+pub struct Clusters(pub Vec<Rc<Cluster>>);
+
+impl Clusters {
+    /// Adds the clusters, and creates their instances. After an error, it holds those that exist.
+    pub async fn create(
+        &mut self,
+        args: &KubernetesArgs,
+        client: &ClientArgs,
+        stop: &Stop,
+    ) -> Result<()> {
+        let (dialer, objects) = (Dialer::new(client)?, Objects::new(args.prefix()));
+        let mut add = |dialer, created| {
+            let (dialer, objects) = (Arc::new(dialer), objects.clone());
+            self.0.push(Rc::new(Cluster {
+                dialer,
+                objects,
+                created,
+            }));
+        };
+        let Some(count) = args.tenants else {
+            add(dialer, None);
+            return Ok(());
+        };
+        let operator = dialer.connect().await?;
+        if operator.selection().await?.is_none() {
+            if client.endpoints.len() as u64 != count {
+                bail!(UsageError::new(format!(
+                    "{} has no tenants: give a kvtool server with --instance-from, or {count} \
+                     separate servers as endpoints",
+                    operator.url()
+                )));
+            }
+            for endpoint in &client.endpoints {
+                let endpoints = vec![endpoint.clone()];
+                add(
+                    Dialer::new(&ClientArgs {
+                        endpoints,
+                        ..client.clone()
+                    })?,
+                    None,
+                );
+            }
+            return Ok(());
+        }
+        let bar = progress::counted("creating", "tenants");
+        let mut instances = InstancesClient::new(operator.transport.clone());
+        for number in (1..=count).take_while(|_| !stop.is_set()) {
+            let name = format!("bench-{number:05}");
+            let request = operator.request(CreateRequest {
+                name: name.clone(),
+                allowance: None,
+            });
+            let is_new = match instances.create(request).await {
+                Err(status) if status.message() == Error::InstanceExists.to_string() => false,
+                created => created.map(|_| true).map_err(tenant::explain)?,
+            };
+            add(dialer.for_tenant(Some(&name)), is_new.then_some(name));
+            progress::advance(&bar, number, count);
+        }
+        Ok(())
+    }
+
+    /// Returns the number of nodes that have been written to each cluster.
+    pub fn nodes(&self) -> u64 {
+        self.0.last().map_or(0, |it| it.objects.nodes())
+    }
+
+    /// Writes the objects that clusters of `size` still lack.
+    pub async fn grow(&self, size: Size, stop: &Stop) -> Result<()> {
+        let bar = progress::counted("writing", "objects");
+        let nodes = size.nodes.saturating_sub(self.nodes());
+        let added = Resource::WATCHED.map(|it| Size { nodes, ..size }.objects(it));
+        let (total, done) = (added.iter().sum::<u64>() * size.clusters, Cell::new(0));
+        let advance = |count| {
+            done.set(done.get() + count);
+            progress::advance(&bar, done.get(), total);
+        };
+        let grow = async |cluster: &Rc<Cluster>| {
+            let client = cluster.dialer.connect().await?;
+            cluster.objects.grow(&client, size, stop, advance).await
+        };
+        let clusters = self.0.iter().take_while(|_| !stop.is_set());
+        let growing = stream::iter(clusters).map(&grow);
+        growing.buffer_unordered(AT_ONCE).try_collect().await
+    }
+
+    /// Deletes the instances that this run has created, and its keys in the others.
+    pub async fn delete(&self, args: &KubernetesArgs, operator: &Client) -> Result<()> {
+        let bar = progress::counted("deleting", "clusters");
+        for (done, cluster) in (0..).zip(&self.0) {
+            progress::advance(&bar, done, self.0.len() as u64);
+            if let Some(name) = &cluster.created {
+                let request = DeleteRequest { name: name.clone() };
+                let mut instances = InstancesClient::new(operator.transport.clone());
+                let deleted = instances.delete(request).await;
+                deleted.with_context(|| format!("cannot delete the instance {name}"))?;
+                continue;
+            }
+            let client = cluster.dialer.connect().await?;
+            let (mut kv, range) = (
+                client.kv.clone(),
+                KeyRange::prefix(args.prefix().as_bytes()),
+            );
+            let deleting = kv.delete_range(DeleteRangeRequest {
+                key: range.start,
+                range_end: range.end,
+                prev_kv: false,
+            });
+            progress::waiting("deleting the keys".to_owned(), &client, deleting).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,52 @@
+//! What the tenants of a server take from the server's own instance, so that an idle tenant does no
+//! work in the store: the election, the member list and the check that the store is available.
+
+use crate::error::Result;
+use crate::mvcc::keyspace::Layout;
+use crate::store::{Consistency, Leadership, Store};
+use std::time::Duration;
+use tokio::sync::{Mutex, watch};
+use tokio::time::Instant;
+
+/// How long the result of a check serves all tenants.
+const CHECK_LASTS: Duration = Duration::from_millis(250);
+
+/// The server's own instance, as its tenants see it.
+#[derive(Debug)]
+pub(crate) struct Host {
+    pub(crate) member_id: u64,
+    pub(crate) leadership: watch::Receiver<Leadership>,
+    /// The layout whose registry lists the servers.
+    pub(crate) layout: Layout,
+    checked: Mutex<Option<(Instant, Result<()>)>>,
+}
+
+impl Host {
+    pub(crate) fn new(
+        member_id: u64,
+        leadership: watch::Receiver<Leadership>,
+        layout: Layout,
+    ) -> Self {
+        Self {
+            member_id,
+            leadership,
+            layout,
+            checked: Mutex::default(),
+        }
+    }
+
+    /// Fails if a linearizable read of the store has just failed.
+    pub(crate) async fn check_available(&self, store: &Store) -> Result<()> {
+        let mut checked = self.checked.lock().await;
+        if let Some((at, result)) = &*checked
+            && at.elapsed() < CHECK_LASTS
+        {
+            return result.clone();
+        }
+        let state = self.layout.state();
+        let read = store.view_and_get(&state, Consistency::Linearizable).await;
+        let result = read.map(drop).map_err(Into::into);
+        *checked = Some((Instant::now(), result.clone()));
+        result
+    }
+}
