@@ -4,7 +4,7 @@ use super::ArchiveError;
 use super::location::{self, CredentialArgs};
 use super::retries::{Retries, WAIT_MAX};
 use crate::error::UsageError;
-use crate::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of};
+use crate::upstream::tenants::path_of;
 use anyhow::bail;
 use futures_util::future::ready;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -138,24 +138,9 @@ impl Archive {
         }
     }
 
-    /// Reads the record of the tenants below this archive, if it has one.
-    pub(crate) async fn manifest(&self) -> anyhow::Result<Option<Manifest>> {
-        let response = match self.get(&MANIFEST.into()).await {
-            Err(ArchiveError::Missing(_)) => return Ok(None),
-            response => response?,
-        };
-        if response.meta.size > MANIFEST_BYTES_MAX {
-            bail!(ArchiveError::corrupt(MANIFEST, "it is too large"));
-        }
-        let bytes = response.bytes().await.map_err(ArchiveError::from)?;
-        Manifest::decode(&bytes).map(Some)
-    }
-
-    pub(super) async fn put_manifest(&self, manifest: &Manifest) -> anyhow::Result<()> {
-        let stored = self
-            .store
-            .put(&MANIFEST.into(), manifest.encode()?.into())
-            .await;
+    /// Creates or replaces an object.
+    pub(super) async fn overwrite(&self, object: &str, text: String) -> anyhow::Result<()> {
+        let stored = self.store.put(&object.into(), text.into()).await;
         Ok(stored.map(drop).map_err(ArchiveError::from)?)
     }
 

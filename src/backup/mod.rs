@@ -36,6 +36,7 @@ pub(crate) mod restore;
 mod retries;
 pub(crate) mod run;
 mod segment;
+mod tenants;
 mod time;
 pub(crate) mod verify;
 

@@ -11,6 +11,7 @@ use crate::output::progress;
 use crate::pb::kvtool::admin::v1::{ListTenantsResponse, Tenant, TenantSettings};
 use crate::pb::kvtool::control::v1::Allowance;
 use anyhow::{Context, Result, bail, ensure};
+use aws_lc_rs::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -20,6 +21,8 @@ const FOLDER: &str = "tenants";
 /// The limit on a manifest, which holds about 300,000 instances.
 pub(crate) const MANIFEST_BYTES_MAX: u64 = 64 << 20;
 const FORMAT: u32 = 1;
+/// A longer file name ends in a hash instead. File systems allow 255 bytes, with all extensions.
+const FILE_NAME_BYTES_MAX: usize = 200;
 /// The number of instances that a warning names.
 const NAMED_MAX: usize = 5;
 
@@ -111,7 +114,14 @@ pub(crate) fn path_of(name: &str) -> String {
             false => format!("_{byte:02x}"),
         }
     });
-    format!("{FOLDER}/{}", String::from_iter(escaped))
+    let mut escaped = String::from_iter(escaped);
+    if escaped.len() > FILE_NAME_BYTES_MAX {
+        escaped.truncate(FILE_NAME_BYTES_MAX - 34);
+        escaped.push_str("__");
+        let hash = digest(&SHA256, name.as_bytes());
+        escaped.extend(hash.as_ref()[..16].iter().map(|byte| format!("{byte:02x}")));
+    }
+    format!("{FOLDER}/{escaped}")
 }
 
 /// Lists the instances of a source, without those that a restore has not finished.
@@ -180,5 +190,7 @@ mod tests {
             names.map(path_of),
             expected.map(|it| format!("tenants/{it}"))
         );
+        let [one, other] = ["a", "b"].map(|last| path_of(&("é".repeat(100) + last)));
+        assert!(one != other && one.len() < 220, "{one}");
     }
 }

@@ -219,3 +219,62 @@ async fn snapshot_moves_in_with_its_revisions_and_manifest_format_1_is_read() {
     );
     assert_eq!(restored["write_bytes_per_second"], Value::Null);
 }
+
+#[tokio::test]
+async fn mistakes_with_archives_lose_nothing() {
+    let site = TenantServer::on(vec!["--store=raft".to_owned()]);
+    let (name, mut one) = (site.name("one"), site.client("one").await);
+    one.kv.put(put("a", "archived".into())).await.unwrap();
+    let mut backup = start_backup(&site);
+    wait_for_archived(&site, "one", "archived").await;
+    // The backup of this tenant stops after 60 intervals.
+    tokio::time::sleep(Duration::from_secs(4)).await;
+    let now = || {
+        format!(
+            "--at={}",
+            humantime::format_rfc3339_millis(SystemTime::now())
+        )
+    };
+    let while_idle = now();
+    tokio::time::sleep(Duration::from_millis(10)).await;
+    assert!(backup.terminate().success(), "{}", backup.log());
+    let restore = ["instance", "restore", "--backup=archive"];
+    site.operate(
+        &[&restore[..], &["copy", "--tenant", &name, &while_idle]].concat(),
+        0,
+    );
+    one.kv.put(put("a", "newer".into())).await.unwrap();
+    site.operate(
+        &[&restore[..], &["--all-tenants", "--replace", &now()]].concat(),
+        4,
+    );
+    assert_eq!(value_in(&mut one).await, "newer");
+
+    // A tenant with users has data, even without keys.
+    site.client("two").await.enable_auth().await;
+    let (_, errors) = site.operate(
+        &[&restore[..], &[&site.name("two"), "--tenant", &name]].concat(),
+        4,
+    );
+    assert!(errors.contains("--replace"), "{errors}");
+
+    let directory = &site.directory.path().join("copy");
+    std::fs::create_dir(directory).unwrap();
+    let issued = site.authority.issue_to("anybody", &["copy"], 3);
+    site.authority.write_files(directory, issued);
+    for (archive, reason) in [
+        (format!("archive/tenants/{name}"), "belongs to"),
+        ("archive".into(), "--all-tenants"),
+    ] {
+        let run = [
+            "backup",
+            "run",
+            &archive,
+            "--cert=../copy/certificate.pem",
+            "--key=../copy/key.pem",
+        ];
+        let mut wrong = Server::run(site.operator(&run), ([127, 0, 0, 1], 0).into());
+        assert_eq!(wrong.wait_exit().code(), Some(2));
+        assert!(wrong.wait_for_log(reason), "{}", wrong.log());
+    }
+}

@@ -69,6 +69,7 @@ impl Control {
             entry,
             suspension,
             version,
+            ..
         } = details;
         let stats = open.get(&entry.name).map(Instance::stats);
         let overrides = Allowance {
@@ -136,6 +137,7 @@ fn unread(name: &str) -> Details {
         is_size_told: false,
     };
     Details {
+        is_written: false,
         entry,
         suspension: None,
         version: String::new(),

@@ -106,6 +106,13 @@ impl Backup {
         if !self.status.has_started() {
             warn_of_others(&self.dialer, &source.client, true).await?;
         }
+        let instance = match &self.dialer.tenant {
+            Some(name) => Some(name.clone()),
+            None => source.client.selection().await?.map(|it| it.instance),
+        };
+        if let Some(name) = instance {
+            self.archive.reserve_for(&name).await?;
+        }
         if !self.status.has_started() && source.range == KeyRange::prefix(b"/") {
             progress::warn(ONLY_SLASH_KEYS);
         }

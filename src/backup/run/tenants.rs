@@ -3,6 +3,7 @@
 
 use super::{Backup, Status};
 use crate::backup::Time;
+use crate::backup::tenants::Idle;
 use crate::error::UsageError;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::ListTenantsResponse;
@@ -65,8 +66,17 @@ impl Backup {
         self.archive.check_writable().await?;
         let mut manifest = self.archive.manifest().await?;
         let (listings, receiver) = watch::channel(self.list(&mut manifest, false).await?);
+        let idle = watch::Sender::new(Idle::default());
         let listing = async {
+            let mut recorded_at = Instant::now();
             loop {
+                if recorded_at.elapsed() >= self.interval.saturating_mul(IDLE_INTERVALS) {
+                    recorded_at = Instant::now();
+                    let idle = idle.borrow().clone();
+                    if let Err(error) = self.archive.put_idle(&idle).await {
+                        self.status.report(&error);
+                    }
+                }
                 let pause = self.interval.saturating_mul(INTERVALS_PER_LIST);
                 let is_last = timeout(pause, self.stop.wait()).await.is_ok();
                 match self.list(&mut manifest, is_last).await {
@@ -79,10 +89,13 @@ impl Backup {
                 }
             }
         };
-        tokio::select! {
-            error = listing => Err(error),
-            count = self.schedule(receiver) => count,
-        }
+        let count = tokio::select! {
+            error = listing => return Err(error),
+            count = self.schedule(receiver, &idle) => count?,
+        };
+        let idle = idle.borrow().clone();
+        self.archive.put_idle(&idle).await?;
+        Ok(count)
     }
 
     /// Lists the instances, and brings the archive's `manifest` up to date.
@@ -112,17 +125,27 @@ impl Backup {
         })
     }
 
-    /// Starts and stops the backups of the instances in `listings`.
-    async fn schedule(&self, mut listings: watch::Receiver<Listing>) -> Result<usize> {
+    /// Starts and stops the backups of the instances in `listings`, and reports the `idle` ones.
+    async fn schedule(
+        &self,
+        mut listings: watch::Receiver<Listing>,
+        idle: &watch::Sender<Idle>,
+    ) -> Result<usize> {
         let (mut parts, mut running) = (BTreeMap::new(), FuturesUnordered::new());
         let (mut ticks, mut failed) = (interval(SCHEDULE_INTERVAL), Vec::new());
-        let mut is_last = false;
+        let (mut is_last, mut time) = (false, Time::default());
+        let report_idle = |parts: &BTreeMap<String, Part>, time| {
+            let archived = parts.iter().filter(|(_, part)| part.is_archived());
+            let tenants = archived.map(|(name, _)| name.clone()).collect();
+            idle.send_replace(Idle { time, tenants });
+        };
         listings.mark_changed();
         loop {
             if listings.has_changed()? {
                 let listing = listings.borrow_and_update();
                 self.update(&mut parts, &listing);
-                is_last = listing.is_last;
+                (is_last, time) = (listing.is_last, listing.time);
+                report_idle(&parts, time);
             }
             for name in self.stop_idle_and_choose(&mut parts, is_last) {
                 if let Some(part) = parts.get_mut(&name).filter(|_| !failed.contains(&name)) {
@@ -135,6 +158,7 @@ impl Backup {
                     .iter()
                     .all(|(name, it)| it.is_archived() || failed.contains(name))
             {
+                report_idle(&parts, time);
                 match failed.is_empty() {
                     true => return Ok(parts.len()),
                     false => bail!("the last changes of {} were not stored", some_of(&failed)),

@@ -32,6 +32,8 @@ pub struct Entry {
 pub(crate) struct Details {
     pub(crate) entry: Entry,
     pub(crate) suspension: Option<Suspension>,
+    /// Whether a client has changed the keys or the users.
+    pub(crate) is_written: bool,
     /// Changes whenever the keys or the users change, or the instance is replaced. It is empty while
     /// the instance only reserves its name for a restore, so that no backup takes it for the tenant.
     pub(crate) version: String,
@@ -152,6 +154,7 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
     Ok(Details {
         entry,
         suspension,
+        is_written: revision > 1 || auth > 1,
         version: match suspension {
             Some(Suspension::ByRestore) => String::new(),
             _ => format!("{:x}-{revision}-{}", layout.prefix(), auth.max(1)),

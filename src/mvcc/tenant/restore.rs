@@ -41,9 +41,12 @@ pub(crate) struct Restore {
 impl Restore {
     /// Returns the instance's revision if it has been written to, and fails unless that is allowed.
     pub(crate) async fn check(&self) -> Result<Option<i64>> {
-        let revision = match catalog::find(&self.store, &self.name).await {
+        let revision = match catalog::layout(&self.store, &self.name).await {
             Err(Error::InstanceNotFound) => None,
-            entry => entry?.revision.filter(|revision| *revision > 1),
+            layout => {
+                let details = catalog::details(&self.store, &self.name, layout?).await?;
+                details.entry.revision.filter(|_| details.is_written)
+            }
         };
         match revision.is_none() || self.may_replace {
             true => Ok(revision),
@@ -106,7 +109,7 @@ impl Restore {
         let restoring = restore_with_progress(store, copy, database, bump, revision_min, |_, _| {});
         let restored = restoring.await?;
         let old = catalog::details(store, name, catalog::layout(store, name).await?).await?;
-        if replaced.is_none() && old.entry.revision > Some(1) {
+        if replaced.is_none() && old.is_written {
             return Err(Error::InstanceExists);
         }
         let kept = Settings {

@@ -114,11 +114,12 @@ struct Report {
 }
 
 pub(super) async fn run(args: RestoreArgs) -> Result<()> {
-    let (is_all, source) = (args.all.is_set()?, args.source()?);
+    args.all.is_set()?;
+    let source = args.source()?;
     let (manifest, transport) = (source.manifest().await?, args.common.connect().await?);
     let restore = async |name: &str, from: Option<&str>| {
         let recorded = from.and_then(|from| manifest.as_ref()?.tenants.get(from));
-        let prepared = source.prepare(from, is_all).await?;
+        let prepared = source.prepare(from).await?;
         let first = RestoreTenantRequest {
             name: name.to_owned(),
             may_replace: args.replace,
@@ -130,7 +131,8 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
         upload(transport.clone(), first, prepared).await
     };
     if let Some(name) = &args.name {
-        let from = tenant::selected().or(manifest.as_ref().map(|_| name.clone()));
+        let has_name = manifest.is_some() || source.has_tenant(name).await?;
+        let from = tenant::selected().or(has_name.then(|| name.clone()));
         return args
             .common
             .output
@@ -203,6 +205,16 @@ impl Source<'_> {
         }
     }
 
+    /// Returns whether a backup with `--tenant` has written to the source.
+    #[cfg_attr(not(feature = "backup"), allow(unused_variables))]
+    async fn has_tenant(&self, name: &str) -> Result<bool> {
+        match self {
+            Self::Snapshot(_) => Ok(false),
+            #[cfg(feature = "backup")]
+            Self::Archive(archive, _) => archive.of_tenant(Some(name)).has_instance().await,
+        }
+    }
+
     /// Returns the time to which all tenants are restored.
     fn time_ms(&self) -> Result<i64> {
         #[cfg(feature = "backup")]
@@ -219,7 +231,7 @@ impl Source<'_> {
     }
 
     /// Returns the snapshot of the source, or that of one `tenant` in it.
-    async fn prepare(&self, tenant: Option<&str>, is_one_of_all: bool) -> Result<Prepared> {
+    async fn prepare(&self, tenant: Option<&str>) -> Result<Prepared> {
         match self {
             Self::Snapshot(path) => {
                 let in_directory = tenant.map(|name| path.join(path_of(name) + ".db"));
@@ -227,8 +239,7 @@ impl Source<'_> {
                 let description = path.display().to_string();
                 let opening = tokio::task::spawn_blocking(move || snapshot::open(&path, false));
                 let (_, bytes, file) = opening.await??;
-                let is_backup = is_one_of_all || tenant.is_some();
-                let bump = if is_backup { BUMP_MARGIN } else { 0 };
+                let bump = if tenant.is_some() { BUMP_MARGIN } else { 0 };
                 Ok(Prepared {
                     description,
                     file,
@@ -238,10 +249,11 @@ impl Source<'_> {
             }
             #[cfg(feature = "backup")]
             Self::Archive(archive, args) => {
-                let (archive, mut target) =
-                    (archive.of_tenant(tenant), args.at.unwrap_or_default());
+                let (root, mut target) = (archive, args.at.unwrap_or_default());
+                let archive = root.of_tenant(tenant);
                 // The archive of an idle tenant ends soon after its last change.
-                if let (Target::Time(time), true) = (target, is_one_of_all)
+                if let (Target::Time(time), Some(name)) = (target, tenant)
+                    && root.idle().await?.covers(name, time)
                     && let Some(last) = Catalog::read_existing(&archive).await?.periods.last()
                     && last.end.time < time
                 {

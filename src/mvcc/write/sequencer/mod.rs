@@ -324,7 +324,10 @@ impl Sequencer {
 
     /// Fails all remaining requests after a permanent store failure.
     async fn fail(self, reason: Error, waiting: VecDeque<Pending>, mut receiver: Receiver) {
-        tracing::error!(%reason, "the store has failed");
+        // Operators delete and replace tenants routinely, and the tenancy logs that with the name.
+        if reason != Error::InstanceDeleted || !self.context.job.runs_everywhere {
+            tracing::error!(%reason, "the store has failed");
+        }
         let error = Error::Store(StoreError::Fatal(reason.to_string().into()));
         self.context.failed.send_replace(Some(reason));
         receiver.close();
