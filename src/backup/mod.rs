@@ -10,7 +10,7 @@
 //! - `run`, `restore`, `verify`, `prune`, `merge`: the operations.
 //! - `point`: finds the base and the segments for a time or a revision.
 //! - `catalog`: finds the bases and the restorable periods.
-//! - `base`, `log`, `archive`: read and write the objects.
+//! - `base`, `log`, `tenants`, `archive`: read and write the objects.
 //! - `segment`, `merged`, `encryption`: the formats.
 //! - `location`, `http`, `retries`: reach the store, and retry reads from it.
 //! - `credentials_file`, `external_account`: the credentials that `object_store` cannot read.

@@ -306,7 +306,9 @@ impl CountLoader {
         if state.is_partial() || !self.reach(state.revision).await {
             return Err(StoreError::ViewExpired.into());
         }
-        let (mut left, adds_items) = (Some(range.clone()), fill.adds_items());
+        let mut left = Some(range.clone());
+        // The first miss of each tenant would otherwise load megabytes.
+        let loads_blobs = fill.adds_items() && !self.job.runs_everywhere;
         let mut cursor = Cursor::open(store, layout, view, &state, range, 0).filling(Some(fill));
         for _ in 0..pages {
             let Some(mut page) = cursor.next_page().await? else {
@@ -316,7 +318,7 @@ impl CountLoader {
                 break;
             }
             for index in 0..page.len() {
-                let is_wanted = adds_items && page[index].1.value.unloaded().is_some();
+                let is_wanted = loads_blobs && page[index].1.value.unloaded().is_some();
                 // An unreadable blob must not stop the counting. Its reader gets the error.
                 if is_wanted
                     && !(self.cache().has_room_for_blobs()
