@@ -2137,7 +2137,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__kubernetes)
-            opts="-w -o -h -V --nodes --pods-per-node --api-servers --duration --compact-interval --event-ttl --max-p99 --precision --max-nodes --prefix --cleanup --max-error-rate --output --name --compare --pid --watch-pid --data-dir --settle --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --nodes --pods-per-node --api-servers --watches --tenants --duration --compact-interval --event-ttl --max-p99 --precision --max-nodes --prefix --cleanup --max-error-rate --output --name --compare --pid --watch-pid --data-dir --settle --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2152,6 +2152,14 @@ _kvtool() {
                     return 0
                     ;;
                 --api-servers)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --watches)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tenants)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4681,7 +4689,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__compact)
-            opts="-w -o -h -V --rev --revision --keep-last --older-than --state --no-wait --defrag --dry-run --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --rev --revision --keep-last --older-than --bump-revision --state --no-wait --defrag --dry-run --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4700,6 +4708,10 @@ _kvtool() {
                     return 0
                     ;;
                 --older-than)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --bump-revision)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

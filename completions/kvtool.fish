@@ -424,6 +424,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand check" -s V -l version -d 
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l revision -l rev -d 'Compact to this revision' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l keep-last -d 'Keep this many of the latest revisions' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l older-than -d 'Keep revisions newer than this duration' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l bump-revision -d 'Raise the revision by this much, and compact to the new revision' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l state -d 'State file for --older-than' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -2094,6 +2095,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l nodes -d 'Number of nodes; with --max-p99, the size of the first step' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l pods-per-node -d 'Number of pods per node' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l api-servers -d 'Number of API servers, which each receive all watch events' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l watches -d 'Number of watch streams per API server, of which three receive events' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l tenants -d 'Run this many clusters of --nodes each' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l duration -d 'Duration of the run, or of each step of a search' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l compact-interval -d 'Compact the history of ALL keys this often (0 to disable)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l event-ttl -d 'TTL of events in seconds, or a duration such as 10m' -r
@@ -2123,7 +2126,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l tenant -d 'Use this instance of a server that has tenants' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l cleanup -d 'Delete all keys under PREFIXkubernetes/ afterwards'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l cleanup -d 'Delete all keys under PREFIXkubernetes/, and the instances that this run created, afterwards'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s h -l help -d 'Print help (see more with \'--help\')'

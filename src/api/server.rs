@@ -182,6 +182,7 @@ pub(crate) async fn run_with(
         let keys = etcd::keys(instance, limits.max_request_bytes);
         let admin = etcd::admin::service(instance, shared_metrics.calls.clone());
         let grpc = grpc(instance, version, &limits, &stopped).add_service(admin);
+        let grpc = grpc.add_service(etcd::admin::backend(instance));
         let mut grpc = grpc.add_service(etcd::admin::standby(instance));
         if let Some(control) = &of_tenants {
             grpc = grpc.add_service(control::selection(instance));

@@ -3,14 +3,20 @@
 use super::authenticate::Authenticator;
 use crate::api::grpc::call_metrics::Calls;
 use crate::mvcc::Instance;
+use crate::pb::kvtool::admin::v1::backend_server::{self, BackendServer};
 use crate::pb::kvtool::admin::v1::clients_server::{self, ClientsServer};
 use crate::pb::kvtool::admin::v1::standby_server::{self, StandbyServer};
 use crate::pb::kvtool::admin::v1::{
+    BumpRevisionRequest, BumpRevisionResponse, GetFoundationDbRequest, GetFoundationDbResponse,
     GetStandbyRequest, ListClientsRequest, ListClientsResponse, PromoteRequest, PromoteResponse,
     ResyncRequest, ResyncResponse, StandbyStatus,
 };
+use crate::store::Store;
 use std::sync::Arc;
 use tonic::{Request, Response, Status, async_trait};
+
+/// The largest jump of the revision. A mistyped number must not use up the revisions.
+const BUMP_MAX: i64 = 1_000_000_000_000;
 
 /// The service that lists the clients of a server.
 pub(crate) struct Clients {
@@ -37,6 +43,45 @@ impl clients_server::Clients for Clients {
         instance.check_operator().await?;
         let clients = self.calls.clients.list();
         Ok(Response::new(ListClientsResponse { clients }))
+    }
+}
+
+/// The service for the store behind a server.
+pub(crate) struct Backend(Authenticator);
+
+pub(crate) fn backend(instance: &Instance) -> BackendServer<Backend> {
+    BackendServer::new(Backend(Authenticator::new(instance.clone())))
+}
+
+#[async_trait]
+impl backend_server::Backend for Backend {
+    async fn get_foundation_db(
+        &self,
+        request: Request<GetFoundationDbRequest>,
+    ) -> Result<Response<GetFoundationDbResponse>, Status> {
+        let instance = self.0.open(&request).await?;
+        let mut status = None;
+        if let Store::Fdb(store) = instance.store() {
+            instance.check_operator().await?;
+            status = Some(store.status().await);
+        }
+        Ok(Response::new(GetFoundationDbResponse { status }))
+    }
+
+    async fn bump_revision(
+        &self,
+        request: Request<BumpRevisionRequest>,
+    ) -> Result<Response<BumpRevisionResponse>, Status> {
+        let (instance, revisions) = (self.0.open(&request).await?, request.get_ref().revisions);
+        if !(1..=BUMP_MAX).contains(&revisions) {
+            let message = format!("the revision can be raised by 1 to {BUMP_MAX}");
+            return Err(Status::invalid_argument(message));
+        }
+        let line = serde_json::json!({"action": "bump-revision", "revisions": revisions});
+        let revision = instance
+            .audited(line, instance.bump_revision(revisions))
+            .await?;
+        Ok(Response::new(BumpRevisionResponse { revision }))
     }
 }
 

@@ -5,6 +5,7 @@
 //! module, which renders the page on request.
 
 mod disk_cache;
+mod foundationdb;
 mod keyspace;
 pub(crate) mod peer_stats;
 mod peers;
@@ -23,6 +24,7 @@ use super::version::EtcdVersion;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::DowngradeInfo;
 use crate::stats::Counter;
+use crate::store::Store;
 use crate::store::disk_cache::DiskCache;
 use peer_stats::Traffic;
 use shard::ShardCalls;
@@ -126,6 +128,9 @@ impl Metrics {
         let mut page = Page::default();
         self.write_server(&mut page, &instance.downgrade_or_default().await);
         keyspace::write(&mut page, instance).await;
+        if let Store::Fdb(store) = instance.store() {
+            foundationdb::write(&mut page, &store.status().await);
+        }
         if let Some(cache) = &self.disk_cache {
             disk_cache::write(&mut page, cache);
         }

@@ -2,9 +2,11 @@
 
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::status_message;
-use crate::client::{ConnectError, Dialer, kine};
+use crate::client::{Client, ConnectError, Dialer, kine};
 use crate::output::{OutputArgs, bytes, or_dash, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest, StatusRequest};
+use crate::pb::kvtool::admin::v1::GetFoundationDbRequest;
+use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use anyhow::{Context, Result};
 use clap::Args;
 use futures_util::future::join_all;
@@ -31,7 +33,9 @@ JSON and YAML fields:
   cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
   learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
   Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped
-  (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)")]
+  (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)
+  Only on FoundationDB, for administrators: foundationdb, with available, fault_tolerance,
+  limited_by, commit_seconds and free_bytes (each of the last four is null if it is unknown)")]
 pub struct StatusArgs {
     /// Exit with code 3 if an endpoint is unhealthy
     ///
@@ -75,6 +79,53 @@ struct EndpointStatus {
     latency_ms: f64,
     #[serde(skip_serializing_if = "Option::is_none")]
     standby: Option<Standby>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    foundationdb: Option<FoundationDb>,
+}
+
+#[derive(Debug, Serialize)]
+struct FoundationDb {
+    available: bool,
+    fault_tolerance: Option<i64>,
+    limited_by: Option<String>,
+    commit_seconds: Option<f64>,
+    free_bytes: Option<u64>,
+}
+
+impl FoundationDb {
+    /// Returns `None` for other stores and servers, and for callers without the permission.
+    async fn fetch(client: &Client) -> Option<Self> {
+        let mut backend = BackendClient::new(client.transport.clone());
+        let request = client.request(GetFoundationDbRequest {});
+        let status = backend
+            .get_foundation_db(request)
+            .await
+            .ok()?
+            .into_inner()
+            .status?;
+        Some(Self {
+            available: status.is_available,
+            fault_tolerance: status.fault_tolerance,
+            limited_by: status.limited_by,
+            commit_seconds: status.commit_seconds,
+            free_bytes: status.free_bytes,
+        })
+    }
+
+    fn text(&self) -> String {
+        format!(
+            "FoundationDB has fault tolerance {}, commit latency {} and {} of free space, and is \
+             limited by {}",
+            or_dash(self.fault_tolerance.map(|it| it.to_string())),
+            or_dash(self.commit_seconds.map(|it| format!("{:.1} ms", it * 1e3))),
+            or_dash(self.free_bytes.map(bytes)),
+            or_dash(
+                self.limited_by
+                    .as_ref()
+                    .map(|it| it.escape_debug().to_string())
+            ),
+        )
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -176,6 +227,14 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
         }
     };
     let standby = client.standby_status().await.ok().flatten();
+    // Only kvtool reports on standbys, so no other server gets a further request.
+    let foundationdb = match standby {
+        Some(_) => FoundationDb::fetch(&client).await,
+        None => None,
+    };
+    if foundationdb.as_ref().is_some_and(|it| !it.available) {
+        status.errors.push("FoundationDB is unavailable".to_owned());
+    }
     let standby = standby.and_then(|standby| {
         status.errors.extend(standby.errors);
         let record = standby.record.filter(|it| !it.is_promoted())?;
@@ -189,6 +248,7 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
     });
     Ok(EndpointStatus {
         standby,
+        foundationdb,
         member_id: format!("{:x}", header.member_id),
         cluster_id: format!("{:x}", header.cluster_id),
         version: status.version,
@@ -259,6 +319,9 @@ fn draw(rows: &[Row]) -> String {
                     ""
                 },
             );
+        }
+        if let Some(store) = row.status.as_ref().and_then(|it| it.foundationdb.as_ref()) {
+            notes += &format!("\n{}: {}", row.endpoint, store.text());
         }
         // Error messages are too long for a column, so they follow the table.
         let own = row.status.iter().flat_map(|response| &response.errors);

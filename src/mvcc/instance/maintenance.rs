@@ -373,6 +373,19 @@ impl Instance {
         Ok(DefragmentResponse::default())
     }
 
+    /// Raises the revision and compacts the history before it, so that every watcher is cancelled
+    /// and no revision is used twice after a restore of the store. Returns the new revision.
+    pub(crate) async fn bump_revision(&self, revisions: i64) -> Result<i64> {
+        self.check_operator().await?;
+        let record = self.standby_status().await?.record;
+        if record.is_some_and(|it| !it.is_promoted()) {
+            return Err(Error::Standby);
+        }
+        let bump = vec![super::standby::Update::Bump(revisions)];
+        self.inner.sequencer.update(bump).await?;
+        Ok(self.newest_state().await?.compacted)
+    }
+
     /// Returns the keyspace's quota in bytes, or `None` if it is unlimited.
     pub(super) fn quota_bytes(&self) -> Option<u64> {
         let allowed = self.allowance().size_bytes;

@@ -10,6 +10,7 @@ use super::{
     ApplyError, Batch, Consistency, Direction, Leadership, Limits, Op, Packing, Page, PageLimit,
     StoreError, Usage,
 };
+use crate::pb::kvtool::admin::v1::FoundationDbStatus;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 pub(super) use options::LIMITS;
@@ -87,6 +88,10 @@ impl Fdb {
     }
 
     pub(crate) fn leadership(&self, _: &Bytes, _: u64) -> watch::Receiver<Leadership> {
+        match self.0 {}
+    }
+
+    pub(crate) async fn status(&self) -> FoundationDbStatus {
         match self.0 {}
     }
 

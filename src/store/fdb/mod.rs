@@ -11,6 +11,7 @@
 //! - `watches`: change notifications based on FoundationDB watches.
 //! - `election`: leader election through a heartbeat record.
 //! - `instances`: maps each instance to the directory `("kvtool", NAME)` in the directory layer.
+//! - `status`: the health of the cluster.
 //! - `disabled`: replaces this module in a build without the feature `foundationdb`.
 
 #[cfg(test)]
@@ -32,6 +33,7 @@ mod packs;
 #[cfg(test)]
 #[path = "../../../tests/support/port.rs"]
 mod port;
+mod status;
 #[cfg(test)]
 mod tests;
 mod throttle;
@@ -93,6 +95,7 @@ struct Shared {
     notices: Watches,
     elections: election::Elections,
     newest: Mutex<Option<Newest>>,
+    status: status::LastStatus,
     closed: AtomicBool,
     #[cfg(test)]
     costs: call_counter::CallLog,
@@ -455,6 +458,7 @@ impl Fdb {
             notices: Watches::default(),
             elections: election::Elections::default(),
             newest: Mutex::new(None),
+            status: status::LastStatus::default(),
             closed: AtomicBool::new(false),
             #[cfg(test)]
             costs: call_counter::CallLog::default(),

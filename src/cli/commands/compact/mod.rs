@@ -13,6 +13,8 @@ use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{
     CompactionRequest, DefragmentRequest, LeaseGrantRequest, LeaseRevokeRequest, StatusRequest,
 };
+use crate::pb::kvtool::admin::v1::BumpRevisionRequest;
+use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::upstream::tenants::warn_of_others;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -70,6 +72,13 @@ pub struct CompactArgs {
     /// Keep revisions newer than this duration
     #[arg(long, group = "target", value_name = "DURATION", value_parser = crate::units::duration::parse)]
     older_than: Option<Duration>,
+    /// Raise the revision by this much, and compact to the new revision
+    ///
+    /// Run this after the store was restored to an earlier state, such as from a FoundationDB backup.
+    /// Every watch is cancelled, so Kubernetes reloads its caches. The number must exceed that of
+    /// the lost revisions, and 1000000000 does. It needs kvtool 0.3.0, and does not wait for deletion.
+    #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(1..), conflicts_with_all = ["dry_run", "defrag"])]
+    bump_revision: Option<i64>,
     /// State file for --older-than
     ///
     /// By default, each combination of cluster, --endpoints, --cert and --tenant has its own file in
@@ -149,10 +158,10 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
         return outcome;
     }
     // The marker lease of --older-than would keep every instance open.
-    if args.keep_last.is_none() || args.defrag {
+    if args.keep_last.or(args.bump_revision).is_none() || args.defrag {
         bail!(UsageError::new(
-            "--all-tenants needs --keep-last, and conflicts with --defrag: to compact by age, use \
-             the server's --auto-compaction-retention"
+            "--all-tenants needs --keep-last or --bump-revision, and conflicts with --defrag: to \
+             compact by age, use the server's --auto-compaction-retention"
         ));
     }
     let manifest = all_tenants::list(&args.client).await?;
@@ -178,6 +187,7 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
     let started = Instant::now();
     let outcome = match target {
         None => Outcome::NothingToDo,
+        Some(_) if args.bump_revision.is_some() => Outcome::Compacted,
         Some(revision) if args.dry_run && revision > now.revision => {
             return Err(Status::from(Error::FutureRevision))
                 .context(format!("cannot compact to revision {revision}"));
@@ -227,7 +237,7 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
         outcome,
         revision: now.revision,
         compact_revision: target,
-        waited: outcome == Outcome::Compacted && !args.no_wait,
+        waited: outcome == Outcome::Compacted && !args.no_wait && args.bump_revision.is_none(),
         seconds,
         before: now.size,
         after: size_after(&dialer, &client, &mut size_result).await,
@@ -244,6 +254,9 @@ impl CompactArgs {
         client: &mut Client,
         now: &ServerState,
     ) -> Result<Option<i64>> {
+        if let Some(revisions) = self.bump_revision {
+            return Ok(Some(bump(client, revisions).await?));
+        }
         let target = match (self.revision, self.keep_last, self.older_than) {
             (Some(revision), ..) => Some(revision),
             (_, Some(keep), _) => Some(now.revision - keep),
@@ -297,6 +310,23 @@ impl CompactArgs {
             }
         }
         Ok(target)
+    }
+}
+
+/// Raises the revision, and returns the new one.
+async fn bump(client: &Client, revisions: i64) -> Result<i64> {
+    let request = client.request(BumpRevisionRequest { revisions });
+    match BackendClient::new(client.transport.clone())
+        .bump_revision(request)
+        .await
+    {
+        Err(status) if status.code() == Code::Unimplemented => Err(status).context(
+            "--bump-revision needs kvtool 0.3.0: for etcd, restore a snapshot with that flag",
+        ),
+        response => Ok(response
+            .context("cannot raise the revision")?
+            .get_ref()
+            .revision),
     }
 }
 

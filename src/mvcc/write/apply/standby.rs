@@ -1,7 +1,7 @@
 //! The only writes to a standby: copies of its source's changes, and the steps of its promotion.
 //!
 //! Each update checks that it still applies. A former leader can therefore do no harm, and nothing
-//! is copied after the promotion.
+//! is copied after the promotion. Only [`Update::Bump`] applies to other keyspaces.
 
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Rules, new_secret};
@@ -51,6 +51,8 @@ pub(crate) enum Update {
     StartLease(i64),
     /// Records that all copied leases have been started.
     LeasesStarted,
+    /// Passes over this many revisions, in a keyspace that accepts writes.
+    Bump(i64),
 }
 
 impl Update {
@@ -70,6 +72,10 @@ impl Update {
 
     /// Applies the update on top of the batch's earlier changes.
     pub(crate) async fn apply(&self, overlay: &mut Overlay) -> Result<()> {
+        if let Self::Bump(revisions) = *self {
+            skip_to(overlay, overlay.state.revision.saturating_add(revisions));
+            return Ok(());
+        }
         let before = match overlay.standby {
             Some(record) => record,
             None => StandbyRecord::parse(overlay.meta(META).await?.ok_or(Error::NotStandby)?)?,
@@ -123,7 +129,8 @@ impl Update {
             Self::StartLease(id) => lease::start(overlay, id).await?,
             Self::LeasesStarted => record.leases_started = true,
             // Another update came first.
-            Self::Skip { .. } | Self::Checkpoint { .. } | Self::FormerSource(_) => {}
+            Self::Skip { .. } | Self::Checkpoint { .. } | Self::FormerSource(_) | Self::Bump(_) => {
+            }
         }
         if record != before {
             record.version += 1;
