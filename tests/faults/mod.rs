@@ -8,6 +8,9 @@
 mod checker;
 pub mod clock;
 mod network;
+mod replicated;
+#[cfg(feature = "foundationdb")]
+mod rollback;
 mod testbed;
 
 use crate::support::drill::{Deployment as _, Drill};
@@ -69,6 +72,19 @@ async fn the_cluster_is_killed_and_comes_back() {
         drill.cluster_recovered(begin.elapsed());
         drill.resume().await;
     }
+    drill.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_client_library_injects_errors() {
+    const TEST: &str = "faults buggify";
+    let Some(mut drill) = Drill::begin(TEST, async { Testbed::with_buggify(TEST) }).await else {
+        return;
+    };
+    while drill.should_continue().await {
+        drill.resume().await;
+    }
+    assert!(drill.site.logged("the outcome of a batch is unknown") > 0);
     drill.end().await;
 }
 

@@ -38,7 +38,7 @@ impl drill::Deployment for Testbed {
 impl Testbed {
     /// Starts everything on loopback.
     pub fn new(test: &str) -> Option<Self> {
-        Some(Self::over(Cluster::own(test)?, None, Vec::new()))
+        Some(Self::over(Cluster::own(test)?, None, Vec::new(), &[]))
     }
 
     /// Starts the cluster and each server in separate network namespaces.
@@ -46,16 +46,42 @@ impl Testbed {
         let network = Network::new(test)?;
         let (launcher, address) = network.cluster();
         let cluster = Cluster::behind(test, &launcher, address)?;
-        Some(Self::over(cluster, Some(network), Vec::new()))
+        Some(Self::over(cluster, Some(network), Vec::new(), &[]))
+    }
+
+    /// Makes the client library of each server inject all the errors that it can.
+    pub fn with_buggify(test: &str) -> Option<Self> {
+        let variables = [
+            ("FDB_NETWORK_OPTION_CLIENT_BUGGIFY_ENABLE", ""),
+            (
+                "FDB_NETWORK_OPTION_CLIENT_BUGGIFY_SECTION_ACTIVATED_PROBABILITY",
+                "100",
+            ),
+            (
+                "FDB_NETWORK_OPTION_CLIENT_BUGGIFY_SECTION_FIRED_PROBABILITY",
+                "5",
+            ),
+        ];
+        Some(Self::over(
+            Cluster::own(test)?,
+            None,
+            Vec::new(),
+            &variables,
+        ))
     }
 
     /// Starts each server with its own adjustable clock.
     pub fn with_clocks(test: &str) -> Option<Self> {
         let clocks = [Clock::new(test)?, Clock::new(test)?];
-        Some(Self::over(Cluster::own(test)?, None, clocks.into()))
+        Some(Self::over(Cluster::own(test)?, None, clocks.into(), &[]))
     }
 
-    fn over(cluster: Cluster, network: Option<Network>, clocks: Vec<Clock>) -> Self {
+    fn over(
+        cluster: Cluster,
+        network: Option<Network>,
+        clocks: Vec<Clock>,
+        variables: &[(&str, &str)],
+    ) -> Self {
         let start = |number: usize| {
             let (launcher, address) = match &network {
                 Some(network) => network.server(number),
@@ -71,7 +97,8 @@ impl Testbed {
                 .args(["--name", &number.to_string()])
                 .args(["--listen-client-urls", &format!("http://{address}")])
                 .arg("--fdb-cluster-file")
-                .arg(cluster.file());
+                .arg(cluster.file())
+                .envs(variables.iter().copied());
             if let Some(clock) = clocks.get(number) {
                 clock.apply_to(&mut command);
             }

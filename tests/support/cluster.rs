@@ -201,7 +201,7 @@ fn launched(launcher: &[String], program: &PathBuf) -> Command {
 }
 
 /// Returns the paths of `fdbserver` and `fdbcli`.
-fn programs(test: &str) -> Option<(PathBuf, PathBuf)> {
+pub fn programs(test: &str) -> Option<(PathBuf, PathBuf)> {
     let found = program("fdbserver").zip(program("fdbcli"));
     if found.is_none() {
         skip(test, "no fdbserver and fdbcli");

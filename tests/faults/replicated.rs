@@ -1,0 +1,341 @@
+//! Injects each kind of fault once into a cluster of five processes with `double` redundancy.
+
+use super::network::Network;
+use super::testbed::SERVERS;
+use crate::support::client::{Client, get};
+use crate::support::cluster::programs;
+use crate::support::drill::{Deployment, Drill};
+use crate::support::mount::Mount;
+use crate::support::server::Server;
+use crate::support::{long, note, skip};
+use futures_util::stream;
+use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseKeepAliveRequest};
+use serde_json::Value;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::{Duration, Instant};
+use tokio::task::block_in_place;
+use tokio::time::{sleep, timeout};
+
+const TEST: &str = "faults replicated";
+const PROCESSES: usize = 5;
+const FIRST_PORT: usize = 4500;
+const ROLES: [&str; 10] = [
+    "cluster_controller",
+    "master",
+    "commit_proxy",
+    "grv_proxy",
+    "resolver",
+    "log",
+    "storage",
+    "ratekeeper",
+    "data_distributor",
+    "coordinator",
+];
+/// The TTL of a lease that is kept alive throughout, and the length of the faults that exceed it.
+const TTL: i64 = 10;
+const LONG_FAULT: Duration = Duration::from_secs(15);
+const SHORT_FAULT: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(180);
+
+struct Replicated {
+    servers: Vec<Server>,
+    processes: Vec<Server>,
+    disks: Vec<Mount>,
+    /// Each program has its own cluster file, because it rewrites it.
+    files: tempfile::TempDir,
+    programs: (PathBuf, PathBuf),
+    network: Network,
+}
+
+impl Deployment for Replicated {
+    const SERVERS: usize = SERVERS;
+
+    async fn client(&self, number: usize) -> Client {
+        Client::connect(&self.servers[number].endpoint())
+            .await
+            .expect("connects")
+    }
+
+    fn logged(&mut self, text: &str) -> usize {
+        self.servers.iter().map(|server| server.logged(text)).sum()
+    }
+}
+
+impl Replicated {
+    async fn start() -> Option<Self> {
+        let mut site = Self {
+            programs: programs(TEST)?,
+            network: Network::new(TEST)?,
+            disks: (0..PROCESSES)
+                .map(|_| Mount::new(TEST, "size=768m"))
+                .collect::<Option<_>>()?,
+            files: tempfile::tempdir().expect("a temporary directory"),
+            servers: Vec::new(),
+            processes: Vec::new(),
+        };
+        site.processes = (0..PROCESSES).map(|it| site.start_process(it)).collect();
+        site.fdbcli("configure new double ssd logs=2 commit_proxies=1");
+        site.wait_until_redundant().await;
+        site.servers = (0..SERVERS).map(|it| site.start_server(it)).collect();
+        Some(site)
+    }
+
+    fn address(&self, process: usize) -> String {
+        format!("{}:{}", self.network.cluster().1, FIRST_PORT + process)
+    }
+
+    fn cluster_file(&self, owner: &str) -> PathBuf {
+        let path = self.files.path().join(format!("{owner}.cluster"));
+        if !path.exists() {
+            let coordinators = [0, 1, 2].map(|it| self.address(it)).join(",");
+            std::fs::write(&path, format!("test:test@{coordinators}\n")).expect("writes");
+        }
+        path
+    }
+
+    fn start_process(&self, number: usize) -> Server {
+        let mut command = launched(&self.network.cluster().0);
+        command
+            .arg(&self.programs.0)
+            .args(["--public-address", &self.address(number)]);
+        command.args([
+            "--machine-id",
+            &number.to_string(),
+            "--cache-memory",
+            "64MiB",
+        ]);
+        command.arg("--datadir").arg(self.disks[number].data());
+        command.arg("--logdir").arg(self.files.path());
+        command
+            .arg("--cluster-file")
+            .arg(self.cluster_file(&format!("process-{number}")));
+        Server::run(command, ([127, 0, 0, 1], 0).into())
+    }
+
+    fn start_server(&self, number: usize) -> Server {
+        let (launcher, address) = self.network.server(number);
+        let (address, mut command) = (SocketAddr::new(address, 2379), launched(&launcher));
+        command.args([
+            env!("CARGO_BIN_EXE_kvtool"),
+            "serve",
+            "--store=fdb",
+            "--log-level=debug",
+        ]);
+        command.args([
+            "--fdb-transaction-tag=kvtool",
+            "--name",
+            &number.to_string(),
+        ]);
+        command.args(["--listen-client-urls", &format!("http://{address}")]);
+        command
+            .arg("--fdb-cluster-file")
+            .arg(self.cluster_file(&format!("server-{number}")));
+        Server::launch(command, address)
+    }
+
+    fn fdbcli(&self, line: &str) -> Vec<u8> {
+        let mut command = launched(&self.network.cluster().0);
+        command
+            .arg(&self.programs.1)
+            .args(["--no-status", "--timeout", "300", "--exec", line]);
+        command.arg("-C").arg(self.cluster_file("fdbcli"));
+        let output = block_in_place(|| command.output().expect("runs"));
+        assert!(output.status.success(), "{line}: {output:?}");
+        output.stdout
+    }
+
+    /// Waits until the cluster can lose a process, and returns its status.
+    async fn wait_until_redundant(&self) -> Value {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            let status: Value =
+                serde_json::from_slice(&self.fdbcli("status json")).unwrap_or_default();
+            let cluster = &status["cluster"];
+            let tolerance =
+                &cluster["fault_tolerance"]["max_zone_failures_without_losing_availability"];
+            if tolerance == 1 && ROLES.iter().all(|role| process_of(cluster, role).is_some()) {
+                return cluster.clone();
+            }
+            assert!(Instant::now() < deadline, "{status}");
+            sleep(Duration::from_secs(2)).await;
+        }
+    }
+
+    /// Waits until `kvtool status` shows a field of FoundationDB's status as expected.
+    async fn wait_for_status(&self, field: &str, is_expected: impl Fn(&Value) -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        command.args([
+            "status",
+            "-ojson",
+            "--endpoints",
+            &self.servers[0].endpoint(),
+        ]);
+        loop {
+            let output = block_in_place(|| command.output().expect("runs"));
+            let status: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+            if is_expected(&status[0]["foundationdb"][field]) {
+                return;
+            }
+            assert!(Instant::now() < deadline, "{field}: {status}");
+            sleep(Duration::from_secs(1)).await;
+        }
+    }
+
+    async fn inject(&mut self, fault: &str, cluster: &Value) {
+        match fault.split_once(' ').expect("a verb and an object") {
+            ("kill", role) => {
+                let victim = process_of(cluster, role).expect("the role is filled");
+                self.processes[victim].kill();
+                sleep(SHORT_FAULT).await;
+                self.processes[victim] = self.start_process(victim);
+            }
+            ("pause", role) => {
+                let victim =
+                    &self.processes[process_of(cluster, role).expect("the role is filled")];
+                victim.signal("STOP");
+                sleep(SHORT_FAULT).await;
+                victim.signal("CONT");
+            }
+            ("stop", _) => {
+                self.processes.iter().for_each(|it| it.signal("STOP"));
+                sleep(LONG_FAULT).await;
+                self.processes.iter().for_each(|it| it.signal("CONT"));
+            }
+            ("cut", server) => {
+                let server = server.parse().expect("a number");
+                self.network.cut(server, true);
+                sleep(LONG_FAULT).await;
+                self.network.cut(server, false);
+            }
+            ("change", _) => {
+                self.fdbcli(&format!(
+                    "coordinators {}",
+                    [2, 3, 4].map(|it| self.address(it)).join(" ")
+                ));
+            }
+            ("exclude", _) => {
+                self.fdbcli(&format!("exclude FORCE {}", self.address(0)));
+                self.fdbcli("include all");
+            }
+            ("fill", role) => {
+                let victim = process_of(cluster, role).expect("the role is filled");
+                let filler = block_in_place(|| self.disks[victim].fill(32 << 20));
+                sleep(LONG_FAULT).await;
+                let is_space = |it: &Value| it.as_str().is_some_and(|it| it.contains("free_space"));
+                self.wait_for_status("limited_by", is_space).await;
+                std::fs::remove_file(filler).expect("removes");
+            }
+            ("throttle", _) => {
+                self.fdbcli("throttle on tag kvtool 2 1h");
+                sleep(LONG_FAULT).await;
+                self.fdbcli("throttle off tag kvtool");
+            }
+            _ => unreachable!("{fault}"),
+        }
+    }
+}
+
+fn launched(launcher: &[String]) -> Command {
+    let mut command = Command::new(&launcher[0]);
+    command.args(&launcher[1..]);
+    command
+}
+
+fn process_of(cluster: &Value, role: &str) -> Option<usize> {
+    let has_role = |process: &&Value| {
+        let mut roles = process["roles"].as_array().into_iter().flatten();
+        roles.any(|it| it["role"] == role)
+    };
+    let process = cluster["processes"].as_object()?.values().find(has_role)?;
+    let (_, port) = process["address"].as_str()?.rsplit_once(':')?;
+    Some(port.parse::<usize>().ok()? - FIRST_PORT)
+}
+
+/// Renews a lease through each server in turn. Returns once it has expired.
+async fn keep_alive(mut clients: Vec<Client>) {
+    let grant = clients[0]
+        .lease
+        .lease_grant(LeaseGrantRequest { ttl: TTL, id: 1 });
+    grant.await.expect("grants");
+    for mut client in clients.into_iter().cycle() {
+        let renew = async {
+            let requests = stream::iter([LeaseKeepAliveRequest { id: 1 }]);
+            client
+                .lease
+                .lease_keep_alive(requests)
+                .await?
+                .get_mut()
+                .message()
+                .await
+        };
+        if let Ok(Ok(Some(response))) = timeout(Duration::from_secs(3), renew).await
+            && response.ttl <= 0
+        {
+            return;
+        }
+        sleep(Duration::from_millis(500)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replicated_cluster_survives_each_fault() {
+    if !long() {
+        return skip(TEST, "it takes minutes; set KVTOOL_TEST_LONG=1");
+    }
+    let Some(mut drill) = Drill::begin(TEST, Replicated::start()).await else {
+        return;
+    };
+    drill
+        .site
+        .wait_for_status("fault_tolerance", |it| it == 1)
+        .await;
+    let holder = tokio::spawn(keep_alive(drill.clients.clone()));
+    let others = [
+        "fill storage",
+        "throttle tag",
+        "stop all",
+        "cut 0",
+        "cut 1",
+        "change coordinators",
+        "exclude one",
+    ];
+    let of_roles = ROLES
+        .iter()
+        .flat_map(|it| [format!("kill {it}"), format!("pause {it}")]);
+    let mut faults = Vec::from_iter(others.map(str::to_owned).into_iter().chain(of_roles));
+    while !faults.is_empty() {
+        let fault = faults.swap_remove(drill.random.below(faults.len() as u64) as usize);
+        let cluster = drill.site.wait_until_redundant().await;
+        note(TEST, &fault);
+        drill.site.inject(&fault, &cluster).await;
+        let begin = Instant::now();
+        drill.site.fdbcli("getversion");
+        drill.cluster_recovered(begin.elapsed());
+        drill.resume().await;
+        assert!(!holder.is_finished(), "the lease expired after: {fault}");
+    }
+    holder.abort();
+    drill.end().await;
+}
+
+#[tokio::test]
+async fn metrics_show_whether_the_cluster_is_available() {
+    let Some(site) = super::Testbed::new("faults metrics") else {
+        return;
+    };
+    for (signal, line) in [
+        ("CONT", "kvtool_fdb_fault_tolerance 0"),
+        ("STOP", "kvtool_fdb_available 0"),
+        ("CONT", "kvtool_fdb_available 1"),
+    ] {
+        site.cluster.signal(signal);
+        let deadline = Instant::now() + TIMEOUT;
+        while !get(site.servers[0].port(), "/metrics").await.contains(line) {
+            assert!(Instant::now() < deadline, "{line}");
+            sleep(Duration::from_millis(500)).await;
+        }
+    }
+}

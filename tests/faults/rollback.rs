@@ -1,0 +1,112 @@
+//! Restores FoundationDB's keys to an earlier state under running servers.
+
+use crate::support::client::Client;
+use crate::support::cluster::Cluster;
+use crate::support::server::{Server, free_port};
+use foundationdb::{Database, RangeOption};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
+use kvtool::pb::etcdserverpb::*;
+use kvtool::store::fdb::{Connection, Options};
+use std::process::Command;
+use std::time::Duration;
+
+const TEST: &str = "faults rollback";
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+type Pairs = Vec<(Vec<u8>, Vec<u8>)>;
+
+async fn save(database: &Database) -> Pairs {
+    let transaction = database.create_trx().expect("a transaction");
+    let all = transaction.get_ranges_keyvalues(RangeOption::from((&b""[..], &b"\xff"[..])), true);
+    let pairs = all.map_ok(|it| (it.key().to_vec(), it.value().to_vec()));
+    pairs.try_collect().await.expect("reads")
+}
+
+async fn restore(database: &Database, pairs: &Pairs) {
+    let transaction = database.create_trx().expect("a transaction");
+    transaction.clear_range(b"", b"\xff");
+    pairs
+        .iter()
+        .for_each(|(key, value)| transaction.set(key, value));
+    transaction.commit().await.expect("commits");
+}
+
+async fn start(cluster: &Cluster, name: &str) -> (Server, Client) {
+    let server = Server::spawn_on(cluster, "default", name, free_port());
+    assert!(server.ready(), "{}", server.log());
+    let client = Client::connect(&server.endpoint()).await.expect("connects");
+    (server, client)
+}
+
+async fn put(client: &mut Client, key: &'static str) -> i64 {
+    let request = PutRequest {
+        key: key.into(),
+        ..PutRequest::default()
+    };
+    let response = client.kv.put(request).await.expect("writes").into_inner();
+    response.header.expect("a header").revision
+}
+
+/// One server is frozen until the revision has passed the one that it knows.
+#[tokio::test]
+async fn no_watcher_outlives_a_restore_and_a_bump() {
+    let Some(cluster) = Cluster::own(TEST) else {
+        return;
+    };
+    let options = Options {
+        cluster_file: Some(cluster.file()),
+        ..Options::default()
+    };
+    let connection = Connection::open(&options).await.expect("connects");
+    let (mut server, mut client) = start(&cluster, "a").await;
+    let (frozen, mut other) = start(&cluster, "b").await;
+    put(&mut client, "kept").await;
+    let backup = save(connection.database()).await;
+    let lost = put(&mut client, "lost").await;
+    let create = WatchCreateRequest {
+        key: "lost".into(),
+        start_revision: lost,
+        ..WatchCreateRequest::default()
+    };
+    let request_union = Some(RequestUnion::CreateRequest(create));
+    let requests = stream::iter([WatchRequest { request_union }]).chain(stream::pending());
+    let mut watch = other
+        .watch
+        .watch(requests)
+        .await
+        .expect("watches")
+        .into_inner();
+    while watch
+        .message()
+        .await
+        .expect("a response")
+        .expect("no end")
+        .events
+        .is_empty()
+    {}
+
+    frozen.signal("STOP");
+    restore(connection.database(), &backup).await;
+    assert!(!server.wait_exit().success(), "{}", server.log());
+    assert!(server.logged("restored") > 0, "{}", server.log());
+    let (server, mut client) = start(&cluster, "a").await;
+    while put(&mut client, "kept").await < lost + 10 {}
+    frozen.signal("CONT");
+    let mut bump = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    bump.args([
+        "compact",
+        "--bump-revision=1000000",
+        "--endpoints",
+        &server.endpoint(),
+    ]);
+    let output = bump.output().expect("runs");
+    assert!(output.status.success(), "{output:?}");
+
+    let ended = tokio::time::timeout(TIMEOUT, watch.message()).await;
+    match ended.expect("the watch ends") {
+        Ok(response) => assert!(response.expect("a reason").compact_revision > 0),
+        Err(status) => assert!(status.message().contains("compacted"), "{status}"),
+    }
+    assert!(put(&mut client, "kept").await > lost + 1_000_000);
+}
