@@ -224,8 +224,14 @@ impl Replicated {
                 let victim = process_of(cluster, role).expect("the role is filled");
                 let filler = block_in_place(|| self.disks[victim].fill(32 << 20));
                 sleep(LONG_FAULT).await;
-                let is_space = |it: &Value| it.as_str().is_some_and(|it| it.contains("free_space"));
-                self.wait_for_status("limited_by", is_space).await;
+                // The ratekeeper tolerates one full storage server, but no full log server.
+                let is_low = |it: &Value| it.as_u64().is_some_and(|bytes| bytes < 100 << 20);
+                self.wait_for_status("free_bytes", is_low).await;
+                if role == "log" {
+                    let is_space =
+                        |it: &Value| it.as_str().is_some_and(|it| it.contains("free_space"));
+                    self.wait_for_status("limited_by", is_space).await;
+                }
                 std::fs::remove_file(filler).expect("removes");
             }
             ("throttle", _) => {
@@ -295,6 +301,7 @@ async fn a_replicated_cluster_survives_each_fault() {
     let holder = tokio::spawn(keep_alive(drill.clients.clone()));
     let others = [
         "fill storage",
+        "fill log",
         "throttle tag",
         "stop all",
         "cut 0",

@@ -2,42 +2,60 @@
 
 use super::{Fdb, Mode};
 use crate::pb::kvtool::admin::v1::FoundationDbStatus;
+use foundationdb::options::TransactionOption;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::time::{Duration, Instant};
-use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 const STATUS_KEY: &[u8] = b"\xff\xff/status/json";
 /// How long a status is reused. The cluster controller asks every process for each one.
 const FRESH_FOR: Duration = Duration::from_secs(5);
-/// The time limit of a status, which is below the timeouts of commands and of Prometheus.
-const TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a caller waits, which is below the timeouts of commands and of Prometheus.
+const WAIT_MAX: Duration = Duration::from_secs(3);
+/// The time limit of a status, and how long it stands in for a later one. A cluster that grants no
+/// transactions responds only after its latency probes have timed out.
+const AGE_MAX: Duration = Duration::from_secs(45);
 
-/// The last status, and when it arrived.
 #[derive(Default)]
-pub(super) struct LastStatus(Mutex<Option<(Instant, FoundationDbStatus)>>);
+pub(super) struct LastStatus {
+    /// The last status, and when it arrived.
+    received: Mutex<Option<(Instant, FoundationDbStatus)>>,
+    asking: tokio::sync::Mutex<()>,
+}
+
+impl LastStatus {
+    fn within(&self, age: Duration) -> Option<FoundationDbStatus> {
+        let (at, status) = self.received.lock().clone()?;
+        (at.elapsed() < age).then_some(status)
+    }
+}
 
 impl Fdb {
-    /// Returns a recent status of the cluster.
+    /// Returns whether the cluster is available, with its last status.
     pub(crate) async fn status(&self) -> FoundationDbStatus {
-        let mut last = self.0.status.0.lock().await;
-        if let Some((_, status)) = last.as_ref().filter(|(at, _)| at.elapsed() < FRESH_FOR) {
-            return status.clone();
-        }
-        let (view, document) = tokio::join!(
-            timeout(TIMEOUT, self.fresh_view(Mode::Urgent, None)),
-            timeout(TIMEOUT, self.status_document()),
+        let (view, _) = tokio::join!(
+            timeout(WAIT_MAX, self.fresh_view(Mode::Urgent, None)),
+            timeout(WAIT_MAX, tokio::spawn(self.clone().refresh_status())),
         );
-        let status = FoundationDbStatus {
+        FoundationDbStatus {
             is_available: matches!(view, Ok(Ok(_))),
-            ..parse(&document.ok().flatten().unwrap_or_default())
-        };
-        last.insert((Instant::now(), status)).1.clone()
+            ..self.0.status.within(AGE_MAX).unwrap_or_default()
+        }
     }
 
-    async fn status_document(&self) -> Option<Value> {
+    /// Returns `None` if the status is fresh, is already being read, or cannot be read.
+    async fn refresh_status(self) -> Option<()> {
+        let last = &self.0.status;
+        let is_due = last.within(FRESH_FOR).is_none();
+        let _asking = last.asking.try_lock().ok().filter(|_| is_due)?;
         let transaction = self.0.transaction(Mode::Buffered).ok()?;
-        serde_json::from_slice(&transaction.get(STATUS_KEY, true).await.ok()??).ok()
+        let limit = TransactionOption::Timeout(AGE_MAX.as_millis() as i32);
+        transaction.set_option(limit).ok()?;
+        let document = transaction.get(STATUS_KEY, true).await.ok()??;
+        let status = parse(&serde_json::from_slice(&document).ok()?);
+        *last.received.lock() = Some((Instant::now(), status));
+        Some(())
     }
 }
 
