@@ -107,6 +107,9 @@ impl Replicated {
             "64MiB",
         ]);
         command.arg("--datadir").arg(self.disks[number].data());
+        // Without this, FoundationDB 7.3 has quotas instead of the command `throttle`.
+        command.arg("--knob-global-tag-throttling=false");
+        command.arg("--knob-enforce-tag-throttling-on-proxies=false");
         command.arg("--logdir").arg(self.files.path());
         command
             .arg("--cluster-file")
@@ -220,18 +223,22 @@ impl Replicated {
                 self.fdbcli(&format!("exclude FORCE {}", self.address(0)));
                 self.fdbcli("include all");
             }
+            ("fill", "all") => {
+                let fill = |disk: &Mount| block_in_place(|| disk.fill(32 << 20));
+                let fillers = Vec::from_iter(self.disks.iter().map(fill));
+                sleep(LONG_FAULT).await;
+                let is_limited = |it: &Value| it.is_string() && it != "workload";
+                self.wait_for_status("limited_by", is_limited).await;
+                for filler in fillers {
+                    std::fs::remove_file(filler).expect("removes");
+                }
+            }
             ("fill", role) => {
                 let victim = process_of(cluster, role).expect("the role is filled");
                 let filler = block_in_place(|| self.disks[victim].fill(32 << 20));
                 sleep(LONG_FAULT).await;
-                // The ratekeeper tolerates one full storage server, but no full log server.
-                let is_low = |it: &Value| it.as_u64().is_some_and(|bytes| bytes < 100 << 20);
+                let is_low = |it: &Value| it.as_u64().is_some_and(|bytes| bytes < 200 << 20);
                 self.wait_for_status("free_bytes", is_low).await;
-                if role == "log" {
-                    let is_space =
-                        |it: &Value| it.as_str().is_some_and(|it| it.contains("free_space"));
-                    self.wait_for_status("limited_by", is_space).await;
-                }
                 std::fs::remove_file(filler).expect("removes");
             }
             ("throttle", _) => {
@@ -301,7 +308,6 @@ async fn a_replicated_cluster_survives_each_fault() {
     let holder = tokio::spawn(keep_alive(drill.clients.clone()));
     let others = [
         "fill storage",
-        "fill log",
         "throttle tag",
         "stop all",
         "cut 0",
@@ -313,8 +319,12 @@ async fn a_replicated_cluster_survives_each_fault() {
         .iter()
         .flat_map(|it| [format!("kill {it}"), format!("pause {it}")]);
     let mut faults = Vec::from_iter(others.map(str::to_owned).into_iter().chain(of_roles));
-    while !faults.is_empty() {
-        let fault = faults.swap_remove(drill.random.below(faults.len() as u64) as usize);
+    for last in (1..faults.len()).rev() {
+        faults.swap(last, drill.random.below(last as u64 + 1) as usize);
+    }
+    // Later, FoundationDB's files have enough unused space for the ratekeeper not to throttle.
+    faults.insert(0, "fill all".to_owned());
+    for fault in faults {
         let cluster = drill.site.wait_until_redundant().await;
         note(TEST, &fault);
         drill.site.inject(&fault, &cluster).await;

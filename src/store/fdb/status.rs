@@ -13,8 +13,8 @@ const STATUS_KEY: &[u8] = b"\xff\xff/status/json";
 const FRESH_FOR: Duration = Duration::from_secs(5);
 /// How long a caller waits, which is below the timeouts of commands and of Prometheus.
 const WAIT_MAX: Duration = Duration::from_secs(3);
-/// The time limit of a status, and how long it stands in for a later one. A cluster that grants no
-/// transactions responds only after its latency probes have timed out.
+/// The time limit of a status, and how long it stands in for a later one. A cluster that throttles
+/// responds only after its latency probes have timed out.
 const AGE_MAX: Duration = Duration::from_secs(45);
 
 #[derive(Default)]
@@ -34,14 +34,19 @@ impl LastStatus {
 impl Fdb {
     /// Returns whether the cluster is available, with its last status.
     pub(crate) async fn status(&self) -> FoundationDbStatus {
-        let (view, _) = tokio::join!(
+        let (urgent, usual, _) = tokio::join!(
             timeout(WAIT_MAX, self.fresh_view(Mode::Urgent, None)),
+            timeout(WAIT_MAX, self.fresh_view(Mode::Direct, None)),
             timeout(WAIT_MAX, tokio::spawn(self.clone().refresh_status())),
         );
-        FoundationDbStatus {
-            is_available: matches!(view, Ok(Ok(_))),
-            ..self.0.status.within(AGE_MAX).unwrap_or_default()
+        let mut status = self.0.status.within(AGE_MAX).unwrap_or_default();
+        status.is_available = matches!(urgent, Ok(Ok(_)));
+        // Once the ratekeeper grants nothing at all, the cluster no longer reports why.
+        if status.is_available && usual.is_err() {
+            let reason = status.limited_by.take().filter(|it| it != "workload");
+            status.limited_by = reason.or(Some("throttling".to_owned()));
         }
+        status
     }
 
     /// Returns `None` if the status is fresh, is already being read, or cannot be read.
