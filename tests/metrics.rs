@@ -511,6 +511,8 @@ fn every_metric_is_documented_with_its_type() {
         .filter(|(name, _)| !name.starts_with("kvtool_instance"))
         // It has no disk cache. `tests/disk_cache.rs` checks those metrics.
         .filter(|(name, _)| !name.starts_with("kvtool_disk_cache"))
+        // It is not on FoundationDB. `tests/faults/replicated.rs` checks those metrics.
+        .filter(|(name, _)| !name.starts_with("kvtool_fdb"))
         // It is not a shard node. `tests/shard/rest.rs` checks those metrics.
         .filter(|(name, _)| !name.starts_with("kvtool_shard"))
         .collect();

@@ -345,6 +345,9 @@ async fn metrics_show_whether_the_cluster_is_available() {
     };
     for (signal, line) in [
         ("CONT", "kvtool_fdb_fault_tolerance 0"),
+        ("CONT", "kvtool_fdb_throttling 0"),
+        ("CONT", "kvtool_fdb_commit_probe_seconds 0."),
+        ("CONT", "kvtool_fdb_free_bytes "),
         ("STOP", "kvtool_fdb_available 0"),
         ("CONT", "kvtool_fdb_available 1"),
     ] {

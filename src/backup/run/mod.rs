@@ -108,7 +108,8 @@ impl Backup {
         }
         let instance = match &self.dialer.tenant {
             Some(name) => Some(name.clone()),
-            None => source.client.selection().await?.map(|it| it.instance),
+            // A proxy in front of etcd may refuse the unknown request.
+            None => (source.client.selection().await.ok().flatten()).map(|it| it.instance),
         };
         if let Some(name) = instance {
             self.archive.reserve_for(&name).await?;
