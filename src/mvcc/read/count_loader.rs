@@ -106,8 +106,7 @@ impl CountLoader {
     /// Warms the cache after the instance is opened, then keeps the counts and their checkpoint
     /// complete. Runs in the background while requests are served.
     pub async fn run(self: Arc<Self>) {
-        // A server opens many tenants at once, and their values do not all fit in its memory.
-        let mut cold = (!self.job.runs_everywhere).then(|| KeyRange::Span(Bytes::new(), None));
+        let mut cold = Some(KeyRange::Span(Bytes::new(), None));
         loop {
             let round = async {
                 self.work(&mut cold).await?;
@@ -307,7 +306,7 @@ impl CountLoader {
             return Err(StoreError::ViewExpired.into());
         }
         let mut left = Some(range.clone());
-        // The first miss of each tenant would otherwise load megabytes.
+        // A server opens many tenants at once, and their values do not all fit in its memory.
         let loads_blobs = fill.adds_items() && !self.job.runs_everywhere;
         let mut cursor = Cursor::open(store, layout, view, &state, range, 0).filling(Some(fill));
         for _ in 0..pages {
