@@ -16,7 +16,7 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status, async_trait};
 
 /// The largest jump of the revision. A mistyped number must not use up the revisions.
-const BUMP_MAX: i64 = 1_000_000_000_000;
+const JUMP_MAX: i64 = 1_000_000_000_000;
 
 /// The service that lists the clients of a server.
 pub(crate) struct Clients {
@@ -73,8 +73,8 @@ impl backend_server::Backend for Backend {
         request: Request<BumpRevisionRequest>,
     ) -> Result<Response<BumpRevisionResponse>, Status> {
         let (instance, revisions) = (self.0.open(&request).await?, request.get_ref().revisions);
-        if !(1..=BUMP_MAX).contains(&revisions) {
-            let message = format!("the revision can be raised by 1 to {BUMP_MAX}");
+        if !(1..=JUMP_MAX).contains(&revisions) {
+            let message = format!("the revision can be raised by 1 to {JUMP_MAX}");
             return Err(Status::invalid_argument(message));
         }
         let line = serde_json::json!({"action": "bump-revision", "revisions": revisions});
