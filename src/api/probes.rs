@@ -139,18 +139,22 @@ pub(crate) fn forked_router() -> Router {
             metrics::waiting(false),
         )
     };
-    let refuse = |request: Request| async move {
-        let message = format!("{}: {HAS_FORKED}", Error::Corrupt);
-        match is_grpc(&request) {
-            // On this code, etcd's clients retry a read on another member.
-            true => Status::unavailable(message).into_http(),
-            false => text(StatusCode::SERVICE_UNAVAILABLE, message + "\n"),
-        }
-    };
-    Router::new()
+    refusing_router(|| format!("{}: {HAS_FORKED}", Error::Corrupt))
         .route("/health", only_get(get(health)))
         .route("/metrics", any(metrics))
-        .fallback(refuse)
+}
+
+/// Returns a router that refuses every request with the current `reason`.
+pub(crate) fn refusing_router(
+    reason: impl Fn() -> String + Clone + Send + Sync + 'static,
+) -> Router {
+    Router::new().fallback(move |request: Request| async move {
+        match is_grpc(&request) {
+            // On this code, etcd's clients retry a read on another member.
+            true => Status::unavailable(reason()).into_http(),
+            false => text(StatusCode::SERVICE_UNAVAILABLE, reason() + "\n"),
+        }
+    })
 }
 
 fn endpoints(

@@ -279,10 +279,14 @@ pub(crate) async fn serve_probes_of(
     pending().await
 }
 
-/// Serves the ports of a member whose history has forked, until the future is dropped.
-pub(crate) async fn serve_forked(listeners: Vec<Listener>, limits: &Limits) {
+/// Serves the ports of a member that is out of service, until the future is dropped.
+pub(crate) async fn serve_refusals(
+    router: axum::Router,
+    listeners: Vec<Listener>,
+    limits: &Limits,
+) {
     let connections = connections(listeners, limits.max_connections);
-    let routes = Routes::from(probes::forked_router());
+    let routes = Routes::from(router);
     let never = pending::<()>();
     Transport::new(limits)
         .serve(routes, connections, never)

@@ -29,7 +29,7 @@ pub(crate) struct RecipientArgs {
 pub(crate) struct IdentityArgs {
     /// Decrypt the archive with the age secret keys in this file (repeatable)
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
-    identity: Vec<PathBuf>,
+    pub(crate) identity: Vec<PathBuf>,
 }
 
 /// The public keys of a backup. There are none if it is not encrypted.

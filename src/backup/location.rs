@@ -33,7 +33,7 @@ pub(crate) struct CredentialArgs {
     /// Without this flag, the credentials for an archive come only from AWS_*, GOOGLE_* or AZURE_*
     /// variables, or from AWS's credentials file.
     #[arg(long)]
-    instance_credentials: bool,
+    pub(crate) instance_credentials: bool,
 }
 
 /// Returns the directory that `url` names, if it names one.

@@ -1,6 +1,6 @@
 //! Builds the snapshot of a point from a base and the segments after it.
 
-use super::archive::{LOG, path};
+use super::archive::{BASES, LOG, path};
 use super::catalog::Catalog;
 use super::encryption::Identities;
 use super::log::{follow_chain, gaps, missing};
@@ -31,6 +31,9 @@ pub(crate) struct Restored {
     time: Time,
     /// What to add to the revision, so that it exceeds every one that a client can have seen.
     pub(crate) bump_revision: i64,
+    /// The source's cluster ID.
+    #[serde(skip)]
+    pub(crate) cluster: u64,
 }
 
 impl fmt::Display for Restored {
@@ -53,6 +56,14 @@ impl fmt::Display for Restored {
 pub(crate) struct Needed {
     pub(crate) object: String,
     pub(crate) bytes: u64,
+}
+
+/// Returns whether a backup has written to the archive, even if nothing of that is intact.
+pub(crate) async fn has_backup(archive: &Archive) -> Result<bool> {
+    let catalog = Catalog::read(archive).await?;
+    Ok(catalog.last_segment > 0
+        || !catalog.problems.is_empty()
+        || !archive.numbers(BASES, 0).await?.is_empty())
 }
 
 /// Returns the state at `target` and the objects that hold it, without reading their contents.
@@ -101,6 +112,7 @@ async fn find(
         revision: point.revision,
         time: point.time,
         bump_revision: highest.unwrap_or_default() - point.revision + BUMP_MARGIN,
+        cluster: point.timeline.cluster,
     };
     Ok((restored, point))
 }

@@ -2,12 +2,14 @@
 
 use super::discovery::Discovery;
 use super::listeners::advertised;
+use super::manager::Manager;
+use super::member;
 use super::settings::{Backend, ClusterConfig, Settings};
 use super::systemd::extend_start;
 use super::takeover::restore_id;
-use super::{member, memory_group};
 use crate::api::forward::Links;
 use crate::api::raft::{PeerHashClient, PeerPort};
+use crate::api::server::{Ports, serve_startup_probes};
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
@@ -20,16 +22,20 @@ use crate::store::local::{BlockCache, Local};
 use crate::store::memory::Memory;
 use crate::store::raft::Raft;
 use anyhow::{Context, Result};
-use std::path::PathBuf;
+use std::convert::Infallible;
+use std::future::pending;
 use std::sync::Arc;
+
+/// The limit on client connections while the server only refuses requests.
+const WAITING_CONNECTIONS_MAX: usize = 512;
 
 /// What a server needs to open its store.
 pub(super) struct Opener<'a> {
     pub settings: &'a Settings,
     /// Where a new member discovers the other initial members.
     pub discovery: Option<&'a Discovery>,
-    /// The directory of a Raft member that keeps its data in memory.
-    pub memory: Option<&'a memory_group::Directory>,
+    /// What starts a Raft member whose cluster manages its own membership.
+    pub manager: Option<&'a Arc<Manager>>,
     /// Whether a Raft member repairs its corrupt state.
     pub may_repair: bool,
 }
@@ -50,17 +56,19 @@ impl Opener<'_> {
     pub(super) async fn open(
         &self,
         peers: Vec<Listener>,
+        ports: &Ports,
         stop: impl Future<Output = ()>,
     ) -> Result<Option<Opened>> {
         let settings = self.settings;
-        let backend = self.memory.map(memory_group::Directory::backend);
-        let backend = backend.unwrap_or_else(|| settings.home.clone());
-        let opened = match (backend, &settings.group) {
-            (Backend::Raft(path), Some(cluster)) => {
-                let dialer = member::dialer(cluster);
-                let opening = self.open_member(path, cluster, dialer.clone(), peers);
+        let opened = match (settings.home.clone(), &settings.group) {
+            (_, Some(cluster)) => {
+                let dialer = self
+                    .manager
+                    .map_or_else(|| member::dialer(cluster), |it| it.dialer());
+                let opening = self.open_member(cluster, dialer.clone(), peers);
                 let (raft, port) = tokio::select! {
                     opened = extend_start(opening) => opened?,
+                    never = self.report_waiting(ports) => match never {},
                     () = stop => return Ok(None),
                 };
                 Opened {
@@ -83,18 +91,35 @@ impl Opener<'_> {
         Ok(Some(opened))
     }
 
-    /// Starts the Raft member in `path`, after a restore or discovery has named its peers.
+    /// Serves probes and refuses clients, while a server waits to become a member.
+    async fn report_waiting(&self, ports: &Ports) -> Infallible {
+        let Some(manager) = self.manager else {
+            return pending().await;
+        };
+        let limits = self.settings.limits(WAITING_CONNECTIONS_MAX);
+        tokio::select! {
+            never = serve_startup_probes(&ports.watched, &limits, None) => never,
+            never = manager.refuse(&ports.clients, &limits) => never,
+        }
+    }
+
+    /// Starts the Raft member, after a restore or discovery has named its peers.
     async fn open_member(
         &self,
-        path: PathBuf,
         cluster: &ClusterConfig,
         dialer: Dialer,
         peers: Vec<Listener>,
     ) -> Result<(Raft, PeerPort)> {
         let (name, blocks) = (&self.settings.options.name, self.settings.blocks);
-        if self.memory.is_some() {
-            return memory_group::open(path, name, cluster, dialer, peers, blocks).await;
+        if let Some(manager) = self.manager {
+            return manager.open(peers, blocks, self.may_repair).await;
         }
+        let path = self
+            .settings
+            .home
+            .directory()
+            .context("a member needs a data directory")?
+            .to_owned();
         let cluster = match (restore_id(&path)?, self.discovery) {
             (Some(id), _) => &member::restored(&path, name, cluster, id, &dialer).await?,
             (None, Some(discovery)) => &discovery.complete(&path, name, cluster).await?,

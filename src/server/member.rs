@@ -61,6 +61,7 @@ pub(super) async fn open(
 }
 
 /// What a member with an empty data directory starts with.
+#[derive(Default)]
 pub(super) struct Identity {
     /// The member ID.
     pub(super) own: u64,

@@ -9,7 +9,8 @@
 // - `memory_limit`: finds the memory that the machine and the cgroups allow.
 // - `member`: starts a Raft member by bootstrapping, joining or restarting.
 // - `peer_urls`: compares peer URLs by their addresses.
-// - `memory_group`: starts a member of a Raft group in memory.
+// - `manager`: starts the members of a cluster that manages its own membership.
+// - `memory_group`: the data directory of a member in memory.
 // - `out_of_service`: refuses all requests on a member whose history has forked.
 // - `discovery`: finds the initial members through etcd's v3 discovery protocol.
 // - `dns_discovery`: finds them in DNS SRV records.
@@ -32,6 +33,7 @@ mod library_log;
 mod listeners;
 pub(crate) mod log_file;
 pub(crate) mod logging;
+mod manager;
 pub(super) mod member;
 mod memory_balance;
 mod memory_group;
@@ -60,15 +62,18 @@ use anyhow::{Context, Result};
 use backend::Opener;
 use discovery::Discovery;
 use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, FusedFuture, select};
 use listeners::bind_all;
+use manager::Manager;
 use resources::OwnedResources;
 use serving::{Host, Serving};
 use settings::Settings;
 use settings::extras::Extras;
 use settings::shard::NodeSettings;
 use signals::{Signals, hangup};
+use std::future::pending;
 use std::pin::pin;
+use std::sync::Arc;
 use systemd::notify_init;
 
 /// Serves until SIGTERM or SIGINT arrives or the store fails. With `discovery`, a new member first
@@ -113,6 +118,41 @@ async fn serve_until(
     if let Some(path) = settings.home.directory() {
         takeover::check_beside(path)?;
     }
+    let mut signal = pin!(signal.fuse());
+    let memory = memory_group::Directory::of(settings)?;
+    let manager = Manager::of(
+        settings,
+        extras.membership.clone(),
+        memory.as_ref().map(|it| it.path()),
+    );
+    loop {
+        let (node, extras, manager) = (node.clone(), extras.clone(), manager.as_ref());
+        let outcome = serve_store(
+            settings,
+            discovery,
+            node,
+            extras,
+            manager,
+            host,
+            signal.as_mut(),
+        )
+        .await;
+        if signal.is_terminated() || !manager.is_some_and(|it| it.restarts()) {
+            return outcome;
+        }
+    }
+}
+
+/// Binds the ports, opens the store, and serves it until `signal` completes or the store stops.
+async fn serve_store(
+    settings: &Settings,
+    discovery: Option<&Discovery>,
+    node: Option<NodeSettings>,
+    extras: Extras,
+    manager: Option<&Arc<Manager>>,
+    host: Host<'_>,
+    mut signal: impl FusedFuture<Output = ()> + Unpin,
+) -> Result<()> {
     // Bind first, so that configuration errors surface before the data is touched.
     let ports = bind(settings, node).await?;
     let resources = OwnedResources::start(&extras)?;
@@ -121,16 +161,20 @@ async fn serve_until(
         None => None,
     };
     let _removal = cache.as_ref().map(|cache| cache.removal());
-    let mut signal = pin!(signal.fuse());
-    let mut stop = signal.as_mut();
-    let memory = memory_group::Directory::of(settings)?;
+    let released = async {
+        match manager {
+            Some(manager) => manager.released().await,
+            None => pending().await,
+        }
+    };
+    let mut stop = select(&mut signal, released.boxed()).map(drop).fuse();
     let opener = Opener {
         settings,
         discovery,
-        memory: memory.as_ref(),
+        manager,
         may_repair: extras.may_repair,
     };
-    let Some(opened) = opener.open(ports.peers, &mut stop).await? else {
+    let Some(opened) = opener.open(ports.peers, &ports.served, &mut stop).await? else {
         return Ok(());
     };
     let store = opened.store.clone();
@@ -152,6 +196,7 @@ async fn serve_until(
         memory_plan: extras.memory,
         standby: extras.standby,
         access: extras.access,
+        manager,
         host,
     };
     let outcome = serving.run(options, ports.served, ports.node, stop).await;
@@ -163,6 +208,10 @@ async fn serve_until(
         drop(serving);
         out_of_service::refuse_until(signal, settings, raft).await;
         return Err(Error::Store(StoreError::Unreadable(reason)).into());
+    }
+    if let (Some(manager), Some(raft), Some(port)) = (manager, store.member(), serving.peer_port) {
+        port.close().await;
+        manager.stopped(raft)?;
     }
     match store.member() {
         // A removed member has already logged the reason, and exits successfully, as in etcd.

@@ -7,8 +7,9 @@ use super::file_limit::raise_connection_limit;
 use super::listeners::bind_all;
 use super::member;
 use super::settings::Settings;
+use crate::api::probes::forked_router;
 use crate::api::raft::report_fork;
-use crate::api::server::serve_forked;
+use crate::api::server::serve_refusals;
 use crate::store::raft::Raft;
 use futures_util::future::FusedFuture;
 
@@ -39,7 +40,7 @@ pub(super) async fn refuse_until(
             }
         }
         let limits = settings.limits(raise_connection_limit(settings));
-        serve_forked(listeners, &limits).await;
+        serve_refusals(forked_router(), listeners, &limits).await;
     };
     tokio::select! {
         _ = async { tokio::join!(report, refuse) } => {}

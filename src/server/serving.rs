@@ -2,6 +2,7 @@
 
 use super::file_limit::raise_connection_limit;
 use super::listeners::urls;
+use super::manager::Manager;
 use super::memory_balance::log_plan;
 use super::settings::memory::MemoryPlan;
 use super::settings::{Settings, Tenants};
@@ -28,6 +29,7 @@ use tokio::sync::oneshot;
 const OPEN_PAUSE: Duration = Duration::from_millis(500);
 
 /// What differs between a server process and an embedded server.
+#[derive(Clone, Copy)]
 pub(super) struct Host<'a> {
     /// A function that is called with the client listeners when the server is ready.
     pub ready: &'a (dyn Fn(&[Listener]) + Sync),
@@ -44,8 +46,9 @@ pub(super) struct Serving<'a> {
     pub others: Option<Arc<PeerHashClient>>,
     pub resources: Resources,
     pub memory_plan: Option<MemoryPlan>,
-    pub standby: Option<standby::Options>,
+    pub standby: Option<Arc<standby::Options>>,
     pub access: Access,
+    pub manager: Option<&'a Arc<Manager>>,
     pub host: Host<'a>,
 }
 
@@ -61,11 +64,22 @@ impl Serving<'_> {
         let limits = self.settings.limits(raise_connection_limit(self.settings));
         loop {
             let starting = self.start(&options, &ports.watched, &limits, &mut stop);
-            let Some(instance) = starting.await? else {
+            let refusing = async {
+                match self.manager {
+                    Some(manager) => manager.refuse(&ports.clients, &limits).await,
+                    None => std::future::pending().await,
+                }
+            };
+            let started = tokio::select! {
+                started = starting => started?,
+                never = refusing => match never {},
+            };
+            let Some(instance) = started else {
                 return Ok(());
             };
             let scratch = options.scratch.clone();
-            let following = match standby::start(self.standby.as_ref(), &instance, scratch).await {
+            let following = match standby::start(self.standby.as_deref(), &instance, scratch).await
+            {
                 Ok(following) => following,
                 Err(error) => {
                     instance.close().await;
@@ -205,6 +219,19 @@ impl Serving<'_> {
             never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
             () = &mut stop => return Ok(None),
         };
+        if let (Some(manager), Some(raft)) = (self.manager, self.store.member()) {
+            let interrupted = tokio::select! {
+                biased;
+                reason = raft.failed() => Some(Err(anyhow!("{reason}"))),
+                () = extend_start(manager.ready(raft)) => None,
+                never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
+                () = &mut stop => Some(Ok(None)),
+            };
+            if let Some(outcome) = interrupted {
+                instance.close().await;
+                return outcome;
+            }
+        }
         if let (Some(cluster), Some(others)) = (&self.settings.group, &self.others)
             && cluster.audit.at_start
         {

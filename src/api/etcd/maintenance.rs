@@ -115,6 +115,8 @@ impl maintenance_server::Maintenance for Maintenance {
             status.leadership.leader.filter(others).unwrap_or(0)
         };
         let no_leader = (leader == 0).then(|| Error::NoLeader.to_string());
+        let management = instance.store().member().and_then(|it| it.management());
+        let problem = management.and_then(|it| it.problem.lock().clone());
         Ok(Response::new(StatusResponse {
             version: self.version.to_string(),
             storage_version: self.version.cluster_during(&status.downgrade).to_string(),
@@ -127,6 +129,7 @@ impl maintenance_server::Maintenance for Maintenance {
             raft_term: status.header.raft_term,
             errors: no_leader
                 .into_iter()
+                .chain(problem.filter(|_| leader == 0))
                 .chain(status.alarms.iter().map(alarm_text))
                 .chain(instance.store().corruption())
                 .chain(instance.standby_quota_error(&status))

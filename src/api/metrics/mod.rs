@@ -137,6 +137,9 @@ impl Metrics {
         resources::write(&mut page, instance.resources());
         standby::write(&mut page, instance.standby_status().await.ok());
         peers::write(&mut page, instance.member_id(), &self.traffic);
+        if let Some(raft) = instance.store().member() {
+            peers::write_management(&mut page, raft);
+        }
         tenants::write(&mut page, tenants);
         self.write_calls(&mut page);
         if let Some(shard) = &self.shard {

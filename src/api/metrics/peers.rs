@@ -3,7 +3,9 @@
 use super::peer_stats::{PeerStats, Traffic};
 use super::text::Page;
 use crate::stats::Counter;
+use crate::store::raft::Raft;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 /// A per-peer counter: its name, label, help text and accessor.
 type Counted = (
@@ -68,4 +70,26 @@ pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
     for (id, exchange) in &others {
         page.times_of(name, &[("To", id)], &exchange.round_trips.get());
     }
+}
+
+/// Writes the metrics of a member with `--cluster-size`.
+pub(super) fn write_management(page: &mut Page, raft: &Raft) {
+    let Some(management) = raft.management() else {
+        return;
+    };
+    page.gauge(
+        "kvtool_cluster_size_desired",
+        "Number of voting members that --cluster-size asks for.",
+        management.size.load(Ordering::Relaxed),
+    );
+    page.gauge(
+        "kvtool_cluster_size",
+        "Number of voting members.",
+        raft.members().borrow().voters().count(),
+    );
+    page.counter(
+        "kvtool_archive_restores_total",
+        "Number of times that this server has started a cluster from --restore-from.",
+        management.restores.get(),
+    );
 }

@@ -88,6 +88,13 @@ impl PeerPort {
         self.stop_forwarding.send_replace(true);
     }
 
+    /// Closes the listeners, so that their ports can be bound again.
+    pub(crate) async fn close(mut self) {
+        self.serving.abort();
+        // The task ends with the error of its cancellation.
+        let _ = (&mut self.serving).await;
+    }
+
     /// Waits up to [`SHUTDOWN_GRACE`] for accepted forwarded requests to complete.
     pub async fn drained(&self) {
         if tokio::time::timeout(SHUTDOWN_GRACE, self.receiver.drained())

@@ -10,6 +10,7 @@
 //! - `corruption_check`: fetches keyspace hashes from peers.
 //! - `fork_report`: has the CORRUPT alarm raised for a member whose history has forked.
 //! - `listener`: serves all of the above, and forwarded writes, on the peer ports.
+//! - `report`: what a server tells the peers that manage the membership.
 //! - `waiting`: the peer ports of a server that waits to become a member.
 //!
 //! Each stream names the cluster, the sender and the recipient, and any other recipient rejects it
@@ -23,6 +24,7 @@ mod link;
 mod listener;
 mod network;
 mod pull;
+mod report;
 mod service;
 mod snapshot;
 mod stream;
@@ -37,7 +39,8 @@ pub use corruption_check::PeerHashClient;
 pub(crate) use fork_report::report_fork;
 pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};
 pub use network::{Network, describe};
-pub(crate) use waiting::{serve_waiting, waiting_member};
+pub(crate) use report::Described;
+pub(crate) use waiting::serve_waiting;
 
 use super::peer_version;
 use crate::store::raft::Members;

@@ -3,9 +3,8 @@
 use super::link::Link;
 use super::pull::{Inbox, Offer};
 use super::stream::Caller;
-use super::{REMOVAL_GRACE, Route, Traffic, wire};
-use crate::api::transport::dialer::{Dialer, failure};
-use crate::pb::kvtool::raft::v1::{DescribeRequest, raft_client::RaftClient};
+use super::{Described, REMOVAL_GRACE, Route, Traffic};
+use crate::api::transport::dialer::Dialer;
 use crate::store::raft::eraftpb::Message;
 use crate::store::raft::{Members, Outgoing, RaftTransport};
 use parking_lot::Mutex;
@@ -14,7 +13,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
-use tonic::Request;
 
 /// Maximum number of tracked members whose announced URLs differ from, or are missing in, the local
 /// membership.
@@ -181,10 +179,5 @@ impl RaftTransport for Network {
 ///
 /// Returns the reason if the member cannot be reached or the call fails.
 pub async fn describe(dialer: &Dialer, url: &str) -> Result<Members, String> {
-    let mut client = RaftClient::new(dialer.open(url).await?);
-    let mut request = Request::new(DescribeRequest {});
-    request.set_timeout(dialer.timeout());
-    let response = client.describe(request).await;
-    let response = response.map_err(|status| failure(&status))?;
-    Ok(wire::membership(response.into_inner()))
+    Ok(Described::fetch(dialer, url, None).await?.cluster)
 }

@@ -3,8 +3,8 @@
 use super::pull::Offer;
 use super::stream::OTHER_CLUSTER;
 use super::{
-    FORKED, FRAME_BYTES_MAX, Network, PEER_URLS, REMOVAL_GRACE, Route, STARTED, Traffic,
-    mark_if_started, removal, snapshot, wire,
+    Described, FORKED, FRAME_BYTES_MAX, Network, PEER_URLS, REMOVAL_GRACE, Route, STARTED, Traffic,
+    mark_if_started, removal, report, snapshot, wire,
 };
 use crate::api::forward::ForwardReceiver;
 use crate::api::metrics::peer_stats::PeerStats;
@@ -177,7 +177,15 @@ impl raft_server::Raft for Service {
         }))
     }
 
-    async fn describe(&self, _: Request<DescribeRequest>) -> Result<Response<Description>, Status> {
+    async fn describe(
+        &self,
+        request: Request<DescribeRequest>,
+    ) -> Result<Response<Description>, Status> {
+        if let Some(caller) = report::caller(&request) {
+            let described = Described::of(&self.raft, caller).await;
+            let described = described.map_err(|reason| Status::unavailable(&*reason))?;
+            return Ok(described.response(self.raft.is_disk_full()));
+        }
         let members = self.raft.members();
         let description = wire::description(&members.borrow(), self.raft.is_disk_full());
         Ok(Response::new(description))

@@ -2,28 +2,36 @@
 //! itself as the only member of cluster 0, and rejects all other calls.
 
 use super::listener::LIMITS;
-use super::wire;
+use super::report::{Described, NO_CLUSTER, Report};
 use crate::api::transport::Transport;
 use crate::api::transport::listener::{Listener, connections};
 use crate::pb::kvtool::raft::v1::raft_server::{self, RaftServer};
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted,
 };
-use crate::store::raft::{Member, Members};
+use crate::store::raft::{Management, Member, Members};
 use std::convert::Infallible;
 use std::future::pending;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use tonic::codegen::BoxStream;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-/// The cluster ID in the description of a waiting server.
-const NO_CLUSTER: u64 = 0;
-
 /// Announces `own` on the peer ports until the future is dropped.
-pub(crate) async fn serve_waiting(listeners: &[Listener], own: Member) -> Infallible {
+pub(crate) async fn serve_waiting(
+    listeners: &[Listener],
+    own: Member,
+    has_data: bool,
+    management: Arc<Management>,
+) -> Infallible {
     let listeners = listeners.iter().filter_map(Listener::again).collect();
     let connections = connections(listeners, LIMITS.max_connections);
-    let service = Waiting(Members::initial(NO_CLUSTER, &[own]));
+    let service = Waiting {
+        own,
+        has_data,
+        management,
+    };
     let routes = Routes::new(RaftServer::new(service));
     Transport::new(&LIMITS)
         .serve(routes, connections, pending::<()>())
@@ -31,13 +39,11 @@ pub(crate) async fn serve_waiting(listeners: &[Listener], own: Member) -> Infall
     pending().await
 }
 
-/// Returns the server that sent this description, if it is waiting.
-pub(crate) fn waiting_member(described: &Members) -> Option<&Member> {
-    let member = described.members.values().next();
-    member.filter(|_| described.cluster_id == NO_CLUSTER)
+struct Waiting {
+    own: Member,
+    has_data: bool,
+    management: Arc<Management>,
 }
-
-struct Waiting(Members);
 
 fn not_a_member() -> Status {
     Status::unavailable("this server is waiting to become a member")
@@ -68,6 +74,14 @@ impl raft_server::Raft for Waiting {
     }
 
     async fn describe(&self, _: Request<DescribeRequest>) -> Result<Response<Description>, Status> {
-        Ok(Response::new(wire::description(&self.0, false)))
+        let described = Described {
+            cluster: Members::initial(NO_CLUSTER, std::slice::from_ref(&self.own)),
+            report: Report {
+                desired: self.management.desired.load(Ordering::Relaxed),
+                has_data: self.has_data,
+                ..Report::default()
+            },
+        };
+        Ok(described.response(false))
     }
 }

@@ -1,17 +1,26 @@
 //! `kvtool force-new-cluster`: turns a surviving member into a single-member cluster.
 
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::output::OutputArgs;
-use crate::store::raft::{ForcedCluster, force_new_cluster};
-use anyhow::{Context, Result};
+use crate::store::local::{LOCK, aside};
+use crate::store::raft::{ForcedCluster, Raft, force_new_cluster};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
+use rustix::process::geteuid;
 use serde::Serialize;
-use std::path::PathBuf;
+use std::fs::File;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// How long a running server may take to finish its requests and close its directory.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Turn a surviving member into a single-member cluster
 ///
 /// Use this when a cluster has permanently lost its quorum. The other members' disks are not
-/// needed. Stop the server first. Afterwards, start it as before and add new members.
+/// needed. Stop the server first. Afterwards, start it as before and add new members. A server with
+/// --cluster-size can keep running: with --online, it continues and adds the others by itself.
 ///
 /// Writes that the other members acknowledged but this member never received are lost. Entries that
 /// this member has but did not know to be committed are kept, whether or not they were
@@ -24,6 +33,7 @@ use std::path::PathBuf;
 Examples:
   kvtool force-new-cluster --data-dir /var/lib/kvtool --dry-run
   kvtool force-new-cluster --data-dir /var/lib/kvtool
+  kvtool force-new-cluster --data-dir /var/lib/kvtool --online
 
 Never restart the other members with their old data directories: a quorum of them would continue as
 the old cluster. Empty their directories and add them again with `kvtool member add`.
@@ -38,6 +48,11 @@ pub struct ForceArgs {
     /// Show the result without changing anything
     #[arg(long)]
     dry_run: bool,
+    /// Borrow the directory from a running server that has --cluster-size
+    ///
+    /// The server agrees only while it has no quorum.
+    #[arg(long, conflicts_with = "dry_run")]
+    online: bool,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -54,7 +69,37 @@ struct Report {
     uncertain: u64,
 }
 
+/// Keeps the server out of its directory until the returned file is closed.
+fn borrow(path: &Path) -> Result<File> {
+    let shown = path.display();
+    ensure!(
+        Raft::is_member(path),
+        UsageError::new(format!(
+            "{shown} is not the data directory of a cluster member"
+        ))
+    );
+    // The server could not read the files that another user creates.
+    ensure!(
+        path.join(LOCK).metadata()?.uid() == geteuid().as_raw(),
+        UsageError::new(format!(
+            "{shown} belongs to another user: run the command as that user"
+        ))
+    );
+    let request = aside::request_release(path).map_err(Error::from)?;
+    let deadline = Instant::now() + RELEASE_TIMEOUT;
+    while aside::is_in_use(path) {
+        ensure!(
+            Instant::now() < deadline,
+            "the server has not released {shown}, because it has a quorum or lacks --cluster-size: \
+             nothing was changed"
+        );
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    Ok(request)
+}
+
 pub(crate) fn run(args: &ForceArgs) -> Result<()> {
+    let _request = args.online.then(|| borrow(&args.data_dir)).transpose()?;
     let forced = force_new_cluster(&args.data_dir, args.dry_run).map_err(Error::from);
     let forced = forced.context("no new cluster was created")?;
     let forced =

@@ -5,7 +5,9 @@ use crate::server::settings::raw::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 15] = [
+const KVTOOL_ONLY: [&str; 17] = [
+    "cluster-size",
+    "restore-",
     "follow",
     "audit-log",
     "max-memory",

@@ -522,6 +522,10 @@ impl EtcdConfig {
         }
         let mut settings = Settings::validate(layers)?;
         let mut extras = Extras::validate(layers, &settings)?;
+        if extras.membership.is_some() {
+            let problem = "does not work under the name etcd: use `kvtool serve`";
+            return Err(layers.get("cluster-size").refuse(problem).into());
+        }
         let discovery = self
             .discovery
             .validate(&layers.get("initial-cluster").text)?;

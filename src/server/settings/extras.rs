@@ -2,6 +2,7 @@
 //! struct by a literal, so it cannot get further fields.
 
 use super::disk_cache::disk_cache;
+use super::membership::Membership;
 use super::memory::MemoryPlan;
 use super::standby::standby;
 use super::{Layers, Settings, parse};
@@ -9,8 +10,10 @@ use crate::api::tenant::Access;
 use crate::error::UsageError;
 use crate::store::disk_cache;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 /// The validated further settings.
+#[derive(Clone)]
 pub(crate) struct Extras {
     /// The options of the disk cache, if the server has one.
     pub(crate) cache: Option<disk_cache::Options>,
@@ -21,8 +24,10 @@ pub(crate) struct Extras {
     /// The file of the audit log, if the server has one.
     pub(crate) audit_log: Option<PathBuf>,
     /// The source, if the server is a standby.
-    pub(crate) standby: Option<crate::standby::Options>,
+    pub(crate) standby: Option<Arc<crate::standby::Options>>,
     pub(crate) access: Access,
+    /// The desired members, if the cluster manages them.
+    pub(crate) membership: Option<Membership>,
     /// The data directory of a server that runs under the name `etcd`.
     pub(crate) etcd_dir: Option<PathBuf>,
 }
@@ -36,8 +41,9 @@ impl Extras {
             audit_log: (!audit_log.is_empty()).then(|| audit_log.into()),
             cache,
             etcd_dir: None,
-            standby: standby(layers, settings)?,
+            standby: standby(layers, settings)?.map(Arc::new),
             access: access(layers, settings)?,
+            membership: Membership::validate(layers, settings)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })
     }

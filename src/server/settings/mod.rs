@@ -8,6 +8,7 @@ mod fdb;
 pub(crate) mod file;
 pub(crate) mod layers;
 mod log;
+pub(crate) mod membership;
 pub(crate) mod memory;
 pub(crate) mod raw;
 pub(crate) mod shard;

@@ -259,6 +259,32 @@ pub struct RawSettings {
     /// Distinguishes clusters that are bootstrapped with the same members.
     #[arg(long, value_name = "TOKEN", help_heading = "Cluster")]
     initial_cluster_token: Option<String>,
+    /// Let the cluster manage its membership, with this many members
+    ///
+    /// The first COUNT servers in --initial-cluster are the members. A server that has lost its data
+    /// is replaced, and a new size adds or removes members. A value with a / names a file that
+    /// holds the number, and a change of that file needs no restart.
+    #[arg(long, value_name = "COUNT|FILE", help_heading = "Cluster")]
+    cluster_size: Option<String>,
+    /// Backup archive to restore if all servers are empty
+    ///
+    /// This is the URL that `kvtool backup run` writes to. Requires --cluster-size.
+    #[arg(long, value_name = "URL", help_heading = "Cluster")]
+    restore_from: Option<String>,
+    /// File with the age secret keys of an encrypted --restore-from
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Cluster")]
+    restore_identity: Option<String>,
+    /// Let --restore-from use the cloud's metadata service [default: false]
+    #[arg(
+        long,
+        value_name = "BOOL",
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "true",
+        value_parser = ["true", "false"],
+        help_heading = "Cluster"
+    )]
+    restore_instance_credentials: Option<String>,
     /// Raft heartbeat interval in milliseconds [default: 100]
     ///
     /// Also accepts a duration, such as 250ms.
@@ -660,6 +686,10 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("initial-cluster", ""),
     ("initial-cluster-state", "new"),
     ("initial-cluster-token", "etcd-cluster"),
+    ("cluster-size", ""),
+    ("restore-from", ""),
+    ("restore-identity", ""),
+    ("restore-instance-credentials", "false"),
     ("heartbeat-interval", "100"),
     ("election-timeout", "1000"),
     ("set-member-localaddr", "false"),

@@ -90,6 +90,7 @@ pub(crate) struct ServiceFlags<'a> {
 }
 
 /// The validated settings of the APIs.
+#[derive(Clone)]
 pub(crate) struct ServiceSettings {
     pub(crate) clients: Option<Arc<Clients>>,
     /// The lowercase host names that REST requests may use, apart from `localhost`.
@@ -176,6 +177,7 @@ fn read_yaml<T: DeserializeOwned>(path: &Path) -> Result<T, yaml::Error> {
 }
 
 /// The validated settings of a shard node.
+#[derive(Clone)]
 pub(crate) struct NodeSettings {
     pub(crate) group: String,
     /// How to reach the master and, at other endpoints, the groups.

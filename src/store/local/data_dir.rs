@@ -13,6 +13,7 @@
 //! data.old/     the replaced state, awaiting removal
 //! data.corrupt/ a state that does not open, until a snapshot has replaced it
 //! data.empty/   the placeholder for that state; discarded at startup
+//! replaced/, replaced.new/, discarded/, RELEASE   see `aside`
 //! ```
 //!
 //! The engine cannot distinguish a journal torn by a crash from one truncated by a faulty disk: it
@@ -49,8 +50,46 @@ const DATA_CORRUPT: &str = "data.corrupt";
 const DATA_PLACEHOLDER: &str = "data.empty";
 
 /// Entries that a directory may contain and still count as empty: leftovers of an interrupted first
-/// start, self-signed certificates, and the file system's `lost+found`.
-const NEW_STORE_NAMES: [&str; 5] = [LOCK, FORMAT_NEW, DATA_NEW, CERTIFICATES, "lost+found"];
+/// start, self-signed certificates, the file system's `lost+found`, and what `aside` leaves.
+const NEW_STORE_NAMES: [&str; 8] = [
+    LOCK,
+    FORMAT_NEW,
+    DATA_NEW,
+    CERTIFICATES,
+    "lost+found",
+    REPLACED,
+    DISCARDED,
+    RELEASE,
+];
+
+/// The store of the server's previous member.
+pub(super) const REPLACED: &str = "replaced";
+/// While this directory exists, the store beside it is deleted at the next start.
+pub(super) const DISCARDED: &str = "discarded";
+/// A process that locks this file asks a server without a quorum to release the directory.
+pub(super) const RELEASE: &str = "RELEASE";
+
+/// Returns whether `name` is an entry of a store, including its Raft log and its markers. Other
+/// entries, such as certificates and logs, belong to the server or its operator.
+pub(super) fn is_store_entry(name: &str) -> bool {
+    const OTHERS: [&str; 6] = [
+        "log",
+        "BEGINNING",
+        "RESTORED",
+        "ALREADY_STARTED",
+        "FORKED",
+        "ROLLED_BACK",
+    ];
+    name.starts_with("data.")
+        || [DATA, FORMAT, ACKNOWLEDGED].contains(&name)
+        || OTHERS.contains(&name)
+}
+
+/// Returns whether a new store can be created in `path`. Fails if that holds another program's files.
+pub(crate) fn is_new_directory(path: &Path) -> Result<bool, StoreError> {
+    make_directory(path)?;
+    Ok(format(path)?.is_none())
+}
 
 /// The path of etcd's database within an etcd data directory.
 pub const ETCD_DATABASE: &str = "member/snap/db";
@@ -75,7 +114,7 @@ const OWNER_ONLY: u32 = 0o700;
 /// The subdirectories that hold keys and values between two starts.
 const PRIVATE: [&str; 4] = [DATA, DATA_SNAPSHOT, DATA_CORRUPT, "log"];
 
-fn fatal(path: &Path, doing: &str) -> impl Fn(io::Error) -> StoreError {
+pub(super) fn fatal(path: &Path, doing: &str) -> impl Fn(io::Error) -> StoreError {
     move |error| errors::io(path, doing, &error)
 }
 
@@ -395,7 +434,7 @@ fn make_staging(path: &Path) -> io::Result<()> {
 }
 
 /// Takes the directory's lock without blocking.
-fn try_lock(lock: &File, path: &Path) -> Result<(), StoreError> {
+pub(super) fn try_lock(lock: &File, path: &Path) -> Result<(), StoreError> {
     lock.try_lock().map_err(|error| match error {
         TryLockError::WouldBlock => errors::in_use(path),
         TryLockError::Error(error) => fatal(path, "locking it")(error),
@@ -510,7 +549,7 @@ fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 /// Removes a directory recursively, if it exists.
-fn remove_tree(path: &Path) -> io::Result<()> {
+pub(super) fn remove_tree(path: &Path) -> io::Result<()> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
         _ => Ok(()),

@@ -14,6 +14,7 @@
 //! - `errors`: turns disk errors into messages that an operator can act on.
 
 mod acknowledged;
+pub(crate) mod aside;
 mod data_dir;
 mod engine;
 mod errors;
@@ -38,6 +39,7 @@ use super::{
 use crate::stats::Distribution;
 pub(super) use acknowledged::Acknowledged;
 use bytes::Bytes;
+pub(crate) use data_dir::is_new_directory;
 pub use data_dir::{
     CERTIFICATES, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, make_directory,
     remove_store,

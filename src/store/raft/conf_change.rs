@@ -330,7 +330,7 @@ fn role(member: &Member) -> ConfChangeType {
     }
 }
 
-pub(super) fn quorum(voters: usize) -> usize {
+pub(crate) fn quorum(voters: usize) -> usize {
     voters / 2 + 1
 }
 

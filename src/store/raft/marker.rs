@@ -62,6 +62,13 @@ pub(super) fn check(directory: &Path) -> Result<(), StoreError> {
     Err(StoreError::Unreadable(message.into()))
 }
 
+/// Returns whether the member's peers have found its directory to be an older copy.
+pub(crate) fn is_rolled_back(directory: &Path) -> bool {
+    [ROLLED_BACK, ALREADY_STARTED]
+        .iter()
+        .any(|name| directory.join(name).exists())
+}
+
 /// Removes the markers that [`check`] looks for.
 pub(super) fn clear(directory: &Path) -> io::Result<()> {
     for name in [FORKED, ROLLED_BACK] {

@@ -70,7 +70,7 @@ impl Members {
     }
 
     /// Returns the voting members.
-    pub(super) fn voters(&self) -> impl Iterator<Item = &Member> {
+    pub(crate) fn voters(&self) -> impl Iterator<Item = &Member> {
         self.members.values().filter(|member| !member.is_learner)
     }
 

@@ -31,6 +31,7 @@
 //! - `transport`: the interface to the network.
 //! - `snapshot`, `stage`: snapshots for members that need entries already compacted from the log.
 //! - `membership`: changes of membership and leadership, and a member's own removal.
+//! - `management`: what a cluster that manages its own membership reports about that.
 //! - `failure`: the reasons for which a member stops or does not start.
 //!
 //! ADR 13 explains why the order of writes, sends and applies is safe.
@@ -47,6 +48,7 @@ pub(crate) mod force_new_cluster;
 mod fork;
 mod log;
 mod logger;
+mod management;
 mod marker;
 mod members;
 mod membership;
@@ -77,11 +79,14 @@ pub use self::proposals::NotProposed;
 pub use self::queue::{MessageReceiver, MessageSender, message_queue};
 pub use ::raft::eraftpb;
 pub use bootstrap::bootstrap_with_state;
+pub(crate) use conf_change::quorum;
 pub use conf_change::{Change, NotChanged, Policy, Refused};
 pub use failure::{already_started, is_removal_message, removed};
 pub use force_new_cluster::{ForcedCluster, force_new_cluster};
-pub(crate) use marker::HAS_FORKED;
+pub(crate) use management::Management;
+pub(crate) use marker::{HAS_FORKED, is_rolled_back};
 pub use node::{Node, NodeStatus, Role, Settings};
+pub(crate) use open::Contents;
 pub use open::Options;
 pub use ready::{Committed, Effects, Payload, ReadyBatch, Write};
 pub use snapshot::{Incoming, Outgoing};

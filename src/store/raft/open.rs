@@ -8,7 +8,7 @@ use super::marker::{self, ALREADY_STARTED};
 use super::wal::{GroupLog, Wal};
 use super::{BEGINNING, FIRST, GROUP, LOG, Log, Member, Policy, Raft, RaftTransport};
 use crate::store::StoreError;
-use crate::store::local::{BlockCache, Local, POINT_KEY, sync_directory};
+use crate::store::local::{BlockCache, Local, POINT_KEY, is_new_directory, sync_directory};
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
@@ -34,6 +34,35 @@ pub struct Options {
     pub policy: Policy,
     /// The block cache of the state machine.
     pub blocks: BlockCache,
+}
+
+/// What a data directory holds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Contents {
+    Nothing,
+    /// Restored data, or that of a standalone server, which belongs to no cluster yet.
+    Data,
+    Member,
+}
+
+impl Contents {
+    /// Inspects a directory that no server has open.
+    pub(crate) fn of(path: &Path) -> Result<Self, StoreError> {
+        if Raft::is_member(path) {
+            return Ok(Self::Member);
+        }
+        if is_new_directory(path)? {
+            return Ok(Self::Nothing);
+        }
+        let local = Local::open_replica(path, BlockCache::default())?;
+        let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+        let fault = |error| engine.store_error("checking for existing Raft state", &error);
+        Ok(match engine.record(POINT_KEY).map_err(fault)? {
+            Some(_) => Self::Member,
+            None if engine.is_empty() => Self::Nothing,
+            None => Self::Data,
+        })
+    }
 }
 
 impl Raft {

@@ -27,6 +27,8 @@ pub(in crate::store::raft) enum DriverRequest {
     Transfer(u64, oneshot::Sender<()>),
     /// Returns the best candidate for a leadership transfer.
     Transferee(oneshot::Sender<Option<u64>>),
+    /// Returns the term and the index of the log's last entry.
+    LastEntry(oneshot::Sender<(u64, u64)>),
     /// Responds once a linearizable read is safe.
     Read(oneshot::Sender<()>),
     /// Stops the member because its peers report that it was removed.

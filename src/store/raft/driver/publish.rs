@@ -3,7 +3,7 @@
 use super::Driver;
 use super::repair::RepairStatus;
 use crate::store::raft::failure::{Failure, removed};
-use crate::store::raft::{Members, Point, Role};
+use crate::store::raft::{Management, Members, Point, Role};
 use crate::store::{ChangeNotifier, Leadership, Progress};
 use arc_swap::ArcSwap;
 use std::sync::atomic::AtomicBool;
@@ -23,6 +23,7 @@ pub(in crate::store::raft) struct Status {
     /// Whether too few voters have free disk space to form a quorum.
     pub(in crate::store::raft) is_full: AtomicBool,
     pub(in crate::store::raft) repairs: RepairStatus,
+    pub(in crate::store::raft) management: OnceLock<Arc<Management>>,
     /// Why the driver has failed. It is set just before the store shuts down.
     pub(in crate::store::raft) failure: OnceLock<Failure>,
 }
@@ -51,6 +52,7 @@ impl Publisher {
                 remote_changes: ChangeNotifier::default(),
                 is_full: AtomicBool::default(),
                 repairs: RepairStatus::default(),
+                management: OnceLock::new(),
                 failure: OnceLock::new(),
             }),
         }

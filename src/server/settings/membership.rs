@@ -1,0 +1,138 @@
+//! The settings of a cluster that manages its own membership.
+
+use super::{Backend, ClusterConfig, HostUrl, Layers, Settings, parse};
+use crate::error::UsageError;
+use crate::input::Input;
+use crate::store::raft::{Member, Members};
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+/// The most that is read of a file with the size.
+const SIZE_FILE_BYTES_MAX: u64 = 1024;
+
+/// A server in `--initial-cluster`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Server {
+    pub(crate) name: String,
+    pub(crate) urls: Vec<String>,
+}
+
+impl Server {
+    /// Returns whether `member` was added at this server's address.
+    pub(crate) fn hosts(&self, member: &Member) -> bool {
+        member.peer_urls.iter().any(|url| self.urls.contains(url))
+    }
+
+    pub(crate) fn member_in<'a>(&self, cluster: &'a Members) -> Option<&'a Member> {
+        cluster.members.values().find(|member| self.hosts(member))
+    }
+}
+
+/// The backup archive from which an empty cluster starts.
+#[derive(Debug, Clone)]
+#[cfg_attr(not(feature = "backup"), allow(dead_code))]
+pub(crate) struct Restore {
+    pub(crate) url: String,
+    pub(crate) identity: Option<PathBuf>,
+    pub(crate) instance_credentials: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Membership {
+    /// The servers in the order of `--initial-cluster`.
+    pub(crate) servers: Vec<Server>,
+    /// How many of them are desired at the start, and the file that can change that number.
+    pub(crate) size: usize,
+    pub(crate) size_file: Option<PathBuf>,
+    pub(crate) restore: Option<Restore>,
+}
+
+impl Membership {
+    /// Returns the membership of a cluster that consists of all listed servers, sorted by name.
+    pub(crate) fn of_all(config: &ClusterConfig) -> Self {
+        let server = |(name, urls): (&String, &Vec<HostUrl>)| Server {
+            name: name.clone(),
+            urls: urls.iter().map(HostUrl::to_string).collect(),
+        };
+        Self {
+            servers: config.initial.iter().map(server).collect(),
+            size: config.initial.len(),
+            size_file: None,
+            restore: None,
+        }
+    }
+
+    /// Returns `None` without `--cluster-size`.
+    pub(super) fn validate(
+        layers: &Layers,
+        settings: &Settings,
+    ) -> Result<Option<Self>, UsageError> {
+        let size = layers.get("cluster-size");
+        if size.text.is_empty() {
+            return match layers.find_explicit("restore-") {
+                Some(setting) => {
+                    Err(setting.refuse("requires --cluster-size, which is 1 for a single member"))
+                }
+                None => Ok(None),
+            };
+        }
+        let (Backend::Raft(_), Some(config)) = (&settings.home, &settings.group) else {
+            return Err(size.refuse("requires --store raft"));
+        };
+        let mut servers = Self::of_all(config).servers;
+        let listed = layers.get("initial-cluster").text.split(',');
+        let names = Vec::from_iter(listed.filter_map(|part| Some(part.trim().split_once('=')?.0)));
+        servers.sort_by_key(|server| names.iter().position(|name| *name == server.name));
+        let size_file = size.text.contains('/').then(|| PathBuf::from(&size.text));
+        Ok(Some(Self {
+            size: parse(size, |text| match &size_file {
+                Some(file) => read_size(file, servers.len()),
+                None => parse_size(text, servers.len()),
+            })?,
+            servers,
+            size_file,
+            restore: restore(layers)?,
+        }))
+    }
+}
+
+fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
+    let (url, identity) = (
+        layers.get("restore-from"),
+        &layers.get("restore-identity").text,
+    );
+    if url.text.is_empty() {
+        return match layers.find_explicit("restore-i") {
+            Some(setting) => Err(setting.refuse("requires --restore-from")),
+            None => Ok(None),
+        };
+    }
+    if !cfg!(feature = "backup") {
+        return Err(url.refuse("this build lacks the feature `backup`"));
+    }
+    if !layers.get("follow").text.is_empty() {
+        return Err(url.refuse("a standby copies its source instead: remove this setting"));
+    }
+    Ok(Some(Restore {
+        url: url.text.clone(),
+        identity: (!identity.is_empty()).then(|| identity.into()),
+        instance_credentials: parse(layers.get("restore-instance-credentials"), str::parse)?,
+    }))
+}
+
+/// Reads the size of a cluster with `listed` servers from a file.
+pub(crate) fn read_size(file: &Path, listed: usize) -> Result<usize, String> {
+    let input = Input::open(file).and_then(Input::into_text);
+    let text = input.and_then(|input| io::read_to_string(input.take(SIZE_FILE_BYTES_MAX)));
+    parse_size(
+        &text.map_err(|error| format!("cannot read the file: {error}"))?,
+        listed,
+    )
+}
+
+fn parse_size(text: &str, listed: usize) -> Result<usize, String> {
+    let size = text.trim().parse().ok();
+    size.filter(|size| (1..=listed).contains(size)).ok_or_else(|| {
+        format!("expected a number from 1 to {listed}, which is the number of servers in --initial-cluster")
+    })
+}
