@@ -238,6 +238,13 @@ impl Store {
         }
     }
 
+    /// Prepares for an instance that is opened without [`instance_prefix`](Self::instance_prefix).
+    pub(crate) fn begin_use(&self, prefix: &Bytes) {
+        if let Store::Fdb(store) = self {
+            store.begin_use(prefix);
+        }
+    }
+
     /// Returns whether the store packs several appended keys of a [`Packing::Packed`] batch into
     /// one record.
     pub fn packs(&self) -> bool {

@@ -244,3 +244,30 @@ async fn benchmark_deletes_only_the_instances_that_it_has_created() {
     assert_eq!(listed.matches("bench-").count(), 1, "{listed}");
     assert_eq!(site.operate(&["dump", "--tenant=bench-00002"], 0).0, "");
 }
+
+#[tokio::test]
+async fn instance_that_an_operator_has_created_uses_the_disk_cache() {
+    let Some(cluster) = Cluster::own("a tenant's disk cache") else {
+        return;
+    };
+    let cache = tempfile::tempdir().unwrap();
+    let mut site = TenantServer::on(vec![
+        "--store=fdb".to_owned(),
+        format!("--fdb-cluster-file={}", cluster.file().display()),
+        format!("--cache-dir={}", cache.path().display()),
+        "--cache-dir-bytes=128MiB".to_owned(),
+        "--instances-create=false".to_owned(),
+    ]);
+    site.operate(&["instance", "create", &site.name("one")], 0);
+    // The server that has created the instance knows it already.
+    site.server = None;
+    site.start();
+    let mut one = site.client("one").await;
+    one.kv.put(put("a", vec![1; VALUE_BYTES])).await.unwrap();
+    eventually("the value is cached", async || {
+        !get(site.watched, "/metrics")
+            .await
+            .contains("kvtool_disk_cache_written_bytes_total 0\n")
+    })
+    .await;
+}

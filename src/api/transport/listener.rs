@@ -255,7 +255,7 @@ impl Drop for Listener {
 
 /// Binds the same addresses as etcd: IPv4 is preferred, and the unspecified address covers both
 /// IPv4 and IPv6.
-async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, SocketAddr)> {
+pub(crate) async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, SocketAddr)> {
     let mut addresses = resolve(host, port).await?;
     addresses.sort_by_key(SocketAddr::is_ipv6);
     let mut failure = io::ErrorKind::AddrNotAvailable.into();

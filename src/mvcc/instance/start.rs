@@ -341,7 +341,9 @@ async fn find_or_create(
     for _ in 0..OPEN_ATTEMPTS {
         let layout = match may_create {
             true => Layout::new(store.instance_prefix(name).await?),
-            false => catalog::layout(store, name).await?,
+            false => {
+                (catalog::layout(store, name).await).inspect(|it| store.begin_use(it.prefix()))?
+            }
         };
         let identity = match open::establish(store, &layout, member).await {
             Err(Error::InstanceDeleted) => continue,

@@ -52,6 +52,10 @@ impl Fdb {
         Err(unsupported())
     }
 
+    pub(super) fn begin_use(&self, _: &Bytes) {
+        match self.0 {}
+    }
+
     pub(super) fn use_disk_cache(&self, _: &Arc<DiskCache>) {
         match self.0 {}
     }

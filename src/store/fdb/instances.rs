@@ -59,6 +59,14 @@ impl Fdb {
         prefix.map_err(read_error)
     }
 
+    /// Prepares this server for the reads and writes of the instance with `prefix`.
+    pub(in crate::store) fn begin_use(&self, prefix: &Bytes) {
+        self.0.prefixes.add(prefix);
+        if let Some(cache) = self.0.disk_cache.get() {
+            cache.open_instance(prefix);
+        }
+    }
+
     /// Returns the prefix of the directory `("kvtool", name)`, creating it on first use.
     ///
     /// # Errors
@@ -75,10 +83,7 @@ impl Fdb {
             // If the directory already existed, the commit is a no-op.
             match self.0.finish(transaction, made.and_then(prefix)).await? {
                 ControlFlow::Break(prefix) => {
-                    self.0.prefixes.add(&prefix);
-                    if let Some(cache) = self.0.disk_cache.get() {
-                        cache.open_instance(&prefix);
-                    }
+                    self.begin_use(&prefix);
                     return Ok(prefix);
                 }
                 ControlFlow::Continue(retry) => transaction = retry,

@@ -3,6 +3,7 @@
 use super::ArchiveArgs;
 use super::maintain::positive_duration;
 use crate::api::metrics::CONTENT_TYPE;
+use crate::api::transport::listener::listen;
 use crate::backup::run::{Backup, Status};
 use crate::backup::{Archive, RecipientArgs};
 use crate::cli::commands::all_tenants::AllTenantsArgs;
@@ -18,7 +19,6 @@ use clap::Args;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpListener;
 
 /// How long a stopped backup may take to store the last changes. Kubernetes waits for 30 seconds.
 const STOP_TIMEOUT: Duration = Duration::from_secs(25);
@@ -119,8 +119,8 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
 }
 
 async fn serve_metrics(address: SocketAddr, status: Arc<Status>) -> Result<()> {
-    let listener = TcpListener::bind(address).await;
-    let listener = listener.with_context(|| format!("cannot listen on {address}"))?;
+    let listener = listen(&address.ip().to_string(), address.port()).await;
+    let (listener, _) = listener.with_context(|| format!("cannot listen on {address}"))?;
     let page = move || std::future::ready(([("content-type", CONTENT_TYPE)], status.page()));
     let routes = Router::new().route("/metrics", get(page));
     tokio::spawn(axum::serve(listener, routes).into_future());
