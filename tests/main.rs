@@ -35,6 +35,7 @@ mod guides;
 mod kubernetes;
 mod large_delete;
 mod locks;
+mod managed;
 mod members;
 mod memory_group;
 mod metrics;

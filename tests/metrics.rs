@@ -495,9 +495,9 @@ fn urls_for_metrics_serve_metrics_and_health_and_nothing_else() {
 #[test]
 fn every_metric_is_documented_with_its_type() {
     let directory = tempfile::tempdir().unwrap();
-    // The quota metric exists only if a quota is set.
-    let quota = ["--quota-backend-bytes=1073741824"];
-    let server = Server::start(&Program::Kvtool, directory.path(), &quota);
+    // Some metrics exist only with these settings.
+    let flags = ["--quota-backend-bytes=1073741824", "--cluster-size=1"];
+    let server = Server::start(&Program::Kvtool, directory.path(), &flags);
     let page = Page::first(([127, 0, 0, 1], server.port()).into());
     let text = include_str!("../docs/METRICS.md");
     let rows = text.lines().filter_map(|line| line.strip_prefix("| `"));

@@ -24,10 +24,10 @@ use std::fs;
 use std::time::{Duration, SystemTime};
 
 /// Keys that protect only test data.
-const PUBLIC_KEY: &str = "age1wqkdxvxp4495xxejkgklp2gyvecjgehcrjh0n5qfdhzu49px8qpq7utmsk";
-const SECRET_KEY: &str =
+pub const PUBLIC_KEY: &str = "age1wqkdxvxp4495xxejkgklp2gyvecjgehcrjh0n5qfdhzu49px8qpq7utmsk";
+pub const SECRET_KEY: &str =
     "AGE-SECRET-KEY-1WTJ7AQ9KWUSEU8M8TNNPXU2R9K3HMM4CLQEAKFUNQHPVVDRLL9GQ905YSR";
-const OTHER_SECRET_KEY: &str =
+pub const OTHER_SECRET_KEY: &str =
     "AGE-SECRET-KEY-1RDQ55744324NDKGSXDHDXDQURXR7SCTSMJ58JGMNQLLYMXMGU6ZQTK77U4";
 
 fn now() -> String {

@@ -5,7 +5,7 @@
 //! - `KVTOOL_FAULT_SECONDS`: how long each kind of fault is injected.
 //! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the choices but not their timing.
 
-mod network;
+pub mod network;
 mod testbed;
 
 use crate::support::drill::Drill;

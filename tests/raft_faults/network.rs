@@ -6,48 +6,67 @@
 use crate::support::network::Networks;
 use crate::support::raft_cluster::Host;
 use std::net::Ipv4Addr;
+use std::ops::Range;
 
 /// Shell code that creates the namespaces. `$1` is the name prefix and `$2` the address prefix of
 /// the client links.
 const MAKE: &str = r#"
-    ip netns add "$1-hub" && ip -n "$1-hub" link set lo up &&
-    ip netns exec "$1-hub" sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward" || return
-    for host in 0 1 2; do
+    hub=$1-HUB
+    ip netns add "$hub" && ip -n "$hub" link set lo up &&
+    ip netns exec "$hub" sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward" || return
+    for host in HOSTS; do
         ip netns add "$1-$host" && ip -n "$1-$host" link set lo up &&
         ip link add "$1-$host" type veth peer name clients netns "$1-$host" &&
         ip address add "$2.$((4 * host + 1))/30" dev "$1-$host" &&
         ip link set "$1-$host" up &&
         ip -n "$1-$host" address add "$2.$((4 * host + 2))/30" dev clients &&
         ip -n "$1-$host" link set clients up &&
-        ip -n "$1-hub" link add "member-$host" type veth peer name peers netns "$1-$host" &&
-        ip -n "$1-hub" address add "10.99.2.$((4 * host + 1))/30" dev "member-$host" &&
-        ip -n "$1-hub" link set "member-$host" up &&
+        ip -n "$hub" link add "member-$host" type veth peer name peers netns "$1-$host" &&
+        ip -n "$hub" address add "10.99.2.$((4 * host + 1))/30" dev "member-$host" &&
+        ip -n "$hub" link set "member-$host" up &&
         ip -n "$1-$host" address add "10.99.2.$((4 * host + 2))/30" dev peers &&
         ip -n "$1-$host" link set peers up &&
         ip -n "$1-$host" route add 10.99.2.0/24 via "10.99.2.$((4 * host + 1))" || return
     done
 "#;
 
-/// The namespaces of three members.
-pub struct Network(Networks);
+/// The namespaces of a cluster's members.
+pub struct Network {
+    networks: Networks,
+    first: usize,
+}
 
 impl Network {
-    /// Creates the namespaces. Prints a `SKIP` line and returns `None` if that is not permitted.
+    /// Creates the namespaces of three members. Prints a `SKIP` line and returns `None` if that is
+    /// not permitted.
     pub fn new(test: &str) -> Option<Self> {
-        Networks::make(test, MAKE, &["hub", "0", "1", "2"]).map(Self)
+        Self::of(test, 0..3)
+    }
+
+    /// Like [`new`](Self::new), with host numbers that no concurrent test uses.
+    pub fn of(test: &str, hosts: Range<usize>) -> Option<Self> {
+        let (first, hub) = (hosts.start, format!("hub{}", hosts.start));
+        let hosts = Vec::from_iter(hosts.map(|host| host.to_string()));
+        let make = MAKE.replace("HUB", &hub).replace("HOSTS", &hosts.join(" "));
+        let all = Vec::from_iter(hosts.iter().chain([&hub]).map(String::as_str));
+        let networks = Networks::make(test, &make, &all)?;
+        Some(Self { networks, first })
     }
 
     /// Returns the host of a member.
     pub fn host(&self, number: usize) -> Host {
-        let peer = Ipv4Addr::new(10, 99, 2, 4 * number as u8 + 2);
+        let host = self.first + number;
+        let peer = Ipv4Addr::new(10, 99, 2, 4 * host as u8 + 2);
         Host {
-            launcher: self.0.launcher(&number.to_string()),
-            addresses: [self.0.address(number).into(), peer.into()],
+            launcher: self.networks.launcher(&host.to_string()),
+            addresses: [self.networks.address(host).into(), peer.into()],
         }
     }
 
     /// Partitions a member from its peers, or reconnects it.
     pub fn cut(&self, number: usize, is_cut: bool) {
-        self.0.cut("hub", &format!("member-{number}"), is_cut);
+        let link = format!("member-{}", self.first + number);
+        self.networks
+            .cut(&format!("hub{}", self.first), &link, is_cut);
     }
 }

@@ -129,12 +129,19 @@ async fn lost_cluster_is_rebuilt_with_its_tenants_and_their_limits() {
         old.operate(&["migrate", "--data-dir=migrated", "--all-tenants"], 0);
 
         let path = |name| old.directory.path().join("operator").join(name);
-        for flag in ["--backup", "--snapshot", "migrate"] {
+        for flag in ["--backup", "--snapshot", "--restore-from", "migrate"] {
             let mut new = TenantServer::stopped(vec!["--store=raft".to_owned()]);
             new.mark = old.mark;
             if flag == "migrate" {
                 std::fs::rename(path("migrated"), new.directory.path().join("data")).unwrap();
                 new.start();
+            } else if flag == "--restore-from" {
+                new.store.extend([
+                    "--cluster-size=1".to_owned(),
+                    format!("{flag}={}", path("archive").display()),
+                ]);
+                new.start();
+                assert!(new.server.as_ref().unwrap().wait_for_log("ready to serve"));
             } else {
                 new.start();
                 let source = path(if flag == "--backup" {

@@ -1,0 +1,216 @@
+//! Tests clusters that manage their own membership, with `--cluster-size`.
+#![allow(clippy::unwrap_used)]
+
+#[cfg(feature = "backup")]
+mod archive;
+mod drill;
+mod site;
+
+use crate::support::ca::CertificateAuthority;
+use crate::support::cluster::Tls;
+use crate::support::raft_cluster::{Host, RaftCluster};
+use site::{KVTOOL, Site, eventually};
+use std::fs;
+use std::process::{Command, Stdio};
+
+#[tokio::test]
+async fn lost_and_outdated_disks_are_replaced_but_a_stopped_member_stays() {
+    let mut site = Site::start(3, 3, &[]);
+    let first = site.settle().await;
+    site.put("a").await;
+    let (directory, copy) = (site.group.directory(1).to_owned(), site.file("copy"));
+
+    // The first server bootstraps empty clusters, and must not do that now.
+    site.group.wipe(0);
+    site.group.start(0);
+    let second = site.settle().await;
+    assert!(second[0] != first[0] && second[1..] == first[1..]);
+
+    assert!(site.group.server(1).terminate().success());
+    assert!(
+        Command::new("cp")
+            .arg("-a")
+            .args([&directory, &copy])
+            .status()
+            .unwrap()
+            .success()
+    );
+    site.put("b").await;
+    site.group.start(1);
+    assert_eq!(site.settle().await, second);
+    site.put("c").await;
+
+    // The copy is outdated at first, and then belongs to a removed member.
+    let mut before = second;
+    for reason in ["an outdated copy", "was removed"] {
+        site.group.wipe(1);
+        assert!(
+            Command::new("cp")
+                .arg("-a")
+                .args([&copy, &directory])
+                .status()
+                .unwrap()
+                .success()
+        );
+        site.group.start(1);
+        assert!(site.group.server(1).wait_for_log(reason));
+        let after = site.settle().await;
+        assert!(after[1] != before[1] && [after[0], after[2]] == [before[0], before[2]]);
+        assert_eq!(site.keys(1).await, "a b c");
+        let kept = Command::new(KVTOOL)
+            .args(["dump", "--data-dir"])
+            .arg(directory.join("replaced"))
+            .output()
+            .unwrap();
+        assert!(kept.status.success() && !kept.stdout.is_empty(), "{kept:?}");
+        before = after;
+    }
+}
+
+#[tokio::test]
+async fn a_new_size_adds_and_removes_members() {
+    let mut site = Site::start(3, 1, &[]);
+    let mut force = Command::new(KVTOOL);
+    force
+        .args(["force-new-cluster", "--online", "--data-dir"])
+        .arg(site.group.directory(0));
+    site.settle().await;
+    let refused = force.stderr(Stdio::piped()).spawn().unwrap();
+    site.put("a").await;
+    assert!(
+        site.status(2)
+            .contains("not needed while --cluster-size is 1")
+    );
+    site.resize(3);
+    let members = site.settle().await;
+    for invalid in ["", "0", "4", "three"] {
+        fs::write(site.file("size"), invalid).unwrap();
+        site.put("a").await;
+    }
+    assert!(
+        site.group
+            .server(0)
+            .wait_for_log("keeping the previous cluster size")
+    );
+
+    // The leader alone has a lower size, which does not suffice. It also wants itself removed.
+    site.group.kill(2);
+    fs::write(site.file("size"), "\u{feff}3\r\n").unwrap();
+    let mut command = site.group.command(2);
+    let arguments = Vec::from_iter(command.get_args().map(|it| it.to_str().unwrap().to_owned()));
+    fs::write(site.file("own"), "1").unwrap();
+    command = Command::new(KVTOOL);
+    command.args(arguments.iter().map(|it| it.replace("/size", "/own")));
+    site.group.start_as(2, command);
+    site.move_leader(members[2]).await;
+    assert!(site.group.server(2).wait_for_log("are in effect on m0"));
+    assert_eq!(site.settle().await, members);
+
+    site.resize(1);
+    assert_eq!(site.settle().await, members[..1]);
+    assert!(site.group.server(2).wait_for_log("moving the data aside"));
+    assert_eq!(site.keys(0).await, "a");
+    let refused = refused.wait_with_output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&refused.stderr).contains("has a quorum"),
+        "{refused:?}"
+    );
+}
+
+#[tokio::test]
+async fn a_lost_quorum_waits_for_the_command_that_status_names() {
+    let mut site = Site::start(3, 3, &[]);
+    site.settle().await;
+    site.put("a").await;
+    site.keys(2).await;
+    site.group.kill(2);
+    for number in 0..2 {
+        site.group.wipe(number);
+    }
+    (0..2).for_each(|number| site.group.start(number));
+    eventually("the first server waits", async || {
+        site.status(0).contains("m2, which may hold")
+    })
+    .await;
+
+    site.group.start(2);
+    let directory = site.group.directory(2).display().to_string();
+    let advice = format!("`kvtool force-new-cluster --online --data-dir '{directory}'` on m2");
+    for number in 0..3 {
+        eventually("status has the advice", async || {
+            site.status(number).contains(&advice)
+        })
+        .await;
+        assert!(
+            site.group
+                .server(number)
+                .wait_for_log("the data is gone on")
+        );
+        assert_eq!(site.group.server(number).logged("ready to serve"), 0);
+    }
+    let force = ["force-new-cluster", "--online", "--data-dir", &directory];
+    let forced = Command::new(KVTOOL).args(force).output().unwrap();
+    assert!(forced.status.success(), "{forced:?}");
+    site.settle().await;
+    assert_eq!(site.keys(0).await, "a");
+
+    // A member that still serves reports the loss too.
+    for number in 0..2 {
+        site.group.kill(number);
+    }
+    eventually("status has the advice", async || {
+        site.status(2).contains("Bring those members back")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn only_a_server_with_a_trusted_certificate_joins() {
+    let files = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let trusted = CertificateAuthority::new().issue_files(files[0].path());
+    let foreign = CertificateAuthority::new().issue_files(files[1].path());
+    let hosts = || (0..2).map(|_| Host::here()).collect();
+    let mut site = Site::with(1, |size| RaftCluster::at(hosts(), "https", &[size]));
+    let start = |site: &mut Site, number, own: &Tls| {
+        site.group.kill(number);
+        let mut command = site.group.command(number);
+        command.arg("--peer-cert-file").arg(&own.certificate);
+        command.arg("--peer-key-file").arg(&own.key);
+        command
+            .arg("--peer-trusted-ca-file")
+            .arg(&trusted.authority);
+        site.group.start_as(number, command);
+    };
+    start(&mut site, 0, &trusted);
+    site.settle().await;
+    start(&mut site, 1, &foreign);
+    site.resize(2);
+    assert!(
+        site.group
+            .server(0)
+            .wait_for_log("m1 is not a voting member yet")
+    );
+    assert_eq!(site.members(0).await.unwrap().len(), 1);
+    start(&mut site, 1, &trusted);
+    site.settle().await;
+}
+
+#[tokio::test]
+async fn an_existing_cluster_gets_the_setting_member_by_member() {
+    let mut group = RaftCluster::new(3, &[]);
+    group.start_all();
+    let mut site = Site::with(3, |_| group);
+    let members = site.settle().await;
+    site.put("a").await;
+    for number in 0..3 {
+        assert!(site.group.server(number).terminate().success());
+        if number == 2 {
+            site.group.wipe(number);
+        }
+        let mut command = site.group.command(number);
+        command.arg("--cluster-size=3");
+        site.group.start_as(number, command);
+        assert_eq!(site.settle().await == members, number < 2);
+    }
+    assert_eq!(site.keys(2).await, "a");
+}
