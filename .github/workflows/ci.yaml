@@ -30,6 +30,17 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends python3-venv systemd \
             default-jdk-headless maven npm
+      # The server's package would start a cluster, so only its program is unpacked.
+      - name: Install FoundationDB
+        env:
+          RELEASE: https://github.com/apple/foundationdb/releases/download/7.3.63
+        run: |
+          cd "$(mktemp -d)"
+          curl --fail --location --output clients.deb "$RELEASE/foundationdb-clients_7.3.63-1_amd64.deb"
+          curl --fail --location --output server.deb "$RELEASE/foundationdb-server_7.3.63-1_amd64.deb"
+          apt-get install --yes ./clients.deb
+          dpkg-deb --extract server.deb server
+          install server/usr/sbin/fdbserver /usr/local/bin
       - run: .ci/run --long
       - if: github.event_name == 'schedule'
         run: .ci/soak
