@@ -235,7 +235,7 @@ def check_metrics(project: Project) -> None:
     # Without selectors, ranges, groupings, operators and functions, only metric names remain.
     syntax = r"\{.*?\}|\[.*?\]|\w+ (by|ignoring) \(.*?\)|\w+\("
     text = re.sub(syntax, " ", "\n".join(queries))
-    wanted = set(re.findall(r"\b[a-z_]\w*", text)) - {"up"}
+    wanted = set(re.findall(r"\b[a-z_]\w*", text)) - {"up", "bool"}
     url = project.up()[0]
 
     def missing() -> set[str]:

@@ -8,6 +8,7 @@ x-member: &member
   environment:
     KVTOOL_DATA_DIR: /var/lib/kvtool
     KVTOOL_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+    KVTOOL_CLUSTER_SIZE: 3
     KVTOOL_INITIAL_CLUSTER: a=http://10.237.80.11:2380,b=http://10.237.80.12:2380,c=http://10.237.80.13:2380
   healthcheck:
     test: [CMD, kvtool, status, --check]

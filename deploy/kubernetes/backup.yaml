@@ -38,7 +38,8 @@ spec:
             - --recipient=age1...
             - --keep=7d
             - --listen-metrics=0.0.0.0:2382
-            - --endpoints=https://$(NODE):2379
+            # An IPv6 address needs the brackets, and kvtool also accepts them for IPv4.
+            - --endpoints=https://[$(NODE)]:2379
             - --cacert=/etcd/ca.crt
             - --cert=/etcd/tls.crt
             - --key=/etcd/tls.key

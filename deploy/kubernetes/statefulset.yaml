@@ -1,12 +1,55 @@
 # A Raft cluster of three members. Clients in the same namespace connect to http://kvtool:2379,
 # without TLS or authentication. Set the image before you apply this file.
 #
-# Changing `replicas` does not change the membership. See docs/guides/cluster.md.
+# To resize the cluster, change both `size` and `replicas`. See docs/guides/kubernetes.md.
+# The script `render` writes this file from the Helm chart.
+---
+# This policy has an effect only if the cluster's network plugin enforces policies.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: kvtool
+spec:
+  podSelector:
+    matchExpressions:
+      - {key: app.kubernetes.io/name, operator: In, values: [kvtool, kvtool-backup]}
+  ingress:
+    - ports: [{port: 2379}, {port: 2380}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: kvtool}
+    - ports: [{port: 2379}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: kvtool-backup}
+    - ports: [{port: 2379}]
+      from: [{"podSelector":{}}]
+    - ports: [{port: 2381}]
+      from: []
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: kvtool
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: kvtool}
+---
+# The servers read the size again while they run, so a new one restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: kvtool
+data:
+  size: "3"
+---
 apiVersion: v1
 kind: Service
 metadata:
   name: kvtool
 spec:
+  ipFamilyPolicy: PreferDualStack
   selector: {app.kubernetes.io/name: kvtool}
   ports:
     - {name: client, port: 2379}
@@ -56,21 +99,31 @@ spec:
             matchLabels: {app.kubernetes.io/name: kvtool}
       containers:
         - name: kvtool
-          image: registry.example/kvtool:0.2.0
+          image: "registry.example/kvtool:0.2.0"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          # The address 0.0.0.0 includes IPv6.
           args:
             - serve
             - --name=$(POD)
-            - --data-dir=/var/lib/kvtool/data
             - --listen-client-urls=http://0.0.0.0:2379
-            - --listen-peer-urls=http://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
-            - --advertise-client-urls=http://$(POD).kvtool-members:2379
+            - --advertise-client-urls=http://$(POD).kvtool-members.$(NAMESPACE).svc:2379
+            - --data-dir=/var/lib/kvtool/data
+            - --cluster-size=/etc/kvtool/size
+            - --listen-peer-urls=http://0.0.0.0:2380
             - --initial-advertise-peer-urls=http://$(POD).kvtool-members:2380
-            - --initial-cluster=kvtool-0=http://kvtool-0.kvtool-members:2380,kvtool-1=http://kvtool-1.kvtool-members:2380,kvtool-2=http://kvtool-2.kvtool-members:2380
+            - --initial-cluster=kvtool-0=http://kvtool-0.kvtool-members:2380,kvtool-1=http://kvtool-1.kvtool-members:2380,kvtool-2=http://kvtool-2.kvtool-members:2380,kvtool-3=http://kvtool-3.kvtool-members:2380,kvtool-4=http://kvtool-4.kvtool-members:2380,kvtool-5=http://kvtool-5.kvtool-members:2380,kvtool-6=http://kvtool-6.kvtool-members:2380,kvtool-7=http://kvtool-7.kvtool-members:2380,kvtool-8=http://kvtool-8.kvtool-members:2380
           env:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -78,7 +131,8 @@ spec:
           startupProbe:
             httpGet: {path: /livez, port: metrics}
             timeoutSeconds: 5
-            failureThreshold: 60
+            periodSeconds: 2
+            failureThreshold: 300
           livenessProbe:
             httpGet: {path: /livez, port: metrics}
             timeoutSeconds: 5
@@ -86,19 +140,16 @@ spec:
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             timeoutSeconds: 5
-            periodSeconds: 5
-          # docs/MEMORY.md explains how much memory a server needs.
-          resources:
-            requests: {cpu: 250m, memory: 1Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            periodSeconds: 2
+            failureThreshold: 5
+          resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"1Gi"}}
           volumeMounts:
-            - {name: data, mountPath: /var/lib/kvtool}
             - {name: tmp, mountPath: /tmp}
+            - {name: data, mountPath: /var/lib/kvtool}
+            - {name: size, mountPath: /etc/kvtool, readOnly: true}
       volumes:
         - {name: tmp, emptyDir: {}}
+        - {name: size, configMap: {name: kvtool}}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -106,30 +157,3 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 10Gi}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: kvtool
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: kvtool}
----
-# Without peer TLS, any pod that can reach the peer port is treated as a member. This policy has an
-# effect only if the cluster's network plugin enforces policies.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: kvtool
-spec:
-  podSelector:
-    matchLabels: {app.kubernetes.io/name: kvtool}
-  ingress:
-    - ports: [{port: peer}]
-      from:
-        - podSelector:
-            matchLabels: {app.kubernetes.io/name: kvtool}
-    - ports: [{port: client}]
-      from: [{podSelector: {}}]
-    - ports: [{port: metrics}]

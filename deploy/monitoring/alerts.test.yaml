@@ -98,3 +98,20 @@ tests:
           - {labels: '{alertname="KvtoolAuditLogDrops"}', value: 1}
           - {labels: '{alertname="KvtoolUnknownOutcomes"}', value: 1}
           - {labels: '{alertname="KvtoolSlowCommits"}', value: 1}
+
+  - name: A restore raises an alert for an hour, and a missing member after a while
+    interval: 1m
+    input_series:
+      - {series: 'kvtool_archive_restores_total', values: 1+0x70}
+      - {series: 'process_start_time_seconds', values: 0+0x70}
+      - {series: 'kvtool_cluster_size', values: 2+0x70}
+      - {series: 'kvtool_cluster_size_desired', values: 3+0x70}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="KvtoolRestored"}', value: 1}
+      - expr: *firing
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="KvtoolClusterSize"}', value: 1}

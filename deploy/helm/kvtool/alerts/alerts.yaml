@@ -17,6 +17,15 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.instance }} cannot reach a quorum or FoundationDB."
+      - alert: KvtoolClusterSize
+        expr: kvtool_cluster_size != kvtool_cluster_size_desired
+        for: 15m
+        annotations:
+          summary: "The cluster does not have its desired size. The leader's log says why."
+      - alert: KvtoolRestored
+        expr: kvtool_archive_restores_total * (time() - process_start_time_seconds < bool 3600) > 0
+        annotations:
+          summary: "{{ $labels.instance }} has restored the backup, so the last writes are lost."
       - alert: KvtoolAlarm
         expr: kvtool_alarm == 1
         annotations:

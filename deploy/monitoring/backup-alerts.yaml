@@ -1,0 +1,1 @@
+../helm/kvtool/alerts/backup-alerts.yaml
