@@ -9,6 +9,17 @@ for member in b:6 c:7; do
 done
 export KVTOOL_ENDPOINTS=http://10.0.0.5:2379,http://10.0.0.6:2379,http://10.0.0.7:2379
 ready $KVTOOL_ENDPOINTS
+
+terminal "Let the cluster manage its members"
+managed=($!)
+for member in b:2 c:3; do
+    start "$member" bash -ec "$(sed "s/--name a/--name ${member%:*}/; s/managed-a/managed-${member%:*}/
+        /listen/s/10.0.0.1/10.0.0.${member#*:}/g" "$script")"
+    managed+=($!)
+done
+ready 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
+stop "${managed[@]}"
+
 accepts_members http://10.0.0.8:2380
 fill ID "$(member_id 10.0.0.7)"
 block "Add and remove members" --initial-cluster
