@@ -30,7 +30,7 @@ needs() {
 # eventually COMMAND...: repeats COMMAND until it succeeds, for about a minute.
 eventually() {
     for _ in {1..300}; do
-        "$@" >/dev/null 2>&1 && return
+        "$@" >/dev/null 2>&1 && return 0
         sleep 0.2
     done
     "$@"
