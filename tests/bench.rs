@@ -998,3 +998,19 @@ fn start_run(flags: &str) -> Child {
     }
     child
 }
+
+#[test]
+fn keys_are_prefilled_on_kine() {
+    for program in crate::support::kine::programs("bench on kine")
+        .iter()
+        .take(1)
+    {
+        let directory = tempfile::tempdir().unwrap();
+        let kine = crate::support::kine::start(program, directory.path());
+        let report = json(&format!(
+            "get --prefill --prefix /b/ {SMALL} --endpoints {}",
+            kine.endpoint()
+        ));
+        assert_eq!(report["operations"], 60);
+    }
+}

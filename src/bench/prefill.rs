@@ -11,6 +11,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
+use tonic::Status;
 
 /// Transactions stay below etcd's default limits of 128 operations and 1.5 MiB.
 pub const TXN_PUTS: u64 = 64;
@@ -32,16 +33,13 @@ pub async fn write(client: &Client, data: &Data, puts: u64, stop: &Stop) -> Resu
             let key = data.keys.key(number % data.keys.count());
             put(key, data.values.pick(&mut rng))
         };
-        TxnRequest {
-            success: (from..to).map(put).collect(),
-            ..TxnRequest::default()
-        }
+        Vec::from_iter((from..to).map(put))
     });
-    let sent = txns.map(|txn| async {
+    let sent = txns.map(|puts| async {
         if stop.is_set() {
             return Err(Interrupted.into());
         }
-        let response = client.kv.clone().txn(txn).await;
+        let response = put_all(client, puts).await;
         response.context("cannot write the keys").map(drop)
     });
     stream::iter(sent)
@@ -76,13 +74,43 @@ pub async fn check(client: &Client, data: &Data) -> Result<()> {
     .into())
 }
 
-/// Returns a put for a transaction.
-pub fn put(key: Bytes, value: Bytes) -> RequestOp {
-    RequestOp {
-        request: Some(Request::RequestPut(PutRequest {
-            key,
-            value,
-            ..PutRequest::default()
-        })),
+/// Returns a put for [`put_all`].
+pub fn put(key: Bytes, value: Bytes) -> PutRequest {
+    PutRequest {
+        key,
+        value,
+        ..PutRequest::default()
     }
+}
+
+/// Writes the keys in one transaction, and returns the mod revision of each.
+pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>, Status> {
+    let op = |put: &PutRequest| RequestOp {
+        request: Some(Request::RequestPut(put.clone())),
+    };
+    let txn = TxnRequest {
+        success: puts.iter().map(op).collect(),
+        ..TxnRequest::default()
+    };
+    let mut kv = client.kv.clone();
+    match kv.txn(txn).await {
+        // kine accepts only the transactions of an API server.
+        Err(status) if status.message().contains("unsupported operations in txn") => {}
+        response => {
+            let header = response?.into_inner().header.unwrap_or_default();
+            return Ok(vec![header.revision; puts.len()]);
+        }
+    }
+    let mut revisions = Vec::new();
+    for put in puts {
+        revisions.push(
+            kv.put(put)
+                .await?
+                .into_inner()
+                .header
+                .unwrap_or_default()
+                .revision,
+        );
+    }
+    Ok(revisions)
 }

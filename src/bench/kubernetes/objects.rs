@@ -4,13 +4,11 @@ use super::mix::{NAMESPACE_PODS, Resource, Size};
 use crate::bench::prefill;
 use crate::bench::stop::Stop;
 use crate::client::Client;
-use crate::pb::etcdserverpb::TxnRequest;
 use anyhow::{Context, Result};
 use bytes::{BufMut, Bytes};
 use futures_util::{StreamExt, stream};
 use rand::RngExt;
 use std::cell::RefCell;
-use std::iter::repeat_n;
 use std::time::{Duration, Instant};
 
 /// The size of the text that values are sliced from.
@@ -140,21 +138,14 @@ impl Objects {
                     prefill::put(self.key(resource, index), self.value(resource, self.epoch))
                 };
                 let indexes = first..to.min(first + prefill::TXN_PUTS);
-                let success: Vec<_> = indexes.map(put).collect();
-                let count = success.len();
-                let txn = TxnRequest {
-                    success,
-                    ..TxnRequest::default()
-                };
-                let response = client.kv.clone().txn(txn).await?.into_inner();
-                anyhow::Ok((count, response.header.unwrap_or_default().revision))
+                prefill::put_all(client, indexes.map(put).collect()).await
             });
             let mut txns = stream::iter(txns).buffered(prefill::TXNS_IN_FLIGHT);
             while let Some(written) = txns.next().await.filter(|_| !stop.is_set()) {
-                let (count, revision) = written
+                let revisions = written
                     .with_context(|| format!("cannot write the objects of {} nodes", size.nodes))?;
-                self.revisions.borrow_mut()[resource as usize].extend(repeat_n(revision, count));
-                advance(count as u64);
+                advance(revisions.len() as u64);
+                self.revisions.borrow_mut()[resource as usize].extend(revisions);
             }
         }
         Ok(())
