@@ -14,7 +14,7 @@ mod rollback;
 mod testbed;
 
 use crate::support::drill::{Deployment as _, Drill};
-use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest};
+use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest, StatusRequest};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use testbed::{SERVERS, Testbed, is_leader};
 
@@ -47,7 +47,17 @@ async fn the_cluster_is_paused() {
     let mut pauses = PAUSES.iter().cycle();
     while drill.should_continue().await {
         drill.site.cluster.signal("STOP");
-        tokio::time::sleep(*pauses.next().expect("a cycle never ends")).await;
+        let pause = *pauses.next().expect("a cycle never ends");
+        let paused = tokio::time::sleep(pause);
+        if pause == PAUSES[1] {
+            let status = drill.clients[0].maintenance.status(StatusRequest {}).await;
+            let status = status.expect_err("the cluster is paused");
+            assert!(
+                status.message().contains("FoundationDB does not respond"),
+                "{status}"
+            );
+        }
+        paused.await;
         drill.site.cluster.signal("CONT");
         drill.resume().await;
     }

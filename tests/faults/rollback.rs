@@ -2,6 +2,7 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::watch;
 use crate::support::server::{Server, free_port};
 use foundationdb::{Database, RangeOption};
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -46,6 +47,18 @@ async fn put(client: &mut Client, key: &'static str) -> i64 {
     };
     let response = client.kv.put(request).await.expect("writes").into_inner();
     response.header.expect("a header").revision
+}
+
+fn bump(server: &Server) {
+    let mut bump = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    bump.args([
+        "compact",
+        "--bump-revision=1000000",
+        "--endpoints",
+        &server.endpoint(),
+    ]);
+    let output = bump.output().expect("runs");
+    assert!(output.status.success(), "{output:?}");
 }
 
 /// One server is frozen until the revision has passed the one that it knows.
@@ -93,15 +106,7 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
     let (server, mut client) = start(&cluster, "a").await;
     while put(&mut client, "kept").await < lost + 10 {}
     frozen.signal("CONT");
-    let mut bump = Command::new(env!("CARGO_BIN_EXE_kvtool"));
-    bump.args([
-        "compact",
-        "--bump-revision=1000000",
-        "--endpoints",
-        &server.endpoint(),
-    ]);
-    let output = bump.output().expect("runs");
-    assert!(output.status.success(), "{output:?}");
+    bump(&server);
 
     let ended = tokio::time::timeout(TIMEOUT, watch.message()).await;
     match ended.expect("the watch ends") {
@@ -109,4 +114,61 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
         Err(status) => assert!(status.message().contains("compacted"), "{status}"),
     }
     assert!(put(&mut client, "kept").await > lost + 1_000_000);
+}
+
+/// The store still has the history of these watchers, so only the bump itself can cancel them.
+#[tokio::test]
+async fn a_bump_cancels_watchers_on_all_servers_and_never_repeats_a_revision() {
+    let Some(cluster) = Cluster::own(TEST) else {
+        return;
+    };
+    let options = Options {
+        cluster_file: Some(cluster.file()),
+        ..Options::default()
+    };
+    let connection = Connection::open(&options).await.expect("connects");
+    let (mut backup, mut highest) = (None, 0);
+    for _ in 0..2 {
+        let mut servers = [start(&cluster, "a").await, start(&cluster, "b").await];
+        let revision = put(&mut servers[0].1, "kept").await;
+        let saved = save(connection.database()).await;
+        let mut watches = Vec::new();
+        for ((_, client), start_revision) in
+            servers.iter().flat_map(|it| [(it, 0), (it, revision + 50)])
+        {
+            let create = WatchCreateRequest {
+                key: "kept".into(),
+                start_revision,
+                ..WatchCreateRequest::default()
+            };
+            let (requests, mut responses) = watch(client, create).await;
+            assert!(
+                responses
+                    .message()
+                    .await
+                    .expect("watches")
+                    .expect("a response")
+                    .created
+            );
+            watches.push((requests, responses));
+        }
+        bump(&servers[0].0);
+        let next = put(&mut servers[0].1, "kept").await;
+        assert!(next > highest, "{next}");
+        highest = next;
+        for (_, responses) in &mut watches {
+            let response = tokio::time::timeout(TIMEOUT, responses.message())
+                .await
+                .expect("the watch ends");
+            assert_eq!(
+                response
+                    .expect("a response")
+                    .expect("a reason")
+                    .compact_revision,
+                next - 1
+            );
+        }
+        drop(servers);
+        restore(connection.database(), backup.get_or_insert(saved)).await;
+    }
 }

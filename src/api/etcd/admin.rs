@@ -3,6 +3,7 @@
 use super::authenticate::Authenticator;
 use crate::api::grpc::call_metrics::Calls;
 use crate::mvcc::Instance;
+use crate::mvcc::watch::JUMP_MIN;
 use crate::pb::kvtool::admin::v1::backend_server::{self, BackendServer};
 use crate::pb::kvtool::admin::v1::clients_server::{self, ClientsServer};
 use crate::pb::kvtool::admin::v1::standby_server::{self, StandbyServer};
@@ -73,8 +74,8 @@ impl backend_server::Backend for Backend {
         request: Request<BumpRevisionRequest>,
     ) -> Result<Response<BumpRevisionResponse>, Status> {
         let (instance, revisions) = (self.0.open(&request).await?, request.get_ref().revisions);
-        if !(1..=JUMP_MAX).contains(&revisions) {
-            let message = format!("the revision can be raised by 1 to {JUMP_MAX}");
+        if !(JUMP_MIN..=JUMP_MAX).contains(&revisions) {
+            let message = format!("the revision can be raised by {JUMP_MIN} to {JUMP_MAX}");
             return Err(Status::invalid_argument(message));
         }
         let line = serde_json::json!({"action": "bump-revision", "revisions": revisions});

@@ -6,12 +6,18 @@ use crate::error::Error;
 use crate::mvcc::snapshot::Part;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
+use crate::store::{Store, StoreError};
 use aws_lc_rs::digest;
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use serde_json::json;
+use std::time::Duration;
+use tokio::time::timeout;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
+
+/// A status names an unavailable FoundationDB before the default timeout of a command has passed.
+const FDB_STATUS_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// etcd's default quota. kvtool reports it when no quota is set, because clients expect one.
 const QUOTA_BYTES: i64 = 2 * 1024 * 1024 * 1024;
@@ -105,7 +111,16 @@ impl maintenance_server::Maintenance for Maintenance {
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
-        let status = instance.status().await?;
+        let status = match instance.store() {
+            Store::Fdb(_) => timeout(FDB_STATUS_TIMEOUT, instance.status())
+                .await
+                .map_err(|_| {
+                    let reason =
+                        "FoundationDB does not respond, or is locked: run `status` in fdbcli";
+                    Error::Store(StoreError::Unavailable(reason.into()))
+                })??,
+            _ => instance.status().await?,
+        };
         let member_id = status.header.member_id;
         let others = |leader: &u64| *leader != member_id;
         let leader = if status.leadership.leads() {

@@ -113,18 +113,22 @@ impl FoundationDb {
     }
 
     fn text(&self) -> String {
-        format!(
-            "FoundationDB has fault tolerance {}, commit latency {} and {} of free space, and is \
-             limited by {}",
-            or_dash(self.fault_tolerance.map(|it| it.to_string())),
-            or_dash(self.commit_seconds.map(|it| format!("{:.1} ms", it * 1e3))),
-            or_dash(self.free_bytes.map(bytes)),
-            or_dash(
-                self.limited_by
-                    .as_ref()
-                    .map(|it| it.escape_debug().to_string())
-            ),
-        )
+        let throttling = |reason: &String| match reason.as_str() {
+            "workload" => "no throttling".to_owned(),
+            reason => format!("a limit because of {}", reason.escape_debug()),
+        };
+        let known = [
+            self.fault_tolerance
+                .map(|it| format!("fault tolerance {it}")),
+            self.commit_seconds
+                .map(|it| format!("commit latency {:.1} ms", it * 1e3)),
+            self.free_bytes.map(|it| format!("{} free", bytes(it))),
+            self.limited_by.as_ref().map(throttling),
+        ];
+        match Vec::from_iter(known.into_iter().flatten()).join(", ") {
+            known if known.is_empty() => "FoundationDB has not reported its status".to_owned(),
+            known => format!("FoundationDB last reported {known}"),
+        }
     }
 }
 

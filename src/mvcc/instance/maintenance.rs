@@ -3,6 +3,7 @@
 use super::corruption_check::{Comparison, KvHash};
 use super::{Inner, Instance, corruption_check, unexpected_response};
 use crate::error::{Error, Result};
+use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, lookup};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
@@ -381,6 +382,7 @@ impl Instance {
         if record.is_some_and(|it| !it.is_promoted()) {
             return Err(Error::Standby);
         }
+        let revisions = revisions.max(clock::revision_floor() - self.state().revision);
         let bump = vec![super::standby::Update::Bump(revisions)];
         self.inner.sequencer.update(bump).await?;
         Ok(self.newest_state().await?.compacted)

@@ -5,7 +5,7 @@ use super::history::History;
 use super::hub::{Inbox, Limits, Message, Request, StreamId, WatcherCounts};
 use super::outbox::{Delivery, Outbox};
 use super::selector::{Groups, Selector};
-use super::{Commit, event_bytes};
+use super::{Commit, JUMP_MIN, event_bytes};
 use crate::error::{Error, HISTORY_CORRUPT};
 use crate::mvcc::Resources;
 use crate::mvcc::keyspace::State;
@@ -180,6 +180,9 @@ impl Dispatcher {
     }
 
     fn published(&mut self, state: State, commits: Vec<Commit>) {
+        if state.compacted.saturating_sub(self.state.revision) >= JUMP_MIN {
+            self.cancel_before(state.compacted);
+        }
         for commit in commits {
             self.deliver(Arc::new(commit));
         }
@@ -212,10 +215,31 @@ impl Dispatcher {
         self.live = Groups::default();
         self.future = self.future.split_off(&(revision + 1));
         for (stream, watch_id, from) in left {
-            // Only a standby's revision can be bumped while it has watchers. One that was waiting
-            // for a skipped revision has seen a history that was lost.
+            // A standby also skips fewer revisions. A watcher that was waiting for a skipped
+            // revision has seen a history that was lost.
             let may_be_skipped = state.may_be_standby() && missed < from && from < state.compacted;
             self.fall_behind(stream, watch_id, from, !may_be_skipped);
+        }
+    }
+
+    /// Cancels the watchers from before a revision bump, although the store may still have their
+    /// history. Their clients may hold state that a restore has undone.
+    fn cancel_before(&mut self, compacted: i64) {
+        self.live = Groups::default();
+        self.future = self.future.split_off(&compacted);
+        for entry in self.streams.values_mut() {
+            for (watch_id, watcher) in &mut entry.watchers {
+                match &watcher.phase {
+                    Phase::Compacted => continue,
+                    _ if watcher.start_revision >= compacted => continue,
+                    Phase::Behind(open) => open.store(false, Ordering::Release),
+                    Phase::Live | Phase::Future => {}
+                }
+                watcher.phase = Phase::Compacted;
+                entry
+                    .outbox
+                    .push_control(0, compacted_response(*watch_id, compacted, ""));
+            }
         }
     }
 
@@ -596,17 +620,8 @@ impl Dispatcher {
         if let Some(watcher) = entry.watchers.get_mut(&unsynced.watch_id) {
             watcher.phase = Phase::Compacted;
         }
-        // etcd omits the header's revision in this response.
-        entry.outbox.push_control(
-            0,
-            WatchResponse {
-                watch_id: unsynced.watch_id,
-                canceled: true,
-                compact_revision: compacted,
-                cancel_reason: reason.to_owned(),
-                ..WatchResponse::default()
-            },
-        );
+        let response = compacted_response(unsynced.watch_id, compacted, reason);
+        entry.outbox.push_control(0, response);
     }
 
     /// Starts catch-up reads for queued watchers.
@@ -670,6 +685,17 @@ impl Dispatcher {
                 }
             });
         }
+    }
+}
+
+/// Returns the response that cancels a watcher. etcd sends it without a revision in its header.
+fn compacted_response(watch_id: i64, compacted: i64, reason: &str) -> WatchResponse {
+    WatchResponse {
+        watch_id,
+        canceled: true,
+        compact_revision: compacted,
+        cancel_reason: reason.to_owned(),
+        ..WatchResponse::default()
     }
 }
 

@@ -47,6 +47,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 #[doc(hidden)]
 pub use crate::mvcc::compat::in_watch::*;
 
+/// A server that passes over this many compacted revisions at once takes that for a revision bump.
+pub(crate) const JUMP_MIN: i64 = 1_000_000;
+
 /// The events of one revision.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Commit {

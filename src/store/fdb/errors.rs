@@ -118,7 +118,8 @@ pub(super) fn unreachable(name: &ClusterSource, waited: Duration) -> StoreError 
     unavailable(&format!(
         "the FoundationDB cluster of {name} did not respond within {} s: check that it is \
          running and reachable, that the TLS settings are correct, and that the client \
-         library matches its version",
+         library matches its version. A wrong ID in the cluster file has the same effect, and so \
+         does a cluster on which `configure new` has not run",
         waited.as_secs()
     ))
 }

@@ -9,6 +9,7 @@ use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
 use crate::client::{Client, Dialer, is_compacted, is_learner};
 use crate::error::{Error, UsageError};
+use crate::mvcc::watch::JUMP_MIN;
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{
     CompactionRequest, DefragmentRequest, LeaseGrantRequest, LeaseRevokeRequest, StatusRequest,
@@ -52,7 +53,7 @@ Each such run also replaces a marker lease, which has no keys and lasts 40 days.
 samples belong to this keyspace. If the lease is missing, the run behaves like a first run.
 
 JSON and YAML fields:
-  endpoint, outcome (compacted, already-compacted, nothing-to-do or dry-run), revision (current),
+  endpoint, outcome (compacted, already-compacted, nothing-to-do or dry-run), revision (at the start),
   compact_revision (null if none), waited, seconds, before and after (each with db_size_bytes and
   db_size_in_use_bytes; after is null if the server did not report it),
   defragmented (a list of endpoint, seconds, before, after),
@@ -72,12 +73,13 @@ pub struct CompactArgs {
     /// Keep revisions newer than this duration
     #[arg(long, group = "target", value_name = "DURATION", value_parser = crate::units::duration::parse)]
     older_than: Option<Duration>,
-    /// Raise the revision by this much, and compact to the new revision
+    /// Raise the revision by at least this much, and compact to it
     ///
     /// Run this after the store was restored to an earlier state, such as from a FoundationDB backup.
-    /// Every watch is cancelled, so Kubernetes reloads its caches. The number must exceed that of
-    /// the lost revisions, and 1000000000 does. It needs kvtool 0.3.0, and does not wait for deletion.
-    #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(1..), conflicts_with_all = ["dry_run", "defrag"])]
+    /// Every watch is cancelled, so Kubernetes reloads its caches. Use 1000000000. The new revision is
+    /// also at least the time in microseconds, so that no restore repeats the revisions of an earlier
+    /// one. The server must be kvtool 0.3.0 or later, and the command does not wait for deletion.
+    #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(JUMP_MIN..), conflicts_with_all = ["dry_run", "defrag"])]
     bump_revision: Option<i64>,
     /// State file for --older-than
     ///
@@ -455,6 +457,9 @@ fn draw(report: &Report) -> String {
         revision, seconds, ..
     } = report;
     let headline = match report.outcome {
+        Outcome::Compacted if target - revision >= JUMP_MIN => {
+            format!("raised the revision from {revision} to {target}, and cancelled all watches")
+        }
         Outcome::Compacted if report.waited => {
             format!("compacted to revision {target} of {revision} in {seconds:.1} s")
         }
