@@ -99,6 +99,11 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l initial-cluster 
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l initial-cluster-state -d 'Bootstrap a new cluster or join one [default: new]' -r -f -a "new\t''
 existing\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l initial-cluster-token -d 'Unique token for a new cluster [default: etcd-cluster]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cluster-size -d 'Let the cluster manage its membership, with this many members' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-from -d 'Backup archive to restore if all servers are empty' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-identity -d 'File with the age secret keys of an encrypted --restore-from' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-instance-credentials -d 'Let --restore-from use the cloud\'s metadata service [default: false]' -r -f -a "true\t''
+false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l heartbeat-interval -d 'Raft heartbeat interval in milliseconds [default: 100]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l election-timeout -d 'Raft election timeout in milliseconds [default: 1000]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l set-member-localaddr -d 'Connect to peers from the advertised address [default: false]' -r -f -a "true\t''
@@ -424,7 +429,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand check" -s V -l version -d 
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l revision -l rev -d 'Compact to this revision' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l keep-last -d 'Keep this many of the latest revisions' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l older-than -d 'Keep revisions newer than this duration' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l bump-revision -d 'Raise the revision by this much, and compact to the new revision' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l bump-revision -d 'Raise the revision by at least this much, and compact to it' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l state -d 'State file for --older-than' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -820,6 +825,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s o -s
 json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l dry-run -d 'Show the result without changing anything'
+complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l online -d 'Borrow the directory from a running server that has --cluster-size'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -s h -l help -d 'Print help (see more with \'--help\')'

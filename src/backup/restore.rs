@@ -58,12 +58,17 @@ pub(crate) struct Needed {
     pub(crate) bytes: u64,
 }
 
-/// Returns whether a backup has written to the archive, even if nothing of that is intact.
-pub(crate) async fn has_backup(archive: &Archive) -> Result<bool> {
+/// Returns the time of the latest state, or `None` if no backup has ever written to the archive.
+pub(crate) async fn latest_time(archive: &Archive) -> Result<Option<Time>> {
     let catalog = Catalog::read(archive).await?;
-    Ok(catalog.last_segment > 0
-        || !catalog.problems.is_empty()
-        || !archive.numbers(BASES, 0).await?.is_empty())
+    if catalog.last_segment == 0
+        && catalog.problems.is_empty()
+        && archive.numbers(BASES, 0).await?.is_empty()
+    {
+        return Ok(None);
+    }
+    let periods = Catalog::read_existing(archive).await?.periods;
+    Ok(periods.last().map(|period| period.end.time))
 }
 
 /// Returns the state at `target` and the objects that hold it, without reading their contents.

@@ -3,6 +3,7 @@
 use super::site::{Site, eventually};
 use crate::backup::{Archive, OTHER_SECRET_KEY, PUBLIC_KEY, SECRET_KEY};
 use crate::support::client::get;
+use crate::support::raft_cluster::RaftCluster;
 use kvtool::pb::etcdserverpb::RangeRequest;
 use std::fs;
 use tonic::Code;
@@ -57,4 +58,18 @@ async fn empty_servers_restore_the_archive_and_its_backup_continues() {
             "{page}"
         );
     }
+}
+
+#[tokio::test]
+async fn a_server_without_the_setting_bootstraps_no_empty_cluster() {
+    let mut site = Site::with(2, |size| RaftCluster::new(2, &[size]));
+    let mut command = site.group.command(1);
+    command.arg("--restore-from").arg(site.file("archive"));
+    site.group.start_as(1, command);
+    site.group.start(0);
+    assert!(
+        site.group
+            .server(0)
+            .wait_for_log("--restore-from is different on m1")
+    );
 }

@@ -11,7 +11,7 @@ use crate::support::cluster::Tls;
 use crate::support::raft_cluster::{Host, RaftCluster};
 use site::{KVTOOL, Site, eventually};
 use std::fs;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 #[tokio::test]
 async fn lost_and_outdated_disks_are_replaced_but_a_stopped_member_stays() {
@@ -75,7 +75,11 @@ async fn a_new_size_adds_and_removes_members() {
         .args(["force-new-cluster", "--online", "--data-dir"])
         .arg(site.group.directory(0));
     site.settle().await;
-    let refused = force.stderr(Stdio::piped()).spawn().unwrap();
+    let refused = force.output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&refused.stderr).contains("has a quorum"),
+        "{refused:?}"
+    );
     site.put("a").await;
     assert!(
         site.status(2)
@@ -110,11 +114,6 @@ async fn a_new_size_adds_and_removes_members() {
     assert_eq!(site.settle().await, members[..1]);
     assert!(site.group.server(2).wait_for_log("moving the data aside"));
     assert_eq!(site.keys(0).await, "a");
-    let refused = refused.wait_with_output().unwrap();
-    assert!(
-        String::from_utf8_lossy(&refused.stderr).contains("has a quorum"),
-        "{refused:?}"
-    );
 }
 
 #[tokio::test]
@@ -144,7 +143,7 @@ async fn a_lost_quorum_waits_for_the_command_that_status_names() {
         assert!(
             site.group
                 .server(number)
-                .wait_for_log("the data is gone on")
+                .wait_for_log("the data is gone on m0, m1")
         );
         assert_eq!(site.group.server(number).logged("ready to serve"), 0);
     }
@@ -188,7 +187,7 @@ async fn only_a_server_with_a_trusted_certificate_joins() {
     assert!(
         site.group
             .server(0)
-            .wait_for_log("m1 is not a voting member yet")
+            .wait_for_log("m1 is not a voting member")
     );
     assert_eq!(site.members(0).await.unwrap().len(), 1);
     start(&mut site, 1, &trusted);
@@ -213,4 +212,60 @@ async fn an_existing_cluster_gets_the_setting_member_by_member() {
         assert_eq!(site.settle().await == members, number < 2);
     }
     assert_eq!(site.keys(2).await, "a");
+}
+
+#[tokio::test]
+async fn a_dead_member_blocks_no_growth_and_a_stale_survivor_is_refused() {
+    let mut site = Site::start(5, 3, &[]);
+    site.settle().await;
+    site.group.kill(1);
+    site.put("a").await;
+    site.resize(5);
+    for number in 3..5 {
+        assert!(site.group.server(number).wait_for_log("ready to serve"));
+    }
+    for number in 2..5 {
+        site.group.kill(number);
+    }
+
+    // A server does not run with the directory of another one.
+    let [own, other] = [2, 3].map(|number| site.group.directory(number).to_owned());
+    fs::remove_dir_all(&own).unwrap();
+    fs::rename(other, own).unwrap();
+    let refused = site.group.command(2).output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&refused.stderr).contains("data of the server m3"),
+        "{refused:?}"
+    );
+
+    eventually("the leader steps down", async || {
+        site.status(0).contains("no quorum")
+    })
+    .await;
+    site.group.start(1);
+    assert!(site.group.server(1).wait_for_log("` on m0"));
+    let mut force = Command::new(KVTOOL);
+    force.args(["force-new-cluster", "--online", "--data-dir"]);
+    let refused = force.arg(site.group.directory(1)).output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&refused.stderr).contains("` on m0"),
+        "{refused:?}"
+    );
+}
+
+#[tokio::test]
+async fn a_learner_does_not_hide_a_lost_quorum() {
+    let mut site = Site::start(3, 2, &[]);
+    let members = site.settle().await;
+    site.move_leader(members[0]).await;
+    site.resize(3);
+    // Without its peer, the leader cannot promote the learner.
+    assert!(site.group.server(2).wait_for_log("established TCP"));
+    site.group.kill(1);
+    eventually("status has the advice", async || {
+        let members = site.members(0).await.unwrap_or_default();
+        let is_promoted = members.len() == 3 && members.iter().all(|it| !it.is_learner);
+        is_promoted || site.status(0).contains("no response from m1")
+    })
+    .await;
 }

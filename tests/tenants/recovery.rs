@@ -285,3 +285,57 @@ async fn mistakes_with_archives_lose_nothing() {
         assert!(wrong.wait_for_log(reason), "{}", wrong.log());
     }
 }
+
+#[tokio::test]
+async fn restore_at_startup_takes_the_writes_from_after_tenants_were_turned_off() {
+    let mut site = TenantServer::on(vec!["--store=raft".to_owned()]);
+    site.client("one")
+        .await
+        .kv
+        .put(put("a", "one".into()))
+        .await
+        .unwrap();
+    let mut backup = start_backup(&site);
+    wait_for_archived(&site, "one", "one").await;
+    assert!(backup.terminate().success(), "{}", backup.log());
+    site.server = None;
+
+    let mut archive = crate::backup::Archive::new();
+    archive.url = site
+        .directory
+        .path()
+        .join("operator/archive")
+        .display()
+        .to_string();
+    let flags = [
+        "--cluster-size=1".to_owned(),
+        format!("--restore-from={}", archive.url),
+        format!("--instance=own-{}", site.mark),
+    ];
+    let start = |data: &str| {
+        let (address, mut command) = (
+            ([127, 0, 0, 1], free_port()),
+            Command::new(env!("CARGO_BIN_EXE_kvtool")),
+        );
+        command
+            .args(["serve", "--data-dir"])
+            .arg(site.directory.path().join(data))
+            .args(&flags);
+        command.arg(format!(
+            "--listen-client-urls=http://127.0.0.1:{}",
+            address.1
+        ));
+        let server = Server::launch(command, address.into());
+        assert!(server.wait_for_log("ready to serve"), "{}", server.log());
+        server
+    };
+    let server = start("data");
+    let mut client = Client::connect(&server.endpoint()).await.unwrap();
+    client.kv.put(put("a", "later".into())).await.unwrap();
+    assert!(archive.run(&server, &[]).terminate().success());
+    let restored = start("empty");
+    assert_eq!(
+        value_in(&mut Client::connect(&restored.endpoint()).await.unwrap()).await,
+        "later"
+    );
+}

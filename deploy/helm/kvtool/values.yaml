@@ -30,8 +30,9 @@ tls:
   # existing: the Secrets NAME-server, NAME-client and NAME-peer have tls.crt, tls.key and ca.crt.
   # none: traffic is neither encrypted nor authenticated.
   mode: generated
-  # Further DNS names for the server's certificate.
+  # Further DNS names and IP addresses for the server's certificate.
   hosts: []
+  addresses: []
 
 tenants:
   # Each client certificate selects its own instance. That in NAME-client belongs to the operator.

@@ -39,7 +39,7 @@ pub use corruption_check::PeerHashClient;
 pub(crate) use fork_report::report_fork;
 pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};
 pub use network::{Network, describe};
-pub(crate) use report::Described;
+pub(crate) use report::{Described, Report};
 pub(crate) use waiting::serve_waiting;
 
 use super::peer_version;

@@ -13,7 +13,7 @@ use tonic::{Request, Response};
 
 const REPORT: &str = "kvtool-report-bin";
 /// The cluster ID in the description of a server that waits to become a member.
-pub(super) const NO_CLUSTER: u64 = 0;
+const NO_CLUSTER: u64 = 0;
 
 /// All fields have their defaults if the server has an earlier release.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -57,13 +57,19 @@ impl Described {
                 .map_or(0, |it| it.desired.load(Ordering::Relaxed)),
             has_data: false,
             is_caller_removed: cluster.was_removed(caller),
-            has_leader: raft.leadership().borrow().is_known(),
+            has_leader: raft.has_current_leader(),
             applied: Some(raft.progress().applied),
             last_term,
             last_index,
             data_dir: raft.path().display().to_string(),
         };
         Ok(Self { cluster, report })
+    }
+
+    /// Describes a server that waits to become the member `own`.
+    pub(crate) fn of_waiting(own: &Member, report: Report) -> Self {
+        let cluster = Members::initial(NO_CLUSTER, std::slice::from_ref(own));
+        Self { cluster, report }
     }
 
     /// Asks the server at `url`. With a `caller`, a member adds its report.

@@ -2,14 +2,14 @@
 //! itself as the only member of cluster 0, and rejects all other calls.
 
 use super::listener::LIMITS;
-use super::report::{Described, NO_CLUSTER, Report};
+use super::report::{Described, Report};
 use crate::api::transport::Transport;
 use crate::api::transport::listener::{Listener, connections};
 use crate::pb::kvtool::raft::v1::raft_server::{self, RaftServer};
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted,
 };
-use crate::store::raft::{Management, Member, Members};
+use crate::store::raft::{Management, Member};
 use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
@@ -74,14 +74,11 @@ impl raft_server::Raft for Waiting {
     }
 
     async fn describe(&self, _: Request<DescribeRequest>) -> Result<Response<Description>, Status> {
-        let described = Described {
-            cluster: Members::initial(NO_CLUSTER, std::slice::from_ref(&self.own)),
-            report: Report {
-                desired: self.management.desired.load(Ordering::Relaxed),
-                has_data: self.has_data,
-                ..Report::default()
-            },
+        let report = Report {
+            desired: self.management.desired.load(Ordering::Relaxed),
+            has_data: self.has_data,
+            ..Report::default()
         };
-        Ok(described.response(false))
+        Ok(Described::of_waiting(&self.own, report).response(false))
     }
 }

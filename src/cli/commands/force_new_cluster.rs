@@ -4,7 +4,7 @@ use crate::error::{Error, UsageError};
 use crate::output::OutputArgs;
 use crate::store::local::{LOCK, aside};
 use crate::store::raft::{ForcedCluster, Raft, force_new_cluster};
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use rustix::process::geteuid;
 use serde::Serialize;
@@ -50,7 +50,7 @@ pub struct ForceArgs {
     dry_run: bool,
     /// Borrow the directory from a running server that has --cluster-size
     ///
-    /// The server agrees only while it has no quorum.
+    /// The server agrees only if it has no quorum, and no member that responds has a newer log.
     #[arg(long, conflicts_with = "dry_run")]
     online: bool,
     #[command(flatten)]
@@ -88,9 +88,12 @@ fn borrow(path: &Path) -> Result<File> {
     let request = aside::request_release(path).map_err(Error::from)?;
     let deadline = Instant::now() + RELEASE_TIMEOUT;
     while aside::is_in_use(path) {
+        if let Some(reason) = aside::release_refusal(path) {
+            bail!("the server has refused, and nothing was changed: {reason}");
+        }
         ensure!(
             Instant::now() < deadline,
-            "the server has not released {shown}, because it has a quorum or lacks --cluster-size: \
+            "the server has not released {shown}, because it lacks --cluster-size or hangs: \
              nothing was changed"
         );
         std::thread::sleep(Duration::from_millis(100));

@@ -1,10 +1,11 @@
 //! Restores the latest state of a backup archive into the empty data directory.
 
 use super::Manager;
-use crate::backup::restore::{has_backup, restore};
+use crate::backup::restore::{latest_time, restore};
 use crate::backup::{Archive, CredentialArgs, IdentityArgs, Target};
 use crate::error::Error;
-use crate::mvcc::snapshot::{self, Bump};
+use crate::mvcc::keyspace::clock::revision_floor;
+use crate::mvcc::snapshot::{Bump, restore_with_progress};
 use crate::mvcc::tenant::restore::Settings as TenantSettings;
 use crate::server::backend::open_store;
 use crate::server::settings::Backend;
@@ -34,6 +35,15 @@ pub(super) fn check(options: &Restore) {
     }
 }
 
+/// Returns the archive that ends last, unless all are empty.
+async fn newest(archives: Vec<Archive>) -> Result<Option<Archive>> {
+    let mut found = Vec::new();
+    for archive in archives {
+        found.extend(latest_time(&archive).await?.map(|time| (time, archive)));
+    }
+    Ok(found.into_iter().max_by_key(|it| it.0).map(|it| it.1))
+}
+
 impl Manager {
     /// Returns the archive's cluster ID, or `None` if the archive is empty. The restored data is
     /// discarded unless the caller keeps it.
@@ -49,7 +59,7 @@ impl Manager {
             archive.url
         ));
         let manifest = archive.manifest().await?;
-        if manifest.is_none() && !has_backup(&archive).await? {
+        if manifest.is_none() && latest_time(&archive).await?.is_none() {
             tracing::warn!(
                 archive = archive.url,
                 "the archive holds no backup, so the cluster starts empty"
@@ -91,8 +101,10 @@ impl Manager {
             .filter(|(_, it)| it.deleted_ms.is_none())
         {
             let restoring = async {
-                let archive = archive.of_tenant(Some(name));
-                if has_backup(&archive).await? {
+                let mut candidates = vec![archive.of_tenant(Some(name))];
+                // While tenants are turned off, the backup writes the server's instance to the root.
+                candidates.extend(recorded.is_own.then(|| archive.clone()));
+                if let Some(archive) = newest(candidates).await? {
                     self.restore_instance(store, archive, identities, name)
                         .await?;
                 } else {
@@ -136,7 +148,15 @@ impl Manager {
             by: state.bump_revision,
             mark_compacted: true,
         };
-        let loaded = snapshot::restore(store, name, Arc::new(database(&file)?.0), bump).await?;
+        let loaded = restore_with_progress(
+            store,
+            name,
+            Arc::new(database(&file)?.0),
+            bump,
+            revision_floor(),
+            |_, _| {},
+        )
+        .await?;
         tracing::warn!(
             instance = name,
             revision = loaded.revision,

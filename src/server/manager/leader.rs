@@ -69,8 +69,8 @@ impl Manager {
             it.member().is_none_or(|it| it.report.desired != hash)
         }) {
             return Some(format!(
-                "no member is removed until the same --cluster-size and --initial-cluster are in \
-                 effect on {others}"
+                "no member is removed until the same --cluster-size, --initial-cluster and \
+                 --restore-from are in effect on {others}"
             ));
         }
         if surplus.id == raft.id() {
@@ -167,10 +167,11 @@ fn awaited(server: &Server, cluster: &Members, replies: &[Reply<'_>]) -> String 
         Some(Err(reason)) => format!("it does not respond ({reason})"),
         _ if server.member_in(cluster).is_some() => "it is catching up".to_owned(),
         Some(Ok(described)) if described.waiting().is_some() && !described.report.has_data => "it has just been added".to_owned(),
-        _ => "it has other data, or `kvtool member list` has other peer URLs for it than --initial-cluster".to_owned(),
+        _ => "no member has its peer URL: if its address has changed, run `kvtool member update`, and \
+              otherwise empty its data directory".to_owned(),
     };
     format!(
-        "{} is not a voting member yet, because {reason}",
+        "{} is not a voting member at its listed address, because {reason}",
         server.name
     )
 }

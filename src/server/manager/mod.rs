@@ -25,7 +25,7 @@ use crate::api::raft::{PeerPort, Traffic};
 use crate::api::server::serve_refusals;
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::store::local::{BlockCache, aside};
 use crate::store::raft::{
     Contents, Management, Members, Policy, Raft, is_rolled_back, member_id, quorum,
@@ -63,6 +63,8 @@ pub(super) struct Manager {
     /// The last error from the file with the size.
     size_error: Mutex<Option<String>>,
     has_bootstrapped: AtomicBool,
+    /// Whether the member lacks a quorum, and no member that responds has a newer log.
+    is_best_survivor: AtomicBool,
     /// Whether the server starts again once the current member has stopped.
     restarts: AtomicBool,
 }
@@ -104,6 +106,7 @@ impl Manager {
             status,
             size_error: Mutex::default(),
             has_bootstrapped: AtomicBool::default(),
+            is_best_survivor: AtomicBool::default(),
             restarts: AtomicBool::default(),
         }))
     }
@@ -120,6 +123,7 @@ impl Manager {
         may_repair: bool,
     ) -> Result<(Raft, PeerPort)> {
         self.desired();
+        self.is_best_survivor.store(false, Ordering::Relaxed);
         while aside::is_release_requested(&self.path) {
             sleep(POLL_INTERVAL).await;
         }
@@ -151,6 +155,10 @@ impl Manager {
             may_repair,
         )
         .await?;
+        if let Err(error) = self.check_owner(&raft) {
+            raft.close().await.map_err(Error::from)?;
+            return Err(error.into());
+        }
         raft.set_management(self.status.clone());
         let (manager, member, traffic) = (self.clone(), raft.clone(), port.traffic());
         tokio::spawn(async move {
@@ -162,12 +170,28 @@ impl Manager {
         Ok((raft, port))
     }
 
+    /// Fails if the directory is that of another server, which may be running with the same member ID.
+    fn check_owner(&self, raft: &Raft) -> Result<(), UsageError> {
+        let own = raft.members().borrow().members.get(&raft.id()).cloned();
+        let mut servers = self.membership.servers.iter();
+        match servers.find(|it| own.as_ref().is_some_and(|own| it.hosts(own))) {
+            Some(owner) if owner.name != self.name => Err(UsageError::new(format!(
+                "{} has the data of the server {}, but this is {}: give each server its own data \
+                 directory back, or empty this one",
+                self.path.display(),
+                owner.name,
+                self.name
+            ))),
+            _ => Ok(()),
+        }
+    }
+
     async fn manage(&self, raft: &Raft, traffic: &Traffic) -> Infallible {
         let (mut warnings, mut earlier) = (Warnings::default(), raft.progress().applied);
         loop {
             let (desired, applied) = (self.desired(), raft.progress().applied);
             let leadership = *raft.leadership().borrow();
-            let problem = match leadership.is_known() {
+            let problem = match raft.has_current_leader() {
                 true => None,
                 false => self.find_problem(raft).await,
             };
@@ -201,8 +225,10 @@ impl Manager {
         }
         let desired = &servers[..self.status.size.load(Ordering::Relaxed)];
         let urls = Vec::from_iter(desired.iter().flat_map(|it| it.urls.clone()));
-        // The first server bootstraps, so the servers must also agree on which one that is.
-        let hash = member_id(&urls, &desired[0].name, None);
+        // The first server bootstraps, so the servers must also agree on which one that is, and on
+        // whether it restores an archive.
+        let first = format!("{} {}", desired[0].name, self.membership.restore.is_some());
+        let hash = member_id(&urls, &first, None);
         self.status.desired.store(hash, Ordering::Relaxed);
         desired
     }
@@ -247,12 +273,21 @@ impl Manager {
         pending().await
     }
 
-    /// Completes when `force-new-cluster --online` wants the directory of a member without a quorum.
+    /// Completes when `force-new-cluster --online` wants the directory of the best survivor.
     pub(super) async fn released(&self) {
-        let is_wanted =
-            || self.status.problem.lock().is_some() && aside::is_release_requested(&self.path);
-        while !is_wanted() {
+        loop {
             sleep(POLL_INTERVAL).await;
+            if !aside::is_release_requested(&self.path) {
+                continue;
+            }
+            let problem = self.status.problem.lock().clone();
+            if problem.is_some() && self.is_best_survivor.load(Ordering::Relaxed) {
+                break;
+            }
+            let reason = problem
+                .as_deref()
+                .unwrap_or("the cluster has a quorum, or is electing a leader");
+            aside::refuse_release(&self.path, reason);
         }
         tracing::warn!("releasing the data directory for force-new-cluster");
         self.restarts.store(true, Ordering::Relaxed);
@@ -283,7 +318,8 @@ impl Manager {
         tracing::warn!(
             kept = %kept.display(),
             reason,
-            "moving the data aside and starting empty; delete that data when it is no longer needed"
+            "moving the data aside and starting empty, which needs no command; delete that data when it is no \
+             longer needed"
         );
         Ok(())
     }

@@ -4,6 +4,7 @@ use super::Manager;
 use super::survey::{Reply, names};
 use crate::api::raft::Described;
 use crate::store::raft::{Raft, quorum};
+use std::sync::atomic::Ordering;
 
 impl Manager {
     /// Returns what keeps a member from a leader. Stops the member if it has no future.
@@ -33,12 +34,16 @@ impl Manager {
             it.report.has_leader && (it.cluster.cluster_id != cluster_id || !is_known(it))
         };
         if let Some(others) = names(&replies, |it| it.member().is_some_and(is_foreign)) {
+            self.is_best_survivor.store(false, Ordering::Relaxed);
             return Some(format!(
                 "the data in {} is not from the cluster that runs on {others}: to join that \
                  cluster, stop this server, move the data away and start the server again",
                 self.path.display()
             ));
         }
+        let position = |it: &Described| (it.report.last_term, it.report.last_index);
+        let is_best = members().all(|it| position(it) <= position(&own));
+        self.is_best_survivor.store(is_best, Ordering::Relaxed);
         let server = self
             .membership
             .servers

@@ -3,7 +3,7 @@
 use super::quorum::diagnose;
 use super::survey::{Reply, names};
 use super::{Manager, POLL_INTERVAL, Warnings};
-use crate::api::raft::serve_waiting;
+use crate::api::raft::{Described, Report, serve_waiting};
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
 use crate::server::listeners::texts;
@@ -42,7 +42,7 @@ enum Step {
 }
 
 impl Candidate<'_> {
-    /// Decides on the replies of all other listed servers.
+    /// Decides on the replies of all listed servers.
     fn choose(&self, replies: &[Reply<'_>]) -> Step {
         let mut running = replies.iter().filter_map(Reply::member);
         if let Some(found) = running.find(|it| it.cluster.members.contains_key(&self.id)) {
@@ -80,7 +80,7 @@ impl Candidate<'_> {
         };
         if let Some(others) = names(replies, |it| is_desired(it) && differs(it)) {
             return Some(format!(
-                "--cluster-size or --initial-cluster is different on {others}: make them equal"
+                "--cluster-size, --initial-cluster or --restore-from is different on {others}: make them equal"
             ));
         }
         match names(replies, |it| {
@@ -126,7 +126,7 @@ impl Manager {
         let mut restored = None;
         loop {
             let mut pause = POLL_INTERVAL;
-            let problem = match self.next_step(own.id, has_data).await {
+            let problem = match self.next_step(&own, has_data).await {
                 Step::Join(peer_view) => {
                     self.finish_aside().await?;
                     return Ok(Identity {
@@ -147,6 +147,7 @@ impl Manager {
                         let problem = format!(
                             "cannot restore --restore-from, so the cluster does not start: {error:#}"
                         );
+                        let problem = problem.replace(" --identity", " --restore-identity");
                         tracing::error!("{problem}");
                         problem
                     }
@@ -161,7 +162,7 @@ impl Manager {
         }
     }
 
-    async fn next_step(&self, id: u64, has_data: bool) -> Step {
+    async fn next_step(&self, own: &Member, has_data: bool) -> Step {
         let desired = self.desired();
         let Some(position) = desired.iter().position(|it| it.name == self.name) else {
             let size = desired.len();
@@ -170,13 +171,22 @@ impl Manager {
             ));
         };
         let candidate = Candidate {
-            id,
+            id: own.id,
             has_data,
             is_first: position == 0 && !(self.is_in_memory && self.config.joins),
             desired,
             hash: self.status.desired.load(Ordering::Relaxed),
         };
-        candidate.choose(&self.survey(id, |_| true).await)
+        let mut replies = self.survey(own.id, |_| true).await;
+        let outcome = Ok(Described::of_waiting(own, Report::default()));
+        replies.insert(
+            position,
+            Reply {
+                server: &desired[position],
+                outcome,
+            },
+        );
+        candidate.choose(&replies)
     }
 
     /// A restored cluster keeps its cluster ID, so that its backup continues the archive.
@@ -209,7 +219,6 @@ impl Manager {
 mod tests {
     use super::super::survey::fixtures::{replies, running, servers, waiting};
     use super::*;
-    use crate::api::raft::Described;
 
     /// Decides for the server a, when three of four listed servers are desired.
     fn choose(has_data: bool, is_first: bool, others: [Option<Described>; 3]) -> Step {

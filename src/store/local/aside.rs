@@ -83,6 +83,19 @@ pub(crate) fn is_release_requested(path: &Path) -> bool {
     is_locked(&path.join(RELEASE))
 }
 
+/// Tells the process that has asked for the directory why it does not get it.
+pub(crate) fn refuse_release(path: &Path, reason: &str) {
+    // If the write fails, that process gives up after its timeout.
+    let _ = fs::write(path.join(RELEASE), reason);
+}
+
+/// Returns the reason of [`refuse_release`], if the server has given one.
+pub(crate) fn release_refusal(path: &Path) -> Option<String> {
+    fs::read_to_string(path.join(RELEASE))
+        .ok()
+        .filter(|it| !it.is_empty())
+}
+
 /// Returns whether a process has the store in `path` open.
 pub(crate) fn is_in_use(path: &Path) -> bool {
     is_locked(&path.join(LOCK))

@@ -33,6 +33,18 @@ impl Raft {
         self.driver.status.management.get().map(Arc::as_ref)
     }
 
+    /// Returns whether this member is a voter that knows a leader. A learner never starts an
+    /// election, so it still names a leader that is gone.
+    pub(crate) fn has_current_leader(&self) -> bool {
+        let is_voter = self
+            .driver
+            .members
+            .borrow()
+            .voters()
+            .any(|it| it.id == self.id);
+        is_voter && self.driver.leadership.borrow().is_known()
+    }
+
     /// Returns the data directory.
     pub(crate) fn path(&self) -> &Path {
         &self.path

@@ -59,7 +59,7 @@ securityContext:
 {{- end -}}
 {{- $peers := list -}}
 {{- range until 9 }}{{ $peers = append $peers (printf "%s-%d.%s-members" $name . $name) }}{{ end -}}
-server: {ca: client-ca, commonName: server, hosts: {{ concat $hosts .Values.tls.hosts | toJson }}}
+server: {ca: client-ca, commonName: server, hosts: {{ concat $hosts .Values.tls.hosts | toJson }}, addresses: {{ toJson .Values.tls.addresses }}}
 client: {ca: client-ca, commonName: root, hosts: []}
 peer: {ca: peer-ca, commonName: peer, hosts: {{ toJson $peers }}}
 {{- end -}}

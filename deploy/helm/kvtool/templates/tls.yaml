@@ -35,7 +35,7 @@ type: kubernetes.io/tls
 {{- if eq (dig "metadata" "annotations" "checksum" "" $old) $checksum }}
 data: {{ toJson $old.data }}
 {{- else }}
-{{- $issued := genSignedCert $wanted.commonName (list) $wanted.hosts 3650 $ca }}
+{{- $issued := genSignedCert $wanted.commonName ($wanted.addresses | default list) $wanted.hosts 3650 $ca }}
 data:
   tls.crt: {{ b64enc $issued.Cert }}
   tls.key: {{ b64enc $issued.Key }}
@@ -80,6 +80,7 @@ metadata:
 spec:
   commonName: {{ $wanted.commonName }}
   dnsNames: {{ toJson $wanted.hosts }}
+  ipAddresses: {{ toJson ($wanted.addresses | default list) }}
   usages: [digital signature, server auth, client auth]
   secretName: {{ $name }}-{{ $kind }}
   privateKey: {algorithm: ECDSA}

@@ -5,7 +5,7 @@ use super::{BATCH_REQUESTS_MAX, CloseReply, Driver, DriverRequest};
 use crate::store::apply::ApplyResult;
 use crate::store::raft::conf_change::{Change, HEALTH_INTERVAL, NotChanged, Refused};
 use crate::store::raft::failure::{Failure, removed};
-use crate::store::raft::{Log, NotProposed, Role, encode};
+use crate::store::raft::{Log, NotProposed, Policy, Role, encode};
 use crate::store::{ApplyError, StoreError};
 use bytes::Bytes;
 use std::time::{Duration, Instant};
@@ -146,7 +146,14 @@ impl Driver {
                 };
                 let active = health.active.iter().copied();
                 health.steady = active.filter(is_steady).collect();
-                self.members().plan(change, &health, self.policy)
+                // A learner does not count against the quorum, and may be what replaces a dead member.
+                let is_managed = self.publisher.status.management.get().is_some();
+                let is_safe = is_managed && matches!(&change, Change::Add(it) if it.is_learner);
+                let policy = Policy {
+                    is_strict: self.policy.is_strict && !is_safe,
+                    ..self.policy
+                };
+                self.members().plan(change, &health, policy)
             }
         }
     }
