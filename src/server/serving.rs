@@ -307,6 +307,11 @@ impl Serving<'_> {
                     has_warned = true;
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }
+                // FoundationDB ends all read versions when it recovers.
+                Err(error @ Error::Store(StoreError::ViewExpired)) => {
+                    tracing::warn!(%error, "opening the keyspace again");
+                    tokio::time::sleep(OPEN_PAUSE).await;
+                }
                 // The failed read has started a repair.
                 Err(Error::Store(StoreError::Unreadable(_)))
                     if self.store.member().map(|it| it.corrupt_reads()) != corrupt_reads
