@@ -22,14 +22,13 @@ pub fn now_ms() -> i64 {
     since_epoch.map_or(0, |elapsed| elapsed.as_millis() as i64)
 }
 
-/// Returns the time in milliseconds on Tokio's clock, which tests can pause and advance.
-
 /// Returns the least revision after a restore, which is the time in microseconds. An amount alone would
 /// lead to the same revisions again if one backup were restored twice.
 pub(crate) fn revision_floor() -> i64 {
     now_ms().saturating_mul(1000)
 }
 
+/// Returns the time in milliseconds on Tokio's clock, which tests can pause and advance.
 #[cfg(test)]
 pub fn now_ms() -> i64 {
     use std::sync::LazyLock;
