@@ -6,7 +6,7 @@
 image() {
     local directory=$work/image program=${1%%:*} library
     install -D "$2" "$directory/tree/usr/local/bin/$program"
-    for library in /lib*/ld-linux* $(ldd "$2" 2>/dev/null | grep -o ' /[^ ]*'); do
+    for library in /lib*/ld-linux* $(ldd "$2" 2>/dev/null | grep -o ' /[^ ]*' || true); do
         install -D "$library" "$directory/tree/lib/${library##*/}"
     done
     ln -s lib "$directory/tree/lib64"

@@ -10,7 +10,7 @@
 //! - `corruption_check`: fetches keyspace hashes from peers.
 //! - `fork_report`: has the CORRUPT alarm raised for a member whose history has forked.
 //! - `listener`: serves all of the above, and forwarded writes, on the peer ports.
-//! - `report`: what a server tells the peers that manage the membership.
+//! - `report`: what a server reports to the peers that manage the membership.
 //! - `waiting`: the peer ports of a server that waits to become a member.
 //!
 //! Each stream names the cluster, the sender and the recipient, and any other recipient rejects it

@@ -1,4 +1,4 @@
-//! What a server tells the peers that manage the membership. It travels in a header of `Describe`,
+//! What a server reports to the peers that manage the membership. It travels in a header of `Describe`,
 //! which earlier releases ignore.
 
 use super::{FROM, wire};

@@ -42,8 +42,8 @@ use tokio::time::{Instant, sleep};
 
 /// The pause between two rounds in which a server looks at the others.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a server waits before it tells its clients and its log what it waits for.
-const PATIENCE: Duration = Duration::from_secs(3);
+/// How long a server waits before it reports to its clients and its log what it waits for.
+const REPORT_DELAY: Duration = Duration::from_secs(3);
 /// How often the log repeats that.
 const WARNING_INTERVAL: Duration = Duration::from_secs(15);
 
@@ -257,9 +257,9 @@ impl Manager {
         self.has_bootstrapped.store(false, Ordering::Relaxed);
     }
 
-    /// Tells clients why the server is not ready, until the future is dropped.
+    /// Refuses clients with the reason why the server is not ready, until the future is dropped.
     pub(super) async fn refuse(&self, clients: &[Listener], limits: &Limits) -> Infallible {
-        sleep(PATIENCE).await;
+        sleep(REPORT_DELAY).await;
         let status = self.status.clone();
         let reason = move || {
             status
@@ -353,7 +353,7 @@ impl Warnings {
             return;
         };
         let now = Instant::now();
-        if *self.due.get_or_insert(now + PATIENCE) <= now {
+        if *self.due.get_or_insert(now + REPORT_DELAY) <= now {
             tracing::warn!("{problem}");
             self.due = Some(now + WARNING_INTERVAL);
         }

@@ -83,7 +83,7 @@ pub(crate) fn is_release_requested(path: &Path) -> bool {
     is_locked(&path.join(RELEASE))
 }
 
-/// Tells the process that has asked for the directory why it does not get it.
+/// Records why the process that has asked for the directory does not get it.
 pub(crate) fn refuse_release(path: &Path, reason: &str) {
     // If the write fails, that process gives up after its timeout.
     let _ = fs::write(path.join(RELEASE), reason);
