@@ -242,7 +242,8 @@ impl Replicated {
                 std::fs::remove_file(filler).expect("removes");
             }
             ("throttle", _) => {
-                self.fdbcli("throttle on tag kvtool 2 1h");
+                // A lifted throttle can return after a later fault, unless it has expired.
+                self.fdbcli("throttle on tag kvtool 2 20s");
                 sleep(LONG_FAULT).await;
                 self.fdbcli("throttle off tag kvtool");
             }
