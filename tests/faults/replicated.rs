@@ -78,6 +78,8 @@ impl Replicated {
         site.processes = (0..PROCESSES).map(|it| site.start_process(it)).collect();
         site.fdbcli("configure new double ssd logs=2 commit_proxies=1");
         site.wait_until_redundant().await;
+        // Otherwise the ratekeeper may throttle the only tag for minutes after a fault.
+        site.fdbcli("throttle disable auto");
         site.servers = (0..SERVERS).map(|it| site.start_server(it)).collect();
         Some(site)
     }
@@ -242,8 +244,7 @@ impl Replicated {
                 std::fs::remove_file(filler).expect("removes");
             }
             ("throttle", _) => {
-                // A lifted throttle can return after a later fault, unless it has expired.
-                self.fdbcli("throttle on tag kvtool 2 20s");
+                self.fdbcli("throttle on tag kvtool 2 1h");
                 sleep(LONG_FAULT).await;
                 self.fdbcli("throttle off tag kvtool");
             }
