@@ -1,14 +1,30 @@
 //! Errors, and the exit codes of the command line.
 
-// This module also maps errors to gRPC codes and HTTP statuses. Messages copied from etcd must not
-// change, because etcd clients match on them.
+// - `status`: the gRPC code and the HTTP status of each error.
+// - `relay`: recognizes the errors that another server sends.
+// - `exit`: the exit codes, and the errors that only a command has.
+//
+// Messages copied from etcd must not change, because etcd clients match on them.
 
 mod compat;
+mod exit;
+mod relay;
+mod status;
 
-use crate::store::raft::{NotChanged, Refused, is_removal_message};
+pub use exit::{
+    EXIT_DATA, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_REFUSED, EXIT_UNAVAILABLE, EXIT_USAGE,
+    Interrupted, UsageError, exit_code,
+};
+
+use crate::store::raft::{NotChanged, Refused};
 use crate::store::{ApplyError, StoreError};
 use std::sync::Arc;
-use tonic::{Code, Status};
+use tonic::Code;
+
+/// The reason with which a watcher is canceled if the history that it needs is corrupt. The response
+/// otherwise looks like that after a compaction, so that etcd's clients list the keys again.
+pub(crate) const HISTORY_CORRUPT: &str =
+    "the history is corrupt; the server's log says how to recover";
 
 /// `Result` with kvtool's [`Error`].
 #[cfg_attr(doc, doc(hidden))]
@@ -359,7 +375,7 @@ pub enum Error {
     /// The underlying store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// An error from another server that matches none of the variants in `NAMED`.
+    /// An error from another server that matches no other variant.
     #[error("{text}")]
     Relayed {
         /// The gRPC status code that the other server sent.
@@ -369,57 +385,17 @@ pub enum Error {
     },
 }
 
-/// The errors without payload that a write or a command can get. [`Error::relayed`] recognizes them by code
-/// and message when another server sends them, so their messages are part of the peer protocol.
-const NAMED: &[Error] = &[
-    Error::EmptyKey,
-    Error::KeyNotFound,
-    Error::ValueProvided,
-    Error::LeaseProvided,
-    Error::TooManyOps,
-    Error::DuplicateKey,
-    Error::InvalidSortOption,
-    Error::RequestTooLarge,
-    Error::TooManyChanges,
-    Error::Compacted,
-    Error::FutureRevision,
-    Error::LeaseTtlTooLarge,
-    Error::LeaseNotFound,
-    Error::LeaseExists,
-    Error::NoSpace,
-    Error::Corrupt,
-    Error::TooManyRequests,
-    Error::TooManyAlarms,
-    Error::Timeout,
-    Error::LeaderLost,
-    Error::NoLeader,
-    Error::LeaderChanged,
-    Error::DowngradeInProcess,
-    Error::AuthNotEnabled,
-    Error::RootUserNotExist,
-    Error::RootRoleNotExist,
-    Error::UserEmpty,
-    Error::UserExists,
-    Error::UserNotFound,
-    Error::RoleEmpty,
-    Error::RoleExists,
-    Error::RoleNotFound,
-    Error::RoleNotGranted,
-    Error::PermissionNotGranted,
-    Error::PermissionNotGiven,
-    Error::PermissionDenied,
-    Error::AuthFailed,
-    Error::NoPasswordUser,
-    Error::PasswordTooLong,
-    Error::InvalidAuthToken,
-    Error::InvalidAuthMgmt,
-    Error::AuthOldRevision,
-    Error::VerifyOnly,
-    Error::NotLeader,
-    Error::NotStandby,
-    Error::UnhealthyCluster,
-    Error::MemberNotFound,
-];
+impl Error {
+    /// Returns whether a retry is unlikely to help, because the store has failed or the data is
+    /// corrupt.
+    pub fn is_permanent(&self) -> bool {
+        matches!(
+            self,
+            Self::CorruptRecord { .. }
+                | Self::Store(StoreError::Fatal(_) | StoreError::Unreadable(_))
+        )
+    }
+}
 
 impl From<ApplyError> for Error {
     fn from(error: ApplyError) -> Self {
@@ -451,288 +427,5 @@ impl From<NotChanged> for Error {
             NotChanged::Unknown => Self::Timeout,
             NotChanged::Fatal(reason) => Self::Store(StoreError::Fatal(reason)),
         }
-    }
-}
-
-impl Error {
-    /// Returns the error that corresponds to a gRPC status received from another server.
-    pub fn relayed(code: Code, text: &str) -> Self {
-        let named = NAMED
-            .iter()
-            .find(|error| error.code() == code && error.to_string() == text);
-        named.cloned().unwrap_or_else(|| Self::Relayed {
-            code,
-            text: text.into(),
-        })
-    }
-
-    /// Returns whether a retry is unlikely to help, because the store has failed or the data is
-    /// corrupt.
-    pub fn is_permanent(&self) -> bool {
-        matches!(
-            self,
-            Self::CorruptRecord { .. }
-                | Self::Store(StoreError::Fatal(_) | StoreError::Unreadable(_))
-        )
-    }
-
-    /// Returns the gRPC status code that etcd clients expect for this error.
-    pub fn code(&self) -> Code {
-        match self {
-            Self::EmptyKey
-            | Self::KeyNotFound
-            | Self::ValueProvided
-            | Self::LeaseProvided
-            | Self::TooManyOps
-            | Self::DuplicateKey
-            | Self::InvalidSortOption
-            | Self::InvalidClientApiVersion
-            | Self::RequestTooLarge
-            | Self::RoleTooLarge { .. }
-            | Self::MemberBadUrls
-            | Self::WrongDowngradeVersion
-            | Self::InvalidDowngradeTarget
-            | Self::UserEmpty
-            | Self::RoleEmpty
-            | Self::PermissionNotGiven
-            | Self::AuthFailed
-            | Self::InvalidAuthMgmt
-            | Self::AuthOldRevision => Code::InvalidArgument,
-            Self::Compacted | Self::FutureRevision | Self::LeaseTtlTooLarge => Code::OutOfRange,
-            Self::LeaseNotFound | Self::MemberNotFound | Self::InstanceNotFound => Code::NotFound,
-            Self::InstanceExists
-            | Self::InstanceInUse
-            | Self::InstanceSuspended
-            | Self::TooManyChanges
-            | Self::OlderServer { .. }
-            | Self::Standby
-            | Self::StandbyBehind
-            | Self::NotStandby
-            | Self::Diverged
-            | Self::LeaseExists
-            | Self::MemberExists
-            | Self::OutOfReach
-            | Self::PeerUrlExists
-            | Self::TooManyLearners
-            | Self::MemberNotLearner
-            | Self::LearnerNotReady
-            | Self::NotSupportedForLearner
-            | Self::NotLeader
-            | Self::BadLeaderTransferee
-            | Self::DowngradeInProcess
-            | Self::AuthNotEnabled
-            | Self::RootUserNotExist
-            | Self::RootRoleNotExist
-            | Self::UserExists
-            | Self::UserNotFound
-            | Self::RoleExists
-            | Self::RoleNotFound
-            | Self::RoleNotGranted
-            | Self::PermissionNotGranted => Code::FailedPrecondition,
-            Self::PermissionDenied
-            | Self::NoInstance
-            | Self::InstanceNotSelectable
-            | Self::TenantDenied => Code::PermissionDenied,
-            Self::InvalidAuthToken => Code::Unauthenticated,
-            // etcd clients retry a snapshot forever if it fails with Unavailable.
-            Self::NoSpace
-            | Self::TooManyAlarms
-            | Self::TooManySnapshots
-            | Self::SnapshotUnwritten(_)
-            | Self::MemoryLimit
-            | Self::ReadTooLarge { .. }
-            | Self::AnswerTooLarge { .. } => Code::ResourceExhausted,
-            // etcd sends the first two as Unknown, although its client library declares other codes
-            // for them. It assigns no code to the rest.
-            Self::TooManyRequests
-            | Self::NotEnoughStarted
-            | Self::UnknownMethod
-            | Self::NoPasswordUser
-            | Self::PasswordTooLong
-            | Self::VerifyOnly
-            | Self::SessionExpired
-            | Self::NotElected
-            | Self::NobodyElected
-            | Self::NoLeaderKey => Code::Unknown,
-            Self::Corrupt | Self::CorruptRecord { .. } | Self::NewerFormat { .. } => Code::DataLoss,
-            // etcd clients cancel their watchers on most other codes.
-            Self::TooManyInstances
-            | Self::Timeout
-            | Self::LeaderLost
-            | Self::NoLeader
-            | Self::LeaderChanged
-            | Self::UnhealthyCluster
-            | Self::LeaderTransferTimeout
-            | Self::NotDeleted
-            | Self::InstanceDeleted
-            | Self::InstanceRestored
-            | Self::SourceUnreachable
-            | Self::Stopped => Code::Unavailable,
-            Self::Relayed { code, .. } => *code,
-            Self::WatchCanceled => Code::Cancelled,
-            Self::Unsupported(_) => Code::Unimplemented,
-            Self::Store(error) => match error {
-                StoreError::ViewExpired | StoreError::Unavailable(_) | StoreError::Fatal(_) => {
-                    Code::Unavailable
-                }
-                StoreError::Unreadable(_) => Code::DataLoss,
-            },
-        }
-    }
-
-    /// Returns the HTTP status code for this error.
-    pub fn http_status(&self) -> u16 {
-        match self.code() {
-            // etcd sends this error as Unknown, so the gRPC code does not identify it.
-            _ if matches!(self, Self::TooManyRequests) => 429,
-            Code::InvalidArgument | Code::FailedPrecondition | Code::OutOfRange => 400,
-            Code::Unauthenticated => 401,
-            Code::PermissionDenied => 403,
-            Code::NotFound => 404,
-            Code::Cancelled => 499,
-            Code::ResourceExhausted => 429,
-            Code::Unimplemented => 501,
-            Code::Unavailable => 503,
-            Code::DeadlineExceeded => 504,
-            _ => 500,
-        }
-    }
-
-    /// Returns the exit code of a command that fails with this error.
-    pub fn exit_code(&self) -> u8 {
-        match self {
-            Self::Store(StoreError::Fatal(_)) => EXIT_FAILURE,
-            error => exit_code(error.code()),
-        }
-    }
-}
-
-/// The reason with which a watcher is canceled if the history that it needs is corrupt. The response
-/// otherwise looks like that after a compaction, so that etcd's clients list the keys again.
-pub(crate) const HISTORY_CORRUPT: &str =
-    "the history is corrupt; the server's log says how to recover";
-
-/// The message that clients receive when the store has failed.
-const STORE_FAILED: &str = "etcdserver: the store has failed, the server's log says why";
-
-impl From<Error> for Status {
-    fn from(error: Error) -> Self {
-        match error {
-            // The reason may contain local paths, so it is only logged. The member-removed reason
-            // has none.
-            Error::Store(StoreError::Fatal(ref reason) | StoreError::Unreadable(ref reason))
-                if !is_removal_message(reason) =>
-            {
-                Status::new(error.code(), STORE_FAILED)
-            }
-            error => Status::new(error.code(), error.to_string()),
-        }
-    }
-}
-
-/// Exit code for any failure without a more specific code.
-pub const EXIT_FAILURE: u8 = 1;
-/// Exit code for invalid flags, arguments, settings or requests.
-pub const EXIT_USAGE: u8 = 2;
-/// Exit code when no server is reachable or the server is temporarily unavailable.
-pub const EXIT_UNAVAILABLE: u8 = 3;
-/// Exit code when the server rejects a request, for example for compacted, missing or forbidden
-/// data.
-pub const EXIT_REFUSED: u8 = 4;
-/// Exit code when the data is corrupt or has a newer format.
-pub const EXIT_DATA: u8 = 5;
-/// Exit code when the user interrupts the command.
-pub const EXIT_INTERRUPTED: u8 = 130;
-
-/// Returns the exit code for a gRPC status code.
-#[cfg_attr(doc, doc(hidden))]
-pub fn exit_code(code: Code) -> u8 {
-    match code {
-        Code::Ok => 0,
-        Code::InvalidArgument => EXIT_USAGE,
-        Code::Unavailable | Code::DeadlineExceeded => EXIT_UNAVAILABLE,
-        Code::OutOfRange
-        | Code::NotFound
-        | Code::FailedPrecondition
-        | Code::PermissionDenied
-        | Code::Unauthenticated
-        | Code::ResourceExhausted
-        | Code::Unimplemented => EXIT_REFUSED,
-        Code::DataLoss => EXIT_DATA,
-        _ => EXIT_FAILURE,
-    }
-}
-
-/// Invalid flags or arguments. No request was sent.
-#[derive(Debug, Clone, thiserror::Error)]
-#[error("{0}")]
-pub struct UsageError(String);
-
-impl UsageError {
-    /// Creates a usage error with this message.
-    pub fn new(message: impl Into<String>) -> Self {
-        Self(message.into())
-    }
-}
-
-/// The command received SIGINT or SIGTERM, or lost its terminal.
-#[derive(Debug, thiserror::Error)]
-#[error("interrupted")]
-#[cfg_attr(doc, doc(hidden))]
-pub struct Interrupted;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::store::raft::removed;
-
-    #[test]
-    fn errors_survive_relaying_between_servers() {
-        let relay = |error: &Error| {
-            let status = Status::from(error.clone());
-            Error::relayed(status.code(), status.message())
-        };
-        for error in NAMED {
-            assert_eq!(&relay(error), error);
-        }
-        let unnamed = [
-            Error::Store(StoreError::Unavailable("injected".into())),
-            Error::Store(StoreError::Fatal("the disk of /srv/secret is full".into())),
-            Error::Unsupported("not in this version"),
-        ];
-        for error in unnamed {
-            let sent = Status::from(error.clone());
-            let relayed = Status::from(relay(&error));
-            assert_eq!(
-                (relayed.code(), relayed.message()),
-                (sent.code(), sent.message())
-            );
-        }
-    }
-
-    /// A server rebuilds a forwarded error from its text, also when the leader runs another release.
-    #[test]
-    fn forwarded_errors_keep_their_released_texts() {
-        let texts: Vec<_> = NAMED.iter().map(Error::to_string).collect();
-        for released in include_str!("../../tests/released/6bc1a0a/forwarded-errors.txt").lines() {
-            assert!(texts.iter().any(|text| text == released), "{released}");
-        }
-    }
-
-    #[test]
-    fn store_paths_are_hidden_from_clients() {
-        let error = Error::Store(StoreError::Fatal("the disk of /srv/secret is full".into()));
-        assert_eq!(error.exit_code(), EXIT_FAILURE);
-        let status = Status::from(error);
-        assert_eq!(status.code(), Code::Unavailable);
-        assert!(!status.message().contains("secret"), "{status}");
-    }
-
-    #[test]
-    fn member_removal_is_reported_to_clients() {
-        let reason = removed(7);
-        let status = Status::from(Error::Store(StoreError::Fatal(reason.clone())));
-        assert_eq!(status.code(), Error::Stopped.code());
-        assert_eq!(status.message(), &*reason);
     }
 }

@@ -1,7 +1,7 @@
 //! etcd's flags, classified as supported, ignored or rejected, and a parser that matches etcd's.
 
 use super::flag_type::{Kind, parse_bool};
-use crate::server::settings::raw::{ALIASES, DEFAULTS};
+use crate::server::settings::defaults::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.

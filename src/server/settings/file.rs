@@ -1,6 +1,6 @@
 //! The YAML config file, whose keys are the flag names.
 
-use super::raw::{ALIASES, DEFAULTS};
+use super::defaults::{ALIASES, DEFAULTS};
 use super::spelling;
 use crate::error::UsageError;
 use crate::output::one_line;

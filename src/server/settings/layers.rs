@@ -1,6 +1,7 @@
 //! Setting precedence: flags, then the environment, then the config file, then the defaults.
 
-use super::raw::{DEFAULTS, RawSettings};
+use super::defaults::DEFAULTS;
+use super::raw::RawSettings;
 use super::{file, spelling};
 use crate::error::UsageError;
 use crate::units::duration;

@@ -2,6 +2,7 @@
 
 mod backend;
 mod cluster;
+pub(crate) mod defaults;
 mod disk_cache;
 pub(crate) mod extras;
 mod fdb;
@@ -10,7 +11,7 @@ pub(crate) mod layers;
 mod log;
 pub(crate) mod membership;
 pub(crate) mod memory;
-pub(crate) mod raw;
+mod raw;
 pub(crate) mod shard;
 pub(crate) mod spelling;
 mod standby;

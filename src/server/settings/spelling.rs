@@ -1,6 +1,6 @@
 //! The spellings of numbers and booleans that YAML and Go allow, reduced to one.
 
-use super::raw::DEFAULTS;
+use super::defaults::DEFAULTS;
 
 /// Returns the value of a numeric or boolean setting in its standard spelling. Any other text is
 /// returned unchanged, so that `name: 1.10` stays `1.10`.

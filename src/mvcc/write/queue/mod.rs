@@ -1,0 +1,269 @@
+//! The write queue. It admits requests to the local sequencer, or forwards them if another server
+//! is the leader.
+//!
+//! - `pending`: a queued request.
+//! - `capacity`: the limits on the number and the size of requests.
+//! - `staging`: writes large values to the store before their request is queued.
+//! - `outgoing`, `incoming`: the requests that this server forwards, and those that it is sent.
+
+mod capacity;
+mod incoming;
+mod outgoing;
+mod pending;
+mod staging;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
+
+pub use capacity::QueueSlots;
+pub use incoming::{Queued, Taken};
+pub use pending::{Mode, Pending};
+
+use super::apply::standby::Update;
+use super::forward::{self, NewestSeen};
+use super::request::{Call, Response};
+use crate::error::{Error, Result};
+use crate::mvcc::keyspace::State;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::overlay::Staged;
+use crate::mvcc::publish::LastStep;
+use crate::mvcc::stats::Stats;
+use capacity::{MAX_BACKLOG_BYTES, MAX_QUEUED_BYTES, waits_for_capacity};
+use futures_util::future::Either;
+use outgoing::Forwarded;
+use pending::Outcome;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::time::{Instant, timeout_at};
+
+/// The sequencer's end of the queue.
+pub type Receiver = mpsc::Receiver<Pending>;
+
+/// The result of trying to queue a request without waiting.
+enum Submission {
+    /// The request is queued.
+    Queued(oneshot::Receiver<Outcome>),
+    /// The request was rejected.
+    Refused(Error),
+    /// The request must first wait for capacity or have its large values staged.
+    Waiting(Box<Call>),
+}
+
+/// A request that was either forwarded (kept with its byte permit in case it comes back) or
+/// submitted locally.
+type Routed = Either<Box<(Call, OwnedSemaphorePermit, Forwarded)>, Submission>;
+
+/// The sending end of the queue. Cheap to clone.
+#[derive(Clone)]
+pub struct Handle {
+    queue: mpsc::Sender<Pending>,
+    /// Queue slots for this server's own clients.
+    slots: QueueSlots,
+    bytes: Arc<Semaphore>,
+    /// The number of permits of `bytes`.
+    bytes_max: usize,
+    backlog: Arc<Semaphore>,
+    /// Slots for requests that are being forwarded to the leader.
+    forwards: Arc<Semaphore>,
+    link: forward::Current,
+    newest_seen: Arc<NewestSeen>,
+    job: Job,
+    /// How long a request may wait for its response.
+    timeout: Duration,
+    /// Each step of a large transaction restarts that time.
+    last_step: LastStep,
+    stats: Arc<Stats>,
+}
+
+/// Creates a queue. Returns its handle and the receiver to pass to
+/// [`sequencer::run`](super::sequencer::run).
+///
+/// No response of this server will reflect a state older than `known`.
+pub fn open(
+    job: &Job,
+    known: State,
+    link: forward::Current,
+    timeout: Duration,
+    stats: Arc<Stats>,
+) -> (Handle, Receiver) {
+    // The channel is effectively unbounded. The limit comes from the slot that every queued request
+    // holds.
+    let (sender, receiver) = mpsc::channel(Semaphore::MAX_PERMITS);
+    let handle = Handle {
+        queue: sender,
+        slots: QueueSlots::default(),
+        bytes: Arc::new(Semaphore::new(MAX_QUEUED_BYTES)),
+        bytes_max: MAX_QUEUED_BYTES,
+        backlog: Arc::new(Semaphore::new(MAX_BACKLOG_BYTES)),
+        forwards: Arc::new(Semaphore::new(forward::MAX_IN_FLIGHT)),
+        link,
+        newest_seen: Arc::new(NewestSeen::new(known)),
+        job: job.clone(),
+        timeout,
+        last_step: LastStep::default(),
+        stats,
+    };
+    (handle, receiver)
+}
+
+impl Handle {
+    /// Lets requests wait for as long as a large transaction makes progress.
+    pub fn waiting_for(self, last_step: LastStep) -> Self {
+        Self { last_step, ..self }
+    }
+
+    /// Submits a request and returns a future for its response.
+    ///
+    /// If there is capacity, the request is queued before the future is first polled. After
+    /// `Timeout`, it may or may not be applied.
+    pub fn submit(&self, call: Call) -> impl Future<Output = Result<Response>> + Send + use<'_> {
+        let submission = self.route(call);
+        async move {
+            let mut response = pin!(self.await_response(submission));
+            let mut deadline = Instant::now() + self.timeout;
+            let outcome = loop {
+                if let Ok(outcome) = timeout_at(deadline, &mut response).await {
+                    break outcome;
+                }
+                match self.last_step.later_deadline(self.timeout) {
+                    Some(later) => deadline = later,
+                    None => break Err(Error::Timeout),
+                }
+            };
+            if let Err(Error::Timeout | Error::LeaderLost | Error::LeaderChanged) = outcome {
+                self.stats.failed.add(1);
+            }
+            outcome
+        }
+    }
+
+    /// Queues the writes of a standby together, and waits for them. The caller limits their size.
+    pub(crate) async fn update(&self, updates: Vec<Update>) -> Result<()> {
+        let mut outcomes = Vec::with_capacity(updates.len());
+        for update in updates {
+            let (call, (reply, outcome)) = (Call::no_op(), oneshot::channel());
+            let pending = Pending {
+                bytes: self.try_permit(&call).map_err(|_| Error::TooManyRequests)?,
+                call,
+                staged: Vec::new(),
+                mode: Mode::OneBatch,
+                update: Some(Box::new(update)),
+                reply,
+                slot: None,
+            };
+            self.queue.try_send(pending).map_err(|_| Error::Stopped)?;
+            outcomes.push(outcome);
+        }
+        for outcome in outcomes {
+            match outcome.await.map_err(|_| Error::Stopped)? {
+                Outcome::Completed(response) => response?,
+                Outcome::Redirected(..) => return Err(Error::NotLeader),
+            };
+        }
+        Ok(())
+    }
+
+    /// Queues the request immediately if there is capacity and it has no values to stage.
+    fn try_enqueue(&self, call: Call, slots: &QueueSlots) -> Submission {
+        if call.size_bytes <= self.staging_threshold()
+            && let Ok(permit) = self.try_permit(&call)
+        {
+            let queued = match slots.try_take() {
+                Ok(slot) => self.enqueue(slot, call, Vec::new(), permit),
+                Err(_) if waits_for_capacity(&call) => return Submission::Waiting(Box::new(call)),
+                Err(error) => Err(error),
+            };
+            return queued.map_or_else(Submission::Refused, Submission::Queued);
+        }
+        Submission::Waiting(Box::new(call))
+    }
+
+    /// Forwards the request if another server is the leader, and otherwise tries to queue it
+    /// locally.
+    fn route(&self, call: Call) -> Routed {
+        if self.link.borrow().is_none() {
+            return Either::Right(self.try_enqueue(call, &self.slots));
+        }
+        let Ok(bytes) = self.try_permit(&call) else {
+            return Either::Right(Submission::Waiting(Box::new(call)));
+        };
+        match self.try_forward(&call) {
+            Ok(Some(forwarded)) => Either::Left(Box::new((call, bytes, forwarded))),
+            Ok(None) => Either::Right(Submission::Waiting(Box::new(call))),
+            Err(error) => Either::Right(Submission::Refused(error)),
+        }
+    }
+
+    async fn await_response(&self, submission: Routed) -> Result<Response> {
+        let (call, permit) = match submission {
+            Either::Left(mut submission) => {
+                let (call, _, forwarded) = &mut *submission;
+                if let Some(response) = self.await_leader(call, forwarded).await {
+                    return response;
+                }
+                let (call, bytes, _) = *submission;
+                (call, Some(bytes))
+            }
+            Either::Right(Submission::Queued(outcome)) => match outcome.await {
+                Ok(Outcome::Completed(response)) => return response,
+                Ok(Outcome::Redirected(back, permit)) => (back, Some(permit)),
+                Err(_) => return Err(Error::Stopped),
+            },
+            Either::Right(Submission::Refused(error)) => return Err(error),
+            Either::Right(Submission::Waiting(call)) => (*call, None),
+        };
+        // Box the slow path, or its state would enlarge the future of every request.
+        Box::pin(self.submit_slowly(call, permit)).await
+    }
+
+    async fn submit_slowly(
+        &self,
+        mut call: Call,
+        permit: Option<OwnedSemaphorePermit>,
+    ) -> Result<Response> {
+        let mut permit = match permit {
+            Some(permit) => permit,
+            None => self.permit(&call).await?,
+        };
+        loop {
+            if let Some(mut forwarded) = self.try_forward(&call)?
+                && let Some(response) = self.await_leader(&call, &mut forwarded).await
+            {
+                return response;
+            }
+            // Acquire the slot before staging, so that a rejected request leaves nothing in the
+            // store.
+            let slot = self.slots.take(&call).await?;
+            let staged = self.stage_if_large(&call).await?;
+            match self.enqueue(slot, call, staged, permit)?.await {
+                Ok(Outcome::Completed(response)) => return response,
+                Ok(Outcome::Redirected(back, bytes)) => (call, permit) = (back, bytes),
+                Err(_) => return Err(Error::Stopped),
+            }
+        }
+    }
+
+    /// Queues a request. After an error, the request is not queued and never will be.
+    fn enqueue(
+        &self,
+        slot: OwnedSemaphorePermit,
+        call: Call,
+        staged: Vec<Staged>,
+        bytes: OwnedSemaphorePermit,
+    ) -> Result<oneshot::Receiver<Outcome>> {
+        let (reply, outcome) = oneshot::channel();
+        let queued = self.queue.try_send(Pending {
+            call,
+            staged,
+            mode: Mode::OneBatch,
+            update: None,
+            reply,
+            bytes,
+            slot: Some(slot),
+        });
+        queued.map_err(|_| Error::Stopped)?;
+        Ok(outcome)
+    }
+}

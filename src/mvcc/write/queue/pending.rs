@@ -1,0 +1,68 @@
+//! A queued request, and the sequencer's reply to it.
+
+use crate::error::Result;
+use crate::mvcc::overlay::Staged;
+use crate::mvcc::write::apply::standby::Update;
+use crate::mvcc::write::request::{Call, Response};
+use tokio::sync::{OwnedSemaphorePermit, oneshot};
+
+/// A queued request.
+pub struct Pending {
+    /// The request and its caller.
+    pub call: Call,
+    /// The request's large values, which have already been written to the store.
+    pub staged: Vec<Staged>,
+    /// How the request's changes are committed.
+    pub mode: Mode,
+    /// A standby's write, which is executed in place of the call. It is not a variant of
+    /// `Request`, because that enum is public and programs match on all of its variants.
+    pub(crate) update: Option<Box<Update>>,
+    pub(super) reply: oneshot::Sender<Outcome>,
+    pub(super) bytes: OwnedSemaphorePermit,
+    /// The request's queue slot, held until the sequencer dequeues it.
+    pub(super) slot: Option<OwnedSemaphorePermit>,
+}
+
+/// How the changes of a request are committed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Mode {
+    /// In one batch. Every request is tried this way first.
+    OneBatch,
+    /// In several batches that become visible as one revision.
+    Steps,
+    /// As far as they fit in one batch. Only for lease expiry, while an older server rules out
+    /// steps.
+    Parts,
+}
+
+/// The sequencer's reply to a request.
+pub(super) enum Outcome {
+    /// The request succeeded or failed.
+    Completed(Result<Response>),
+    /// The request was not applied, and should be forwarded because the leader has become
+    /// reachable.
+    Redirected(Call, OwnedSemaphorePermit),
+}
+
+impl Pending {
+    /// Releases the request's queue slot.
+    pub fn leave_queue(&mut self) {
+        self.slot = None;
+    }
+
+    /// Sends the response to the caller.
+    pub fn respond(self, response: Result<Response>) {
+        // The client may have cancelled the request.
+        let _ = self.reply.send(Outcome::Completed(response));
+    }
+
+    /// Returns the unapplied request to its submitter, to be forwarded to the leader.
+    pub fn redirect(self) {
+        let _ = self.reply.send(Outcome::Redirected(self.call, self.bytes));
+    }
+
+    /// Returns whether the caller has stopped waiting for the response.
+    pub fn is_cancelled(&self) -> bool {
+        self.reply.is_closed()
+    }
+}

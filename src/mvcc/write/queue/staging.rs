@@ -1,0 +1,40 @@
+//! Writes the large values of a request to the store before the request is queued.
+
+use super::Handle;
+use crate::error::Result;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::{blob, clock};
+use crate::mvcc::overlay::Staged;
+use crate::mvcc::write::request::{Call, Request};
+
+impl Handle {
+    /// Returns the size above which a value is staged, that is, written to the store before its
+    /// request is queued.
+    pub(super) fn staging_threshold(&self) -> usize {
+        self.job.store.limits().batch_bytes / 4
+    }
+
+    /// Stages the request's large values, if the request is big enough to have any.
+    pub(super) async fn stage_if_large(&self, call: &Call) -> Result<Vec<Staged>> {
+        let threshold = self.staging_threshold();
+        match call.size_bytes > threshold {
+            true => self.stage(&call.request, threshold).await,
+            false => Ok(Vec::new()),
+        }
+    }
+
+    /// Writes each value larger than `threshold` to the store as a chunked blob.
+    async fn stage(&self, request: &Request, threshold: usize) -> Result<Vec<Staged>> {
+        let Job { store, layout, .. } = &self.job;
+        let mut values = Vec::new();
+        request.values(&mut values);
+        let mut staged = Vec::new();
+        for value in values.into_iter().filter(|value| value.len() > threshold) {
+            let id = self.job.batch_id();
+            let blob = blob::stage(store, layout, id, value, clock::now_ms()).await?;
+            let value = value.clone();
+            staged.push(Staged { value, blob });
+        }
+        Ok(staged)
+    }
+}

@@ -1,0 +1,150 @@
+//! Unvalidated server settings, one string per flag. Each submodule has some sections of the help.
+
+mod cluster;
+mod limits;
+mod logging;
+mod network;
+mod security;
+mod standby;
+mod tenants;
+
+use super::shard::ShardArgs;
+use super::{FdbArgs, InitialMembersArgs};
+use crate::error::UsageError;
+use clap::{Arg, Args};
+use cluster::{ClusterFlags, CorruptionFlags};
+use limits::{HistoryFlags, LimitFlags};
+use logging::LoggingFlags;
+use network::NetworkFlags;
+use security::{AuthFlags, PeerTlsFlags, TlsFlags};
+use serde::Serialize;
+use standby::StandbyFlags;
+use tenants::TenantFlags;
+
+/// All server settings before validation.
+///
+/// Each field is a flag, an environment variable `KVTOOL_<FLAG>` and a config file key.
+#[derive(Debug, Default, Args, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct RawSettings {
+    /// Name of this member [default: default]
+    ///
+    /// On FoundationDB, every server of an instance needs a unique name.
+    #[arg(long)]
+    name: Option<String>,
+    /// Path to the data directory [default: ./kvtool.data]
+    #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
+    data_dir: Option<String>,
+    /// Storage backend [default: raft]
+    ///
+    /// raft replicates the data directory across a cluster, which has one member until more are
+    /// added. local uses the data directory without replication. fdb uses a FoundationDB cluster.
+    /// memory keeps the data only until the process exits; with --initial-cluster, it is replicated
+    /// with Raft.
+    #[arg(long, value_parser = ["raft", "local", "fdb", "memory"])]
+    store: Option<String>,
+    /// Instance (isolated keyspace) to serve [default: default]
+    ///
+    /// One store can hold many instances, which cannot see each other's data.
+    #[arg(long, value_name = "NAME")]
+    instance: Option<String>,
+
+    #[command(flatten)]
+    #[serde(flatten)]
+    tenants: TenantFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    network: NetworkFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    tls: TlsFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    auth: AuthFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    cluster: ClusterFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    corruption: CorruptionFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    standby: StandbyFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    peer_tls: PeerTlsFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub(super) fdb: FdbArgs,
+    #[command(flatten)]
+    #[serde(flatten)]
+    shard: ShardArgs,
+    #[command(flatten)]
+    #[serde(flatten)]
+    limits: LimitFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    history: HistoryFlags,
+    #[command(flatten)]
+    #[serde(flatten)]
+    logging: LoggingFlags,
+
+    /// etcd version to report to clients [default: 3.7.1]
+    ///
+    /// Clients use the version to decide which features are available.
+    #[arg(long, value_name = "VERSION")]
+    etcd_version: Option<String>,
+}
+
+impl RawSettings {
+    /// Returns settings with only the cluster bootstrap flags set.
+    pub(super) fn from_initial_members(mut args: InitialMembersArgs) -> Self {
+        Self {
+            name: args.name.take(),
+            cluster: args.into(),
+            ..Self::default()
+        }
+    }
+
+    /// Selects the FoundationDB cluster with this connection string, as `--endpoint` does.
+    pub(crate) fn use_fdb(&mut self, connection_string: String) -> Result<(), UsageError> {
+        let store = self.store.get_or_insert_with(|| "fdb".to_owned());
+        if *store != "fdb" {
+            return Err(UsageError::new(format!(
+                "--endpoint selects FoundationDB: remove --store {store}"
+            )));
+        }
+        self.fdb.fdb_connection_string = Some(connection_string);
+        Ok(())
+    }
+
+    /// Returns settings with only the backend flags set.
+    pub(super) fn from_backend(
+        store: Option<String>,
+        data_dir: Option<String>,
+        fdb: FdbArgs,
+    ) -> Self {
+        Self {
+            store,
+            data_dir,
+            fdb,
+            ..Self::default()
+        }
+    }
+}
+
+/// Adds `boolean()` to the attributes of a flag.
+trait BooleanFlag {
+    /// Accepts `--flag`, `--flag=true` and `--flag=false`, as etcd does.
+    fn boolean(self) -> Self;
+}
+
+impl BooleanFlag for Arg {
+    fn boolean(self) -> Self {
+        self.value_name("BOOL")
+            .num_args(0..=1)
+            .require_equals(true)
+            .default_missing_value("true")
+            .value_parser(["true", "false"])
+    }
+}
