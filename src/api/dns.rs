@@ -59,7 +59,7 @@ async fn read(path: &str) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// Returns the first answer from the name servers in `config`.
+/// Returns the first response from the name servers in `config`.
 async fn ask(config: &str, name: &str, kind: TYPE) -> io::Result<Vec<String>> {
     let queries = (0..).zip(name_servers(config)).map(|(position, server)| {
         Box::pin(async move {

@@ -199,8 +199,9 @@ async fn read_index(
     Ok((announcing, problems))
 }
 
-/// Searches the log for the announcements of bases that exist but are not in the index. Thus the
-/// loss of an entry costs nothing, and pruning can still turn back after it has deleted one.
+/// Searches the log for the announcements of bases that exist but are not in the index. A lost
+/// entry therefore loses no base, and neither does a prune that stops after it has deleted the
+/// entry.
 async fn add_unindexed(
     archive: &Archive,
     announcing: &mut BTreeMap<u64, Header>,
@@ -215,7 +216,8 @@ async fn add_unindexed(
         while let Some(header) = headers.next().await {
             match header {
                 Ok(header) if header.base.is_none() => continue,
-                // It announces another base if a backup was killed just after the upload.
+                // The header may announce a different base, if a backup was killed just after it
+                // had uploaded this one.
                 Ok(header) => drop(announcing.insert(header.number, header)),
                 Err(error) if error.is_data_loss() => {}
                 Err(error) => return Err(error),

@@ -80,8 +80,9 @@ fn client_options() -> ClientOptions {
     ClientOptions::new().with_allow_http(true)
 }
 
-/// Few retries keep errors quick. `backup run` and reads have further ones. A retry repeats the
-/// signature of its request, which S3 accepts for 15 minutes.
+/// Returns the retry policy of `object_store`. It retries only a few times, so that errors appear
+/// quickly; `backup run` and `retries.rs` add their own attempts. A retry repeats the signature of
+/// its request, which S3 accepts for 15 minutes.
 fn retries() -> RetryConfig {
     RetryConfig {
         max_retries: 4,

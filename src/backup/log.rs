@@ -1,7 +1,7 @@
 //! Appends, finds and reads segments, whether they are single or merged.
 //!
-//! A merged object is created before its single segments are deleted. So whoever misses a single
-//! segment and then lists the merged objects finds it there.
+//! A merged object is created before its single segments are deleted. So a reader that misses a
+//! single segment finds it in a later listing of the merged objects.
 
 use super::archive::{BASES, INDEX, LOG, MERGED, Span, path};
 use super::segment::{Base, HEADER_BYTES_MAX, Header, Segment};
@@ -180,7 +180,7 @@ fn split(
                 )]
             }
         };
-        // An error at the end also stands for the segments after it.
+        // Parsing stops at a corrupt header. A caller that wants a later segment gets that error.
         let end = (segments.len() as u64 - 1).saturating_add(span.first);
         let wanted = end.min(*wanted.start())..=*wanted.end();
         let numbered = (span.first..=span.last).zip(segments);

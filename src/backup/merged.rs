@@ -11,7 +11,7 @@ use bytes::Bytes;
 use std::io::{self, Read};
 
 const MAGIC: &str = "kvtool-merged";
-/// The limit on the segments of one object together, and so on its table.
+/// The limit on the total size of an object's segments, which also limits its table.
 pub(super) const BYTES_MAX: u64 = 16 << 20;
 const LINE_BYTES_MAX: usize = 64;
 

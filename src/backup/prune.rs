@@ -13,7 +13,8 @@ use serde::Serialize;
 use std::pin::pin;
 use std::time::Duration;
 
-/// This part of the kept time has all of its bases, and older bases are at most that far apart.
+/// The newest part of the kept time, as a divisor. No base in it is thinned out, and older bases
+/// stay at most that far apart.
 const SPACING_DIVISOR: u32 = 7;
 /// Opening a segment takes about as long as applying this many bytes of its records.
 const SEGMENT_COST_BYTES: u64 = 4 << 10;
@@ -99,7 +100,7 @@ pub(super) async fn delete_unneeded(
     }
 }
 
-/// Returns each base that can stand in for later ones, with those.
+/// Returns pairs of a base to keep and the later bases that it and the log make redundant.
 fn redundant(mut bases: &[Base], spacing: Duration) -> Vec<(&Base, &[Base])> {
     let mut found = Vec::new();
     while let [kept, later @ ..] = bases {
@@ -157,7 +158,8 @@ impl Pruner<'_> {
                 let number = number_of(folder, it.location.as_ref())?;
                 (number < first.first_segment).then_some((it.location, it.size))
             };
-            // A backup that has fallen behind must find its last segment gone before the next one is.
+            // Old segments are deleted in ascending order. A paused backup that finds the next
+            // number free then also finds its own last segment gone.
             let objects = self.archive.list(folder, 0, is_old).await?.into_iter();
             let old = Vec::from_iter(objects.filter_map(|(_, object)| object));
             let is_empty = old.is_empty();
@@ -267,7 +269,7 @@ mod tests {
         let last_day = Vec::from_iter((1..=24).rev());
         let daily = [vec![168, 144, 120, 96, 72, 48], last_day].concat();
         assert_eq!(remaining(1000, 1, same), daily);
-        // The first limit is the time of a restore, and the second the size of its result.
+        // A longer log keeps more bases: first to limit the time of a restore, then its size.
         assert_eq!(remaining(100, 45, same)[..3], [168, 165, 162]);
         assert_eq!(remaining(1000, 400, same)[..3], [168, 166, 164]);
         assert_eq!(remaining(100, 150, same).len(), 168);

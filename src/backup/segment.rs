@@ -112,7 +112,7 @@ pub(crate) struct Base {
 }
 
 impl Base {
-    /// Returns how much log may follow this base before the next one. A restored snapshot holds all
+    /// Returns the size of the log after which the next base is due. A restored snapshot holds all
     /// of it, and must fit in etcd's quota.
     pub(super) fn log_bytes_max(&self) -> u64 {
         self.bytes.max(256 << 20)

@@ -11,7 +11,8 @@ use std::collections::BTreeSet;
 const INSTANCE: &str = "instance";
 const IDLE: &str = "idle.json";
 
-/// The instances whose archives had all their changes at one time, although they end earlier.
+/// The instances that were idle at a given time, so that their archives are complete up to that
+/// time although they end earlier.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Idle {
     pub(super) time: Time,
@@ -51,13 +52,13 @@ impl Archive {
         self.overwrite(IDLE, serde_json::to_string(idle)?).await
     }
 
-    /// Returns whether this is the archive of an instance of a source that has tenants.
+    /// Returns whether this archive belongs to one tenant of its source.
     pub(crate) async fn has_instance(&self) -> Result<bool> {
         Ok(self.has(&INSTANCE.into()).await?)
     }
 
     /// Reserves the archive for the instance `name`. The instances of a Raft cluster share their
-    /// cluster ID, so that cannot tell them apart.
+    /// cluster ID, so that ID does not distinguish them.
     pub(super) async fn reserve_for(&self, name: &str) -> Result<()> {
         if self.has(&MANIFEST.into()).await? {
             bail!(UsageError::new(format!(

@@ -5,8 +5,9 @@
 //! the server.
 
 use super::unary::Kv;
+use crate::api::transport::dialer::error_chain;
 use crate::api::transport::write_buffer::{Call, PendingCalls, coalesce};
-use crate::client::endpoint::{CONNECTION_WINDOW_BYTES, Endpoint, STREAM_WINDOW_BYTES, chain};
+use crate::client::endpoint::{CONNECTION_WINDOW_BYTES, Endpoint, STREAM_WINDOW_BYTES};
 use crate::client::{Dialer, MESSAGE_LIMIT_BYTES};
 use crate::pb::etcdserverpb::kv_client::KvClient;
 use crate::pb::etcdserverpb::lease_client::LeaseClient;
@@ -144,7 +145,10 @@ pub struct H2Channel {
 
 impl H2Channel {
     async fn open(endpoint: &Endpoint, login: Option<Arc<Login>>) -> Result<Self, String> {
-        let stream = endpoint.stream().await.map_err(|error| chain(&error))?;
+        let stream = endpoint
+            .stream()
+            .await
+            .map_err(|error| error_chain(&error))?;
         let mut http2 = h2::client::Builder::new();
         http2
             .enable_push(false)
@@ -152,7 +156,7 @@ impl H2Channel {
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
         let (stream, driver) = coalesce(stream);
         let opened = http2.handshake(stream).await;
-        let (requests, mut connection) = opened.map_err(|error| chain(&error))?;
+        let (requests, mut connection) = opened.map_err(|error| error_chain(&error))?;
         let pings = connection.ping_pong();
         // The connection's result can be dropped, because calls in flight receive the error.
         let awaiting_headers = PendingCalls::default();

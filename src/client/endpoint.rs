@@ -3,7 +3,7 @@
 use super::host_url::HostUrl;
 use super::tls_files::TlsFiles;
 use crate::api::tls::HTTP2;
-use crate::api::transport::dialer;
+use crate::api::transport::dialer::{self, error_chain};
 use crate::api::transport::listener::ListenAddress;
 use crate::api::transport::progress::Meter;
 use crate::api::transport::watchdog::{NEVER, Watchdog};
@@ -210,7 +210,11 @@ impl ClientArgs {
             ListenAddress::Tcp { .. } => url.parse()?,
             ListenAddress::Unix(_) => Uri::from_static(SOCKET_ORIGIN),
         };
-        let encryption = parsed.tls.then(|| TlsFiles::load(self)).transpose()?;
+        let encryption = parsed.tls.then(|| {
+            let identity = self.cert.clone().zip(self.key.clone());
+            TlsFiles::load(self.cacert.clone(), identity, self.insecure_skip_tls_verify)
+        });
+        let encryption = encryption.transpose()?;
         // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
         let mut transport = Transport::from(plain(uri.clone())?)
             .origin(uri.clone())
@@ -252,20 +256,6 @@ fn plain(uri: Uri) -> Result<Uri> {
     let mut parts = uri.into_parts();
     parts.scheme = Some(Scheme::HTTP);
     Ok(Uri::from_parts(parts)?)
-}
-
-/// Formats an error and its causes as one line, omitting causes that a wrapper already quotes.
-pub(crate) fn chain(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        let next = error.to_string();
-        if !text.contains(&next) {
-            text = format!("{text}: {next}");
-        }
-        cause = error.source();
-    }
-    text
 }
 
 /// The address and connection settings of one server.
@@ -318,7 +308,11 @@ impl Endpoint {
             .boxed()
             .await;
         // The outermost error only says that the transport failed.
-        opened.map_err(|error| error.source().map_or_else(|| chain(&error), chain))
+        opened.map_err(|error| {
+            error
+                .source()
+                .map_or_else(|| error_chain(&error), error_chain)
+        })
     }
 
     /// Opens a byte stream that is ready for HTTP/2.

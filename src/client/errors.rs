@@ -3,7 +3,7 @@
 // `cli::compat` exports this function under its released path.
 pub use crate::retry::is_transient;
 
-use super::endpoint::chain;
+use crate::api::transport::dialer::error_chain;
 use crate::retry::{broken_connection, timed_out};
 use std::error::Error as _;
 use tonic::{Code, Status};
@@ -32,7 +32,7 @@ pub fn status_message(status: &Status) -> String {
     if broken_connection(status) {
         let cause = status
             .source()
-            .map_or_else(|| status.message().to_owned(), chain);
+            .map_or_else(|| status.message().to_owned(), error_chain);
         if is_tls_failure(&cause) {
             return format!("the connection broke ({cause}): check --cacert, --cert and --key");
         }

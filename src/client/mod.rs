@@ -123,7 +123,7 @@ pub struct Client {
     pub(crate) clients: ClientsClient<Transport>,
     /// The status and promotion of a kvtool standby.
     pub(crate) standby: StandbyClient<Transport>,
-    /// The connection for further services.
+    /// The connection, from which callers create clients of other services.
     pub(crate) transport: Transport,
     channel: Channel,
     endpoint: Endpoint,

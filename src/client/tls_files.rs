@@ -1,7 +1,7 @@
 //! The TLS files of a client, which are read again once they have changed.
 
-use super::endpoint::{ClientArgs, chain};
 use crate::api::tls::{Encryption, Identity, TlsError, Trust, system_authorities};
+use crate::api::transport::dialer::error_chain;
 use crate::error::UsageError;
 use crate::pem::{self, Content};
 use parking_lot::Mutex;
@@ -25,19 +25,24 @@ struct Paths {
 }
 
 impl TlsFiles {
-    /// Reads the files that the flags name. An error names the unusable file.
-    pub(super) fn load(args: &ClientArgs) -> Result<Self, UsageError> {
+    /// Reads the files of `--cacert`, `--cert` and `--key`. An error names the unusable file.
+    pub(super) fn load(
+        cacert: Option<PathBuf>,
+        identity: Option<(PathBuf, PathBuf)>,
+        skip_verify: bool,
+    ) -> Result<Self, UsageError> {
         let no_bundle = "https needs a CA bundle and the system's was not found: use --cacert";
+        let authorities = match cacert {
+            _ if skip_verify => None,
+            Some(file) => Some(("--cacert", file)),
+            None => {
+                let file = system_authorities().ok_or(UsageError::new(no_bundle))?;
+                Some(("system CA bundle", file))
+            }
+        };
         let paths = Paths {
-            authorities: match &args.cacert {
-                _ if args.insecure_skip_tls_verify => None,
-                Some(file) => Some(("--cacert", file.clone())),
-                None => {
-                    let file = system_authorities().ok_or(UsageError::new(no_bundle))?;
-                    Some(("system CA bundle", file))
-                }
-            },
-            identity: args.cert.clone().zip(args.key.clone()),
+            authorities,
+            identity,
         };
         let loaded = Mutex::new((paths.versions(), paths.read()?));
         Ok(Self { paths, loaded })
@@ -88,7 +93,7 @@ impl Paths {
                 }
                 _ => String::new(),
             };
-            UsageError::new(files + &chain(&error))
+            UsageError::new(files + &error_chain(&error))
         })
     }
 }

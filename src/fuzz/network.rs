@@ -4,8 +4,8 @@
 use crate::api::gateway::{json, routes};
 use crate::api::grpc::unary;
 use crate::api::transport::authority::{AuthorityRewriter, PREFACE};
+use crate::api::transport::framing::PREFIX_BYTES;
 use crate::api::transport::request_body::MessageSizes;
-use crate::api::transport::unary_body::PREFIX_BYTES;
 use crate::pb::etcdserverpb::PutRequest;
 use bytes::Bytes;
 use futures_util::{FutureExt, TryStreamExt, stream};

@@ -17,7 +17,8 @@ use tokio::time::{Instant, timeout};
 const SMALL_BYTES: usize = 128 << 10;
 /// A read reserves memory in multiples of this size.
 const UNIT_BYTES: usize = 16 << 10;
-/// How long a read waits for memory in all. Responses that nobody reads are aborted sooner.
+/// How long a read waits for memory in all. Responses that their clients do not read are aborted
+/// sooner.
 const WAIT_MAX: Duration = Duration::from_secs(20);
 /// How often the first read in line checks whether another share has left it memory.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(50);

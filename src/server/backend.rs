@@ -4,7 +4,8 @@ use super::discovery::Discovery;
 use super::listeners::advertised;
 use super::manager::Manager;
 use super::member;
-use super::settings::{Backend, ClusterConfig, Settings};
+use super::settings::{ClusterConfig, Settings};
+use super::storage::open_store;
 use super::systemd::extend_start;
 use super::takeover::restore_id;
 use crate::api::forward::Links;
@@ -12,14 +13,9 @@ use crate::api::raft::{PeerHashClient, PeerPort};
 use crate::api::server::{Ports, serve_startup_probes};
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
-use crate::error::Error;
 use crate::mvcc::Options;
 use crate::mvcc::instance::corruption_check::CorruptionCheck;
 use crate::store::Store;
-use crate::store::disk_cache::{self, DiskCache};
-use crate::store::fdb::Fdb;
-use crate::store::local::{BlockCache, Local};
-use crate::store::memory::Memory;
 use crate::store::raft::Raft;
 use anyhow::{Context, Result};
 use std::convert::Infallible;
@@ -145,33 +141,4 @@ impl Opened {
             ..settings.options.clone()
         }
     }
-}
-
-/// Opens the store. A disk store is opened on a blocking thread, because recovery can be slow.
-pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<Store> {
-    let path = match backend {
-        Backend::Memory => return Ok(Store::Memory(Memory::new())),
-        Backend::Fdb(options) => {
-            let opened = Fdb::open(&options).await.map_err(Error::from);
-            return Ok(Store::Fdb(
-                opened.context("cannot open the FoundationDB store")?,
-            ));
-        }
-        Backend::Local(path) | Backend::Raft(path) => path,
-    };
-    let opened = tokio::task::spawn_blocking(move || {
-        let opened = Local::open(&path, blocks).map_err(Error::from);
-        opened.with_context(|| format!("cannot open the data directory {}", path.display()))
-    });
-    Ok(Store::Local(
-        opened
-            .await
-            .context("the task opening the data directory failed")??,
-    ))
-}
-
-/// Opens the cache of `--cache-dir`.
-pub(super) async fn open_disk_cache(options: disk_cache::Options) -> Result<Arc<DiskCache>> {
-    let context = format!("cannot use --cache-dir {}", options.directory.display());
-    Ok(Arc::new(DiskCache::open(options).await.context(context)?))
 }

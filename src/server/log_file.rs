@@ -53,7 +53,7 @@ impl LogFile {
     pub(super) fn open(path: &Path, rotation: Option<Rotation>) -> io::Result<Self> {
         let mut options = File::options();
         if rotation.is_some() {
-            // etcd does both only for a file that it rotates.
+            // etcd creates the directory and restricts the mode only for a file that it rotates.
             path.parent().map_or(Ok(()), fs::create_dir_all)?;
             options.mode(0o600);
         }

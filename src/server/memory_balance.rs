@@ -17,8 +17,9 @@ pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
     let (limit, calls) = (plan.limit_bytes, memory.used_bytes(Share::Calls));
     let pinned = calls + memory.used_bytes(Share::Requests);
     let cached = caches.divide(plan.cache_bytes(), plan.all_caches_bytes(pinned));
-    // The plan assumes a store under full load. While most of the memory is really free, clients may
-    // have more. Only what calls hold is certain to be resident already.
+    // The plan reserves what the store needs under full load. While most of the memory is in fact
+    // free, clients may use more. Of their memory, only the share for calls is certain to be part
+    // of the resident size already.
     let resident = memory_limit::resident_bytes();
     let free = resident.and_then(|bytes| (limit / 16 * 9).checked_sub(bytes));
     let pool = plan

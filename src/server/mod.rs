@@ -4,6 +4,7 @@
 // - `embedded`: runs a server inside another program.
 // - `listeners`, `backend` and `serving`: the steps of a start. They bind the ports, open the
 //   store, and open and serve the keyspace.
+// - `storage`: opens a store that needs no peers, for a server or for a subcommand.
 // - `resources`: the memory limit, the threads and the audit log that all instances share.
 // - `memory_balance`: divides the memory limit while the server runs.
 // - `memory_limit`: finds the memory that the machine and the cgroups allow.
@@ -47,11 +48,12 @@ mod serving;
 pub mod settings;
 pub(crate) mod shard;
 pub(crate) mod signals;
+mod storage;
 pub(crate) mod systemd;
 pub(crate) mod takeover;
 
-pub(crate) use backend::open_store;
 pub use embedded::{EmbeddedError, EmbeddedServer};
+pub(crate) use storage::open_store;
 
 use crate::api::server::{self, Ports};
 use crate::api::transport::listener::Listener;
@@ -157,7 +159,7 @@ async fn serve_store(
     let ports = bind(settings, node).await?;
     let resources = OwnedResources::start(&extras)?;
     let cache = match extras.cache {
-        Some(options) => Some(backend::open_disk_cache(options).await?),
+        Some(options) => Some(storage::open_disk_cache(options).await?),
         None => None,
     };
     let _removal = cache.as_ref().map(|cache| cache.removal());

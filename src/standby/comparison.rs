@@ -17,7 +17,7 @@ pub(super) const TASK: &str = "compare the copy with the source";
 const INTERVAL: Duration = Duration::from_secs(600);
 /// The regular pause is at least this many times as long as the last comparison.
 const IDLE_FACTOR: u32 = 100;
-/// The same for a comparison after a reconnection or a failure.
+/// Like [`IDLE_FACTOR`], for a comparison after a reconnection or a failure.
 const RECONNECTION_IDLE_FACTOR: u32 = 10;
 
 impl<'a> Follower<'a> {

@@ -61,12 +61,14 @@ impl<'a> Follower<'a> {
             .standby_status()
             .await?
             .and_then(|it| it.record);
-        // A copy of this keyspace that has been promoted in its turn is the newer side.
+        // The former source has become a standby of this keyspace, and may since have been
+        // promoted. It must not be fenced.
         if theirs.is_some_and(|it| !it.is_promoted() || record.owns(it.source_fence)) {
             tracing::info!("the former source has become a standby, and is left alone from now on");
             return self.record_source(FormerSource::Ignored).await;
         }
-        // This keyspace has been fenced in its turn, so the other side may be the right one.
+        // This keyspace is fenced itself, so the other side may be the one that should accept
+        // writes.
         if self.instance.newest_state().await?.corrupt {
             return Ok(());
         }

@@ -283,7 +283,8 @@ impl Source for Link {
             .filter(is_stopped)
             .map(|it| Problem::of(&it.mismatch().into()));
         let cut_off = stored.as_ref().or(problems.get(super::lag::TASK));
-        // Without a connection, the other tasks fail for the same reason, except for a new copy.
+        // While the standby is cut off, the other tasks' errors only repeat that. The exception is
+        // a new copy after a compaction, which can fail for its own reasons.
         let others = problems.iter().filter(|(_, problem)| {
             cut_off.is_none_or(|it| it.reason == Some("compacted") && problem.reason.is_none())
         });

@@ -67,7 +67,7 @@ impl<'a> Follower<'a> {
         }
     }
 
-    /// Returns those client URLs of the members that may stand in for the `used` one.
+    /// Returns the members' client URLs that can safely replace the `used` one.
     fn urls_of(&self, members: &[Member], used: &str) -> String {
         // `--follow` may name a tunnel to a single member, whose own URL then leads elsewhere.
         if members.len() == 1 && self.dialer.endpoints().iter().any(|it| it.url() == used) {

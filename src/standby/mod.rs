@@ -96,7 +96,7 @@ pub(crate) async fn start<'a>(
     if record.is_none() {
         resync::check_superseded(options, instance).await?;
     }
-    // A keyspace that has never been a standby has no more to do than a promoted one.
+    // A keyspace that has never been a standby copies nothing, so it is treated as promoted.
     let own_data = StandbyRecord {
         phase: Phase::Promoted.into(),
         ..StandbyRecord::default()
@@ -307,7 +307,7 @@ impl<'a> Follower<'a> {
     /// `source` has not been restored since then.
     async fn await_check(&self, task: &'static str, source: &mut Upstream<'a>) -> Result<()> {
         if self.link.client().is_none() {
-            // The link reports what is wrong.
+            // The task that reconnects reports the error, so this task's own error is cleared.
             self.link.errors.lock().remove(task);
             self.link.connected().await;
             *source = self.connect_after(&mut None).await?;

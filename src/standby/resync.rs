@@ -26,8 +26,9 @@ const IDLE_FACTOR: u32 = 3;
 /// How often the free space is checked while a copy is made.
 const SPACE_POLL: Duration = Duration::from_millis(50);
 
-/// Fails unless a keyspace that has never been a standby has given way to the cluster that `--follow`
-/// names. After a forced promotion that cluster may not have fenced it yet, so this function does.
+/// Fails unless this keyspace, which has never been a standby, is fenced or has a promoted standby
+/// at `--follow`. After a forced promotion that cluster may not have fenced it yet, so this
+/// function does.
 pub(super) async fn check_superseded(options: &Options, instance: &Instance) -> Result<()> {
     if instance.state().corrupt {
         return Ok(());

@@ -36,7 +36,8 @@ impl<'a> Follower<'a> {
         loop {
             let record = self.record();
             if record.is_switching() {
-                // The checks of `promote` have read all TTLs, which can take longer than a switch may.
+                // `promote` has just read all TTLs. Reading them again could exceed the time limit
+                // of the switch.
                 sides.source.ttls_read_at = Some(Instant::now());
                 tokio::select! {
                     switched = fence::switch(&mut sides, record) => switched?,

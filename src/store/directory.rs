@@ -240,7 +240,7 @@ async fn try_replace(
         return Ok(false);
     };
     let mut ops = removal(&old)?;
-    // Without the guard's key, a delayed attempt has no effect.
+    // Clearing the guard's key makes any delayed earlier attempt fail its guard.
     ops.push(Op::Clear(guard.key.clone()));
     ops.extend([Op::Set(entry, new), Op::Clear(new_entry)]);
     match apply(store, Some(guard.clone()), ops).await {

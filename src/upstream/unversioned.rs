@@ -171,7 +171,7 @@ impl Upstream<'_> {
         }
     }
 
-    /// Returns a lease without asking the source.
+    /// Returns a lease with the TTL of [`assumed_ttl`](Self::assumed_ttl).
     pub(crate) fn assumed_lease(&self, id: i64) -> Lease {
         let ttl_seconds = self.assumed_ttl()(id);
         Lease {

@@ -25,7 +25,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::oneshot;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-/// The service that names the instance of a connection.
+/// The service that reports which instance a connection uses.
 pub(crate) struct Selection(Instance);
 
 pub(crate) fn selection(instance: &Instance) -> SelectionServer<Selection> {
@@ -107,7 +107,8 @@ impl Control {
     ) -> Result<Database, Status> {
         let failed = |it| Status::failed_precondition(format!("cannot receive the snapshot: {it}"));
         let file = tempfile::tempfile_in(&self.own.options().scratch).map_err(failed)?;
-        // A full disk would stop the other tenants. The keyspace is about as large as its snapshot.
+        // A full disk would stop the other tenants, so there must be space for the snapshot and for
+        // a keyspace of about the same size.
         let copies = 1 + u64::from(self.own.store().is_on_disk());
         let disk = fstatvfs(&file).map_err(|error| failed(error.into()))?;
         check_room(&disk, total_bytes.saturating_mul(copies)).map_err(failed)?;
@@ -127,7 +128,7 @@ impl Control {
     }
 }
 
-/// Returns what is known of an open instance without reading the store.
+/// Describes an open instance from memory, without reading the store.
 fn unread(name: &str) -> Details {
     let entry = Entry {
         name: name.to_owned(),

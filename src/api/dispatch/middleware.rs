@@ -10,9 +10,10 @@ use crate::api::grpc::{call_metrics, unary};
 use crate::api::origin::Origin;
 use crate::api::tenant::Tenancy;
 use crate::api::transport::ConnectionService;
+use crate::api::transport::framing::is_grpc;
 use crate::api::transport::protocol::Rejection;
 use crate::api::transport::request_body::RequestBody;
-use crate::api::transport::unary_body::{UnaryBody, is_grpc};
+use crate::api::transport::unary_body::UnaryBody;
 use crate::api::{forward, probes};
 use crate::error::Error;
 use crate::mvcc::Instance;
@@ -76,7 +77,8 @@ struct Shared {
     tenants: RwLock<HashMap<(u128, bool), Arc<Tenant>>>,
 }
 
-/// Each open of an instance has services for its own clients, and others for operators.
+/// Returns the key of an instance's services. Each open of an instance has one set of services for
+/// the tenant's clients and one for operators.
 fn services_key(instance: &Instance) -> (u128, bool) {
     (instance.open_id(), instance.is_for_operators())
 }

@@ -16,7 +16,8 @@ use tokio::time::timeout;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
 
-/// A status names an unavailable FoundationDB before the default timeout of a command has passed.
+/// How long `Status` waits for the store. It reports an unavailable FoundationDB before a command's
+/// default timeout has passed.
 const FDB_STATUS_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// etcd's default quota. kvtool reports it when no quota is set, because clients expect one.

@@ -8,7 +8,7 @@ use super::watch_body::WatchBody;
 use super::{termination, until};
 use crate::api::grpc::conventions::{compression, to_etcd_status};
 use crate::api::shutdown::Stopping;
-use crate::api::transport::unary_body::grpc_response;
+use crate::api::transport::framing::grpc_response;
 use crate::error::Error;
 use crate::memory::Account;
 use crate::mvcc::WatchOutput;

@@ -3,7 +3,7 @@
 //! tonic's encoder keeps its buffer for as long as the stream is open, so one large event would
 //! cost its size on every stream that has ever received it. This body keeps no buffer.
 
-use crate::api::transport::unary_body::{PREFIX_BYTES, trailers};
+use crate::api::transport::framing::{PREFIX_BYTES, trailers};
 use crate::error::Error;
 use crate::mvcc::{RESPONSE_BYTES_MAX, WatchOutput};
 use bytes::{BufMut, Bytes, BytesMut};

@@ -40,7 +40,8 @@ pub struct ForwardReceiver {
     /// The instances by the ID of their open, which is also the token in their server record.
     instances: Arc<RwLock<HashMap<u128, Instance>>>,
     own: Arc<OnceLock<Instance>>,
-    /// The own instance as it was last opened. A standby opens it again after making a new copy.
+    /// The server's own instance, as it was last opened. A standby opens it again after making a
+    /// new copy.
     newest_own: Arc<RwLock<Option<Instance>>>,
     /// Each connection holds a receiver, so that shutdown can wait for them.
     connections: watch::Sender<()>,
@@ -109,7 +110,7 @@ impl ForwardReceiver {
     /// Upgrades the connection to the forwarding protocol if its token and version are valid.
     fn accept(&self, mut request: Request, stopping: &Stopping) -> Response {
         let Some(instance) = self.requested_instance(request.headers()) else {
-            let why = "this is not the server that leads, or not the one that was called\n";
+            let why = "this server is not the leader, or not the one that was called\n";
             return (StatusCode::PRECONDITION_FAILED, why).into_response();
         };
         if let Err(reason) = check_version(request.headers(), &instance) {

@@ -4,8 +4,9 @@
 use super::call_metrics::Call;
 use super::conventions::{ENCODING, reject_oversized, to_etcd_status};
 use crate::api::origin::Origin;
+use crate::api::transport::framing::{PREFIX_BYTES, grpc_response, is_grpc};
 use crate::api::transport::range_body::RangeBody;
-use crate::api::transport::unary_body::{PREFIX_BYTES, UnaryBody, grpc_response, is_grpc};
+use crate::api::transport::unary_body::UnaryBody;
 use crate::error::Error;
 use crate::mvcc::{RESPONSE_BYTES_MAX, RangeOutput, offload};
 use crate::pb::etcdserverpb::{

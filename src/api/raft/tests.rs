@@ -485,7 +485,7 @@ async fn member_replies_to_peers_with_changed_urls() {
     cluster.assert_replicates("there").await;
 }
 
-/// Nobody can connect to member 3, but it can connect to the others.
+/// No other member can connect to member 3, but it can connect to the others.
 #[tokio::test(flavor = "multi_thread")]
 async fn unreachable_member_gets_messages_over_its_own_connections() {
     let known = |_, urls: &[String]| [&urls[..2], &["http://127.0.0.1:1".to_owned()]].concat();

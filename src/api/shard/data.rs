@@ -3,8 +3,9 @@
 use super::REQUEST_BYTES_MAX;
 use crate::api::grpc::unary;
 use crate::api::shutdown::Stopping;
+use crate::api::transport::framing::grpc_response;
 use crate::api::transport::request_body::RequestBody;
-use crate::api::transport::unary_body::{UnaryBody, grpc_response};
+use crate::api::transport::unary_body::UnaryBody;
 use crate::error::Error;
 use crate::mvcc::keyspace::prefix_end;
 use crate::pb::kvtool::data::v1::compare_and_swap_request::{Action, Expected};

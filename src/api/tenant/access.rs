@@ -3,7 +3,7 @@
 use crate::api::tls::CertificateNames;
 use std::str::FromStr;
 
-/// Who may use which instances.
+/// The rules for operators' certificates and for new instances.
 #[derive(Debug, Clone)]
 pub(crate) struct Access {
     /// The names of the certificates that can select any instance and change the cluster.

@@ -40,7 +40,7 @@ struct Shared {
     receiver: ForwardReceiver,
     /// The open instances. The lock is never held across an await, so lookups do not wait.
     open: Mutex<OpenByName>,
-    /// The permits to be open, and to be opening.
+    /// Each open instance holds a permit of `slots`, and one of `opening` while it is being opened.
     slots: Arc<Semaphore>,
     opening: Semaphore,
     /// Serializes the opens and closes of each instance, because two opens of one instance would not
@@ -64,7 +64,7 @@ struct Open {
     /// Each connection holds one reference.
     held: Arc<()>,
     used: Instant,
-    /// Whether only operators may use it.
+    /// Whether the instance is suspended, so that only operators may use it.
     is_suspended: bool,
     slot: OwnedSemaphorePermit,
 }

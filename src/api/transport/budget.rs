@@ -211,7 +211,7 @@ fn share_of(path: &str) -> Share {
 pub(super) struct CallBudget {
     pub(super) connection: Arc<ConnectionBudget>,
     _reserved: Reserved,
-    /// The memory for the part of a request that the call itself does not include.
+    /// The memory for the request bytes beyond those that every call reserves.
     request: Mutex<Option<Reserved>>,
     /// The size of the largest request so far. A stream keeps a buffer of this size.
     request_bytes: AtomicUsize,

@@ -74,7 +74,7 @@ impl ConnectionLimit {
     /// Returns the permit for a new connection to `url`, or `None` if the caller must close it.
     pub(super) async fn admit(&self, url: impl FnOnce() -> String) -> Option<OwnedSemaphorePermit> {
         if let Some(memory) = self.memory.as_ref().filter(|it| it.is_exhausted()) {
-            // This logs the reason.
+            // `reject` counts the refusal and logs its reason.
             memory.reject(Share::Calls);
             self.refused.add(1);
             return None;

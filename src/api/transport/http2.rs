@@ -1,11 +1,11 @@
 //! Serves HTTP/2 on a connection, using the `h2` crate directly.
 
 use super::budget::{CallBudget, Chunk, ConnectionBudget};
+use super::framing::is_grpc;
 use super::progress::{Meter, StallTimer};
 use super::protocol::{self, Deadline, Rejection};
 use super::request_body::RequestBody;
 use super::response_writer::{Responder, ResponseWriter};
-use super::unary_body::is_grpc;
 use super::write_buffer::{PendingCalls, coalesce};
 use crate::api::limits::Limits;
 use bytes::Bytes;

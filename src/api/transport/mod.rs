@@ -8,6 +8,7 @@ pub(crate) mod budget;
 pub(crate) mod connection_limit;
 pub mod dialer;
 mod drain;
+pub(crate) mod framing;
 pub(crate) mod http2;
 pub mod listener;
 pub(crate) mod progress;
@@ -26,6 +27,7 @@ use super::origin::Origin;
 use crate::memory::{Account, Memory};
 use budget::ConnectionBudget;
 use bytes::Bytes;
+use framing::is_grpc;
 use futures_util::future::{Either, Ready};
 use futures_util::{FutureExt, Stream, StreamExt};
 use http2::Dispatch;
@@ -48,7 +50,7 @@ use tonic::body::Body;
 use tonic::codegen::http::{Request, Response};
 use tonic::codegen::{Service, StdError};
 use tonic::service::Routes;
-use unary_body::{UnaryBody, is_grpc};
+use unary_body::UnaryBody;
 
 /// Idle timeout of an HTTP/1.1 connection between requests and while reading later headers. It is
 /// longer than clients keep pooled connections.

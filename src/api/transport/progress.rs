@@ -1,4 +1,4 @@
-//! Tells a slow connection from a dead one.
+//! Distinguishes a slow connection from a dead one.
 //!
 //! On a slow link, a ping or its acknowledgement can wait behind queued data for much longer than
 //! the ping's timeout. That time does not count while the data keeps moving.

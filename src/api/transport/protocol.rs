@@ -1,7 +1,7 @@
 //! The rules of gRPC over HTTP that apply before a call starts: its method, content type and
 //! deadline. The status codes and texts are those of grpc-go, which etcd uses.
 
-use super::unary_body::is_grpc;
+use super::framing::is_grpc;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;

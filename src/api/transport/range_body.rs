@@ -3,7 +3,7 @@
 //! A tonic service returns a message that is encoded in one step. To avoid that, the service
 //! returns an empty message with the real response in an extension, and [`unfold`] substitutes it.
 
-use super::unary_body::{PREFIX_BYTES, ok_trailers, trailers};
+use super::framing::{PREFIX_BYTES, ok_trailers, trailers};
 use crate::mvcc::{CHUNK_BYTES, EncodedRange, RangeOutput};
 use crate::pb::etcdserverpb::RangeResponse;
 use bytes::{BufMut, Bytes, BytesMut};

@@ -1,7 +1,7 @@
 //! The body of an HTTP/2 request, whose messages count against the connection's memory budget.
 
 use super::budget::CallBudget;
-use super::unary_body::{PREFIX_BYTES, is_grpc};
+use super::framing::{PREFIX_BYTES, is_grpc};
 use crate::api::limits::{JSON_FACTOR, Limits};
 use bytes::Bytes;
 use h2::RecvStream;

@@ -1,8 +1,8 @@
 //! Waits for the response of an HTTP/2 call and writes it to the stream, until the call's deadline.
 
 use super::budget::{CallBudget, Chunk};
+use super::framing::{is_grpc, trailers};
 use super::protocol::Deadline;
-use super::unary_body::{is_grpc, trailers};
 use super::write_buffer::Call;
 use bytes::{Buf, Bytes};
 use futures_util::FutureExt;

@@ -1,6 +1,6 @@
 //! Keeps an archive up to date with its source.
 //!
-//! - `recorder`: continues a timeline over one connection, with the next three.
+//! - `recorder`: continues a timeline over one connection, by running the tasks in the next line.
 //! - `reader`, `writer`, `upkeep`: read the source, write segments, and look after the archive.
 //! - `changes`, `unversioned`: read the revisions, and the leases, users and roles.
 //! - `snapshots`: stores bases.

@@ -81,7 +81,8 @@ impl Reader<'_> {
             let is_silent = source.is_kine() && heard_at.elapsed() > KINE_SILENCE;
             let is_done = stop_at.is_some_and(|wanted| has >= wanted || is_silent);
             if is_silent {
-                // A mark would wait forever for a revision that has no event.
+                // The writer stores a mark only after the events of its revision, and this one has
+                // none.
                 revision = has;
             } else if heard_at.elapsed() > SILENCE_MAX {
                 bail!("the source is at revision {revision}, but sends no events after {has}");
@@ -113,7 +114,7 @@ impl Reader<'_> {
         what: &str,
         mut read: impl AsyncFnMut() -> Result<Option<Record>>,
     ) -> Result<()> {
-        // kine has neither, and logs an error for each such request.
+        // kine supports neither lease lists nor auth, and logs an error for each such request.
         while !self.source.is_kine() {
             let (started, is_last) = (Instant::now(), self.backup.stop.initialized());
             let result = read()

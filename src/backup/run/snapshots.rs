@@ -30,7 +30,7 @@ pub(super) fn roomiest_directory() -> PathBuf {
         let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
         Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24)
     };
-    // Of candidates within the same 16 MiB, the last is chosen.
+    // Free space is compared in units of 16 MiB, and a tie goes to the later directory.
     let usual = [".", "/var/tmp", "/tmp"].map(PathBuf::from).into_iter();
     let usual = usual.filter(|_| std::env::var_os("TMPDIR").is_none());
     usual

@@ -1,4 +1,4 @@
-//! What a running backup tells its operator.
+//! The status that a running backup reports to its operator.
 
 use crate::api::metrics::text::Page;
 use crate::backup::segment::{Base, Header};
@@ -47,7 +47,8 @@ impl Status {
         self.1.is_some()
     }
 
-    /// Takes the worst values of the `parts`. An idle tenant needs no new base.
+    /// Combines the states of the tenants' backups by taking the worst of each value. An idle
+    /// tenant needs no new base.
     pub(super) fn summarize<'a>(&self, parts: impl Iterator<Item = &'a Self>) {
         let (mut time, mut base_time, mut problems) = (Time::now(), Time::now(), None);
         for part in parts {
@@ -81,7 +82,8 @@ impl Status {
         self.0.lock().is_active = is_active;
     }
 
-    /// Notes the `listed` losses. One that a read has found counts until `keep` has passed.
+    /// Records the number of lost objects that a listing shows. A loss that only a read has found
+    /// is reported until `keep` has passed.
     pub(super) fn set_problems(&self, listed: usize, keep: Duration) {
         let mut state = self.0.lock();
         let is_damaged = state.damaged_at.is_some_and(|at| at.elapsed() < keep);

@@ -22,7 +22,8 @@ use tokio::time::{Instant, interval, timeout};
 const INTERVALS_PER_LIST: u32 = 5;
 /// The backup of an instance stops after this many intervals without a change.
 const IDLE_INTERVALS: u32 = 60;
-/// The number of backups that start at once. Each opens its instance, and may download a snapshot.
+/// The number of backups that start concurrently. Each opens its instance, and may download a
+/// snapshot.
 const STARTS_AT_ONCE: usize = 8;
 const SCHEDULE_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -49,7 +50,8 @@ struct Part {
 struct Run {
     backup: Arc<Backup>,
     started_at: Instant,
-    /// The version when the backup was asked to stop, which it stores first.
+    /// The instance's version when the backup was asked to stop. The backup stores that version
+    /// before it ends.
     stopped_at: Option<String>,
     abort: AbortHandle,
 }

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 /// After a longer pause between segments, another backup may have taken over and merged the log.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 
-/// Something for the next segment.
+/// What the reader and the upkeep send to the writer for its next segment.
 pub(super) enum Update {
     Record(Record),
     /// The source was at this revision at this time.
@@ -34,7 +34,7 @@ pub(super) struct Progress {
     /// The last segment and the newest base in the archive.
     pub(super) last: Header,
     pub(super) base: Base,
-    /// Whether the last segment took so long that the link to the store has nothing to spare.
+    /// Whether the last segment was so slow to upload that no bandwidth is left for other work.
     pub(super) is_late: bool,
 }
 
@@ -50,7 +50,8 @@ impl Progress {
     }
 }
 
-/// The other tasks' ends of the writer's channels. Those tasks never outlive the writer.
+/// The channels through which the reader and the upkeep reach the writer. Those tasks never outlive
+/// the writer.
 pub(super) struct Link {
     updates: mpsc::Sender<Update>,
     pub(super) progress: watch::Receiver<Progress>,
@@ -72,7 +73,7 @@ impl Link {
 pub(super) struct Writer<'a> {
     backup: &'a Backup,
     updates: mpsc::Receiver<Update>,
-    /// Whether more updates can come.
+    /// Whether the link is still open, so that more updates can arrive.
     is_open: bool,
     pending: Pending,
     progress: watch::Sender<Progress>,
@@ -127,7 +128,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Receives updates until the segment after the one that was `started` then is due.
+    /// Receives updates until the next segment is due. `started` is when the previous one was
+    /// begun.
     async fn collect(&mut self, started: Instant, had_news: bool) {
         while self.is_open && !self.pending.fills_segment() {
             // One more segment follows the last change, because its time may be unknown yet.

@@ -120,7 +120,8 @@ impl Members {
         leader.ok_or_else(|| Status::unavailable(text))
     }
 
-    /// Makes a request, and repeats it with the members found anew while the leader changes.
+    /// Makes a request. While the leader changes, it looks up the members again and repeats the
+    /// request.
     pub(super) async fn retry<T>(
         &mut self,
         dialer: &Dialer,

@@ -9,6 +9,7 @@ use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::snapshot;
+use crate::mvcc::write::apply::standby::Update;
 use crate::mvcc::write::apply::{alarm, downgrade};
 use crate::mvcc::write::format;
 use crate::mvcc::write::request::{Call, Request, Response};
@@ -383,7 +384,7 @@ impl Instance {
             return Err(Error::Standby);
         }
         let revisions = revisions.max(clock::revision_floor() - self.state().revision);
-        let bump = vec![super::standby::Update::Bump(revisions)];
+        let bump = vec![Update::Bump(revisions)];
         self.inner.sequencer.update(bump).await?;
         Ok(self.newest_state().await?.compacted)
     }

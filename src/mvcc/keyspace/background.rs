@@ -56,7 +56,7 @@ pub(crate) fn follow_record(store: Store, key: Bytes) -> impl Stream<Item = Opti
     stream::unfold((store, key, None), next)
 }
 
-/// Holds back the periodic tasks of a tenant while nothing is written to it.
+/// Pauses the periodic tasks of a tenant while nothing is written to it.
 pub(crate) struct Activity(pub(crate) Option<watch::Receiver<State>>);
 
 impl Activity {

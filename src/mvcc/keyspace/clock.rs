@@ -22,8 +22,8 @@ pub fn now_ms() -> i64 {
     since_epoch.map_or(0, |elapsed| elapsed.as_millis() as i64)
 }
 
-/// Returns the least revision after a restore, which is the time in microseconds. An amount alone would
-/// lead to the same revisions again if one backup were restored twice.
+/// Returns the minimum revision after a restore, which is the time in microseconds. Adding a fixed
+/// amount would repeat revisions if one backup were restored twice.
 pub(crate) fn revision_floor() -> i64 {
     now_ms().saturating_mul(1000)
 }

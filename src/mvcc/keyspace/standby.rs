@@ -100,7 +100,7 @@ impl StandbyRecord {
                 self.promote(revision, FormerSource::Unfenced);
                 (self.forced, self.bump) = (true, bump);
             }
-            // Another step came first.
+            // The step is outdated, because another one has changed the phase.
             Step::Switch | Step::Abort { .. } | Step::Promote { .. } => {}
         }
     }

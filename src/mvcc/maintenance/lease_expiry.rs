@@ -79,7 +79,8 @@ struct Expiry<'a> {
     sequencer: &'a Handle,
     /// The server's own instance, if this one is a tenant.
     host: Option<&'a Host>,
-    /// The last batch before a scan that found nothing due, and the time of the next expiry.
+    /// The result of the last scan that found nothing due: the newest batch at that time, and when
+    /// the next lease expires.
     scanned: Option<(BatchId, Option<i64>)>,
     /// Where the next scan starts.
     from: Due,

@@ -85,7 +85,7 @@ impl<'a> Views<'a> {
         loop {
             tokio::time::sleep(RENEWAL_INTERVAL).await;
             if self.views > 1 {
-                // The next view shows whether compaction got ahead after a failure.
+                // A failure is ignored here, because the next view checks for a compaction.
                 let _ = retention::hold(self.store, self.layout, self.holder).await;
             }
         }

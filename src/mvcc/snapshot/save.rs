@@ -54,7 +54,7 @@ type OtherBuckets = Vec<(&'static str, Vec<Record>)>;
 #[derive(Debug)]
 pub(crate) struct Part {
     pub(crate) bytes: Bytes,
-    /// The size of the later parts. Only a complete snapshot has a part with 0.
+    /// The total size of the parts after this one. It is 0 only at the end of a complete snapshot.
     pub(crate) remaining_bytes: u64,
 }
 

@@ -28,7 +28,8 @@ pub(crate) struct Original<'a> {
 impl Original<'_> {
     /// Deletes all new copies, and returns the name of the instance for the next one.
     pub(crate) async fn begin_copy(&self) -> Result<String> {
-        // A copy that is listed before the record changes can never replace the keyspace afterwards.
+        // The copies are listed before the record changes, so none of them can still replace the
+        // keyspace when it is deleted.
         let earlier = self.copies().await?;
         let name = format!("{}{INFIX}{:016x}", self.name, rand::random::<u64>());
         let batch = Batch {

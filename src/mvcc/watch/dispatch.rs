@@ -215,8 +215,8 @@ impl Dispatcher {
         self.live = Groups::default();
         self.future = self.future.split_off(&(revision + 1));
         for (stream, watch_id, from) in left {
-            // A standby also skips fewer revisions. A watcher that was waiting for a skipped
-            // revision has seen a history that was lost.
+            // A standby can skip fewer revisions than `JUMP_MIN`. A watcher that was waiting for a
+            // skipped revision has seen a history that was lost.
             let may_be_skipped = state.may_be_standby() && missed < from && from < state.compacted;
             self.fall_behind(stream, watch_id, from, !may_be_skipped);
         }

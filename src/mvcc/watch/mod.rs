@@ -47,7 +47,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 #[doc(hidden)]
 pub use crate::mvcc::compat::in_watch::*;
 
-/// A server that passes over this many compacted revisions at once takes that for a revision bump.
+/// A jump over this many compacted revisions counts as a revision bump, which cancels all watchers.
 pub(crate) const JUMP_MIN: i64 = 1_000_000;
 
 /// The events of one revision.

@@ -1,4 +1,4 @@
-//! Tells clients that keep up with their events from those that do not (ADR 59).
+//! Distinguishes clients that keep up with their events from those that do not (ADR 59).
 
 use std::time::Duration;
 use tokio::time::Instant;

@@ -188,7 +188,7 @@ pub async fn connect_forever(
                 }
             }
             Err(reason) => {
-                // The leader need not have every tenant open.
+                // It is normal that the leader has not opened a tenant, so that is not logged.
                 let is_usual = job.runs_everywhere && reason == NOT_REGISTERED;
                 if !is_usual && logged.as_ref() != Some(&reason) {
                     tracing::info!(leader, reason, "cannot forward writes to the leader");

@@ -65,7 +65,7 @@ pub(super) struct Manager {
     has_bootstrapped: AtomicBool,
     /// Whether the member lacks a quorum, and no member that responds has a newer log.
     is_best_survivor: AtomicBool,
-    /// Whether the server starts again once the current member has stopped.
+    /// Whether the server starts a new member once the current one has stopped.
     restarts: AtomicBool,
 }
 
@@ -237,7 +237,8 @@ impl Manager {
     /// bootstrapped replicates its writes.
     pub(super) async fn ready(&self, raft: &Raft) {
         if raft.members().borrow().members.len() == 1 && self.membership.servers.len() > 1 {
-            // An old copy of a single member would have a quorum by itself.
+            // A directory from the time when the cluster had one member has a quorum by itself, so
+            // the other servers are asked whether it is outdated.
             self.find_problem(raft).await;
         }
         let is_ready = |cluster: &Members| {
@@ -248,7 +249,7 @@ impl Manager {
             cluster.voters().any(|it| it.id == raft.id()) && cluster.voters().count() >= needed
         };
         let mut members = raft.members();
-        // The size can change too.
+        // A new size sends no notification, so the loop also polls.
         while !is_ready(&members.borrow_and_update()) {
             if let Ok(Err(_)) = tokio::time::timeout(POLL_INTERVAL, members.changed()).await {
                 break;

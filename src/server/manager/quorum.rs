@@ -7,7 +7,7 @@ use crate::store::raft::{Raft, quorum};
 use std::sync::atomic::Ordering;
 
 impl Manager {
-    /// Returns what keeps a member from a leader. Stops the member if it has no future.
+    /// Returns why the member has no leader. Stops the member if it can never get one.
     pub(super) async fn find_problem(&self, raft: &Raft) -> Option<String> {
         let (id, cluster_id) = (raft.id(), raft.cluster_id());
         let mut replies = self.survey(id, |_| true).await;

@@ -397,7 +397,8 @@ impl Connection {
         let wanted = [
             DatabaseOption::TransactionTimeout(milliseconds),
             DatabaseOption::SnapshotRywDisable,
-            // Each open instance has three watches. This is the highest value.
+            // Each open instance has three watches, so the limit is raised to FoundationDB's
+            // maximum.
             DatabaseOption::MaxWatches(1_000_000),
         ];
         for option in wanted {

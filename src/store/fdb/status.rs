@@ -13,8 +13,8 @@ const STATUS_KEY: &[u8] = b"\xff\xff/status/json";
 const FRESH_FOR: Duration = Duration::from_secs(5);
 /// How long a caller waits, which is below the timeouts of commands and of Prometheus.
 const WAIT_MAX: Duration = Duration::from_secs(3);
-/// The time limit of a status, and how long it stands in for a later one. A cluster that throttles
-/// responds only after its latency probes have timed out.
+/// The timeout for reading a status, and how long the previous status is used while the next is
+/// being read. A cluster that throttles responds only after its latency probes have timed out.
 const AGE_MAX: Duration = Duration::from_secs(45);
 
 #[derive(Default)]

@@ -108,6 +108,20 @@ pub(super) struct Shared {
 }
 
 impl Shared {
+    fn new(path: &Path, engine: Engine, term: u64) -> Arc<Self> {
+        Arc::new(Self {
+            engine: RwLock::new(Ok(Arc::new(engine))),
+            reclaiming: Mutex::default(),
+            reclaimed: Arc::default(),
+            reclaimer: Reclaimer::default(),
+            generation: AtomicU64::new(0),
+            corrupt_reads: AtomicU64::new(0),
+            changes: ChangeNotifier::default(),
+            leadership: watch::Sender::new(Leadership::alone(term)),
+            disk: Mutex::new(Disk::of(path)),
+        })
+    }
+
     /// Runs a short read, during which the engine cannot be closed.
     fn read<T>(
         &self,
@@ -265,17 +279,7 @@ impl Local {
         }
         let (engine, term) = Engine::open(dir, blocks)?;
         let (work, waiting) = mpsc::channel(QUEUE_BATCHES);
-        let shared = Arc::new(Shared {
-            engine: RwLock::new(Ok(Arc::new(engine))),
-            reclaiming: Mutex::default(),
-            reclaimed: Arc::default(),
-            reclaimer: Reclaimer::default(),
-            generation: AtomicU64::new(0),
-            corrupt_reads: AtomicU64::new(0),
-            changes: ChangeNotifier::default(),
-            leadership: watch::Sender::new(Leadership::alone(term)),
-            disk: Mutex::new(Disk::of(path)),
-        });
+        let shared = Shared::new(path, engine, term);
         writer::start(path, shared.clone(), waiting)?;
         let store = Self { shared, work };
         store.start_reclaimer(path)?;
@@ -348,17 +352,7 @@ impl Local {
 
     fn without_writer(path: &Path, engine: Engine) -> Self {
         let (work, _) = mpsc::channel(1);
-        let shared = Arc::new(Shared {
-            engine: RwLock::new(Ok(Arc::new(engine))),
-            reclaiming: Mutex::default(),
-            reclaimed: Arc::default(),
-            reclaimer: Reclaimer::default(),
-            generation: AtomicU64::new(0),
-            corrupt_reads: AtomicU64::new(0),
-            changes: ChangeNotifier::default(),
-            leadership: watch::Sender::new(Leadership::alone(0)),
-            disk: Mutex::new(Disk::of(path)),
-        });
+        let shared = Shared::new(path, engine, 0);
         Self { shared, work }
     }
 

@@ -8,7 +8,7 @@ pub use client_versions::UNKNOWN;
 
 use crate::api::clients::ClientTable;
 use crate::api::origin::{Origin, Sender};
-use crate::api::transport::unary_body::PREFIX_BYTES;
+use crate::api::transport::framing::PREFIX_BYTES;
 use crate::stats::{Distribution, Histogram, STRIPES, stripe};
 use bytes::Bytes;
 use client_versions::Versions;

@@ -259,7 +259,7 @@ async fn idle_tenants_cause_no_periodic_work_and_their_leases_expire_in_time() {
             tokio::time::sleep_until(begun + at).await;
             assert!(open.iter().all(|it| it.has_leases() == has_leases));
         }
-        // The lease clock was recorded now and then.
+        // An idle tenant commits only a few batches, which record its lease clock.
         assert!((10..40).contains(&open[0].state().batch.sequence));
         tenants.close().await;
     }

@@ -11,7 +11,7 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The number of pairs of resource and namespace that are told apart.
+/// The number of pairs of resource and namespace that are counted separately.
 const PAIRS_MAX: usize = 200_000;
 /// The resource of keys that are not objects, and of pairs beyond [`PAIRS_MAX`].
 const OTHER: &str = "(other)";

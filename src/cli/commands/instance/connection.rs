@@ -1,6 +1,7 @@
 //! Connects `kvtool instance` to a control port, or to a client port as an operator.
 
-use crate::client::endpoint::{ClientArgs, chain};
+use crate::api::transport::dialer::error_chain;
+use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer, Token, Transport};
 use crate::error::UsageError;
 use crate::output::OutputArgs;
@@ -69,7 +70,9 @@ impl Common {
             Err(error) => Err(error),
         };
         let channel = connected.map_err(|error| {
-            let cause = error.source().map_or_else(|| chain(&error), chain);
+            let cause = error
+                .source()
+                .map_or_else(|| error_chain(&error), error_chain);
             ConnectError::new(format!(
                 "cannot reach {url} ({cause}): check that it is in a server's \
                  --listen-control-urls"

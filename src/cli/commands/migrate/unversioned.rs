@@ -21,7 +21,7 @@ pub struct Leases {
 /// Replaces the copy's leases and alarms. The caller must catch up afterwards, to copy the
 /// deletions caused by leases that have expired in the meantime.
 pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> Result<Leases> {
-    // All leases count as unknown, because the copy keeps the time that each has left.
+    // Every lease is read again, because the copy records the time that each has left.
     let changes = source.lease_changes(&HashMap::new()).await?;
     let is_listed = changes.is_some();
     let assumed = |id| source.assumed_lease(id);

@@ -17,7 +17,8 @@ impl Instance {
     pub(crate) async fn replace_with(&self, copy: String) -> Result<bool> {
         self.original().pass_on_limits(&copy).await?;
         let instance = self.clone();
-        // The caller may be cancelled, and nothing watches a store that no other server shares.
+        // A separate task outlasts a cancelled caller. It must fail the old instance itself,
+        // because only a shared store notifies an instance of its replacement.
         let replacing = tokio::spawn(async move {
             let is_replaced = instance.original().replace_with(&copy).await?;
             if is_replaced {

@@ -51,7 +51,7 @@ pub(crate) enum Update {
     StartLease(i64),
     /// Records that all copied leases have been started.
     LeasesStarted,
-    /// Passes over this many revisions, in a keyspace that accepts writes.
+    /// Skips this many revisions, in a keyspace that accepts writes.
     Bump(i64),
 }
 

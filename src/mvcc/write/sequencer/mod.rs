@@ -59,7 +59,8 @@ use unpublished::Unpublished;
 const MAX_BATCH_REQUESTS: usize = 1024;
 /// Size of ops and responses above which a batch takes no more requests.
 const MAX_BATCH_BYTES: usize = 8 << 20;
-/// The same size for a tenant, because the writes of all other tenants wait for its batch.
+/// The batch size of a tenant. It is small because the writes of all other tenants wait for its
+/// batch.
 const TENANT_BATCH_BYTES: usize = 256 << 10;
 /// Number of times a batch is retried without a pause. Conflicts have their own backoff.
 const MAX_IMMEDIATE_ATTEMPTS: u32 = 16;
