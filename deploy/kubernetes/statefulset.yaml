@@ -99,7 +99,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: kvtool}
       containers:
         - name: kvtool
-          image: "registry.example/kvtool:0.2.0"
+          image: "registry.example/kvtool:0.3.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
