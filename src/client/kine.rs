@@ -1,4 +1,4 @@
-//! How kine, the etcd substitute of k3s, differs from etcd (ADR 51 and ADR 58).
+//! How kine, the etcd substitute of k3s, differs from etcd (ADR 36).
 //!
 //! kine accepts the requests that kube-apiserver sends. Many others get a wrong response instead of
 //! an error, so scans, watches and writes are adapted here.

@@ -1,5 +1,5 @@
 //! Moves slow work off a connection's task, so that it does not delay the connection's other
-//! requests, and long work off the threads that serve short requests (ADR 60).
+//! requests, and long work off the threads that serve short requests (ADR 59).
 
 use crate::error::{Error, Result};
 use tokio::runtime::Handle;

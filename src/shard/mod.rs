@@ -21,7 +21,7 @@
 // - Access to keyspaces: `backend` is the interface, `group` adds retries, `local` calls the
 //   keyspace in this process, and `history` reads past and future changes.
 //
-// ADRs 37, 47 and 48 explain the design, and `docs/LAYOUT.md` describes the stored records.
+// ADR 37 explains the design, and `docs/LAYOUT.md` describes the stored records.
 
 mod backend;
 mod balance;

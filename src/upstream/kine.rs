@@ -1,4 +1,4 @@
-//! Applies the changes of kine to a copy (ADR 51). They have no versions, and some revisions have
+//! Applies the changes of kine to a copy (ADR 36). They have no versions, and some revisions have
 //! no change.
 
 use super::replica::Replica;

@@ -68,7 +68,7 @@ pub(crate) const FENCED_FORMAT: u32 = 4;
 /// The old format in which every version had a record in `k`.
 pub const DENSE_FORMAT: u32 = 1;
 
-/// Values larger than this are stored once, as a blob that `c` and `h` refer to (ADR 52). Readers
+/// Values larger than this are stored once, as a blob that `c` and `h` refer to (ADR 6). Readers
 /// must not rely on it: earlier releases stored values of up to 64 KiB in their records.
 pub const BLOB_THRESHOLD_BYTES: usize = 1024;
 

@@ -1,4 +1,4 @@
-//! Marks a state whose next revision is partly written (ADR 41).
+//! Marks a state whose next revision is partly written (ADR 4).
 //!
 //! The steps of a large transaction change the records in place, while the state record keeps the
 //! previous revision. Each such transaction has a writer ID of its own, from a reserved range.

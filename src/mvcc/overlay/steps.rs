@@ -1,4 +1,4 @@
-//! Commits the changes of a large transaction in steps, which readers do not see (ADR 41).
+//! Commits the changes of a large transaction in steps, which readers do not see (ADR 4).
 
 use super::{MAX_READ_TIME, Overlay};
 use crate::error::{Error, Result};

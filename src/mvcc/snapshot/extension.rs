@@ -98,7 +98,7 @@ fn records(database: &Database, name: &str) -> Result<Records> {
 pub(crate) struct Extension<'a> {
     base: &'a Database,
     out: Writer<BufWriter<SpaceCheckedFile>>,
-    /// kine's changes have no versions, and its revisions have gaps (ADR 51).
+    /// kine's changes have no versions, and its revisions have gaps (ADR 36).
     is_kine: bool,
     last: Revision,
     /// The lease and version of each live key that has a lease, and of every live key of a kine.

@@ -1,7 +1,7 @@
 //! Takes over an etcd data directory when kvtool is started in place of etcd.
 //!
 //! The keyspace is copied from etcd's database to a subdirectory, which is used from then on.
-//! etcd's files are moved aside unchanged, so that a rollback is possible (ADR 43).
+//! etcd's files are moved aside unchanged, so that a rollback is possible (ADR 15).
 //!
 //! - `wal`: reads etcd's write-ahead log.
 //! - `verify`: checks that log for `kvtool check`.

@@ -1,4 +1,4 @@
-//! A write-through cache of values on a local disk, for a store that is remote (ADR 53).
+//! A write-through cache of values on a local disk, for a store that is remote (ADR 11).
 //!
 //! The cache holds the chunks of blobs. A chunk never changes under its key, so no write has to
 //! invalidate an entry. Only a restore can reuse a key. The cache therefore starts empty, and an

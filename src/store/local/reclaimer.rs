@@ -1,5 +1,5 @@
 //! Measures the live data after deletions, and returns the space of dead data to the file system
-//! (ADR 56).
+//! (ADR 1).
 
 use super::Shared;
 use super::engine::Engine;

@@ -1,4 +1,4 @@
-//! The rules by which a member replaces its corrupt state with the leader's. ADR 55 explains them.
+//! The rules by which a member replaces its corrupt state with the leader's. ADR 42 explains them.
 
 use super::apply::{ApplyFailure, evaluate};
 use super::force_new_cluster::committed;

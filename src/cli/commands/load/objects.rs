@@ -1,4 +1,4 @@
-//! Orders the Kubernetes objects of a dump, so that running controllers leave them alone (ADR 58).
+//! Orders the Kubernetes objects of a dump, so that running controllers leave them alone (ADR 49).
 //!
 //! The garbage collector deletes an object whose owner is missing, so owners come first. A
 //! controller replaces the missing dependents of an owner, but kube-apiserver lets it create

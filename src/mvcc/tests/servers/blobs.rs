@@ -1,4 +1,4 @@
-//! Tests of values that are stored as blobs (ADR 52).
+//! Tests of values that are stored as blobs (ADR 6).
 
 use super::*;
 use crate::mvcc::RangeOutput;

@@ -1,4 +1,4 @@
-//! Writes a request that does not fit in one batch, and recovers if that is interrupted (ADR 41).
+//! Writes a request that does not fit in one batch, and recovers if that is interrupted (ADR 4).
 
 use super::{Sequencer, Step, respond, undo};
 use crate::error::{Error, Result};

@@ -1,4 +1,4 @@
-//! Undoes the steps of a large transaction that was interrupted (ADR 41).
+//! Undoes the steps of a large transaction that was interrupted (ADR 4).
 //!
 //! The changes are undone from last to first. The store therefore always holds a prefix of the
 //! transaction, which readers can ignore and another server can continue to undo.

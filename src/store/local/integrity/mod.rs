@@ -1,4 +1,4 @@
-//! Verifies the engine's files, and keeps track of those that are corrupt. ADR 54 gives the reasons.
+//! Verifies the engine's files, and keeps track of those that are corrupt. ADR 42 gives the reasons.
 //!
 //! - `archive`: the container format that all these files share.
 //! - `list`: the table list of a tree.
