@@ -86,17 +86,6 @@ terminal() {
     bash -ec "$(cat "$script")" >"$output" 2>&1 &
 }
 
-# transcript HEADING: runs the commands after `$ ` in the next block, which also has their output.
-transcript() {
-    next "$1"
-    local command
-    sed -n 's/^\$ //p' "$script" | while read -r command; do
-        echo "\$ $command"
-        bash -ec "$command"
-    done >"$output" 2>&1
-    diff --ignore-blank-lines "$script" "$output"
-}
-
 # fill PLACEHOLDER VALUE: replaces a word in capitals in the next block.
 fill() {
     sed -i "s|\b$1\b|$2|" "/run/blocks/$((number + 1))"

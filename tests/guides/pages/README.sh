@@ -1,6 +1,18 @@
 # shellcheck shell=bash disable=SC2154
 start server kvtool serve
 ready 127.0.0.1:2379
-transcript "A short tour"
-block "A short tour" /pods/ etcd_server_has_leader '"count":"1"'
+etcdctl put /pods/web running
+block "Tools for the etcd that you run today" /pods/ '"value":"running"'
 kvtool check --snapshot backup.db
+
+block "A cluster that looks after itself" leader
+etcdctl --endpoints 127.0.0.1:2473 put greeting hello
+members() { etcdctl --endpoints 127.0.0.1:2471 member list; }
+lost=$(members | grep m3)
+block "A cluster that looks after itself" leader
+[ "$(members | grep -c ', false$')" = 3 ] && [ "$(members | grep m3)" != "$lost" ] || fail "$(members)"
+etcdctl --endpoints 127.0.0.1:2473 get greeting --consistency s | grep -q hello
+
+block "Many control planes on one backend" OK
+[ "$(as team-a get owner --print-value-only)" = a ]
+[ -z "$(as team-b get owner)" ]
