@@ -5,12 +5,13 @@ etcdctl put /pods/web running
 block "Tools for the etcd that you run today" /pods/ '"value":"running"'
 kvtool check --snapshot backup.db
 
-block "A cluster that looks after itself" leader
+block "A cluster that looks after itself" :2471 :2472 :2473
 etcdctl --endpoints 127.0.0.1:2473 put greeting hello
 members() { etcdctl --endpoints 127.0.0.1:2471 member list; }
 lost=$(members | grep m3)
-block "A cluster that looks after itself" leader
-[ "$(members | grep -c ', false$')" = 3 ] && [ "$(members | grep m3)" != "$lost" ] || fail "$(members)"
+block "A cluster that looks after itself" :2471 :2472 :2473
+[ "$(members | grep -c ', false$')" = 3 ]
+[ "$(members | grep m3)" != "$lost" ]
 etcdctl --endpoints 127.0.0.1:2473 get greeting --consistency s | grep -q hello
 
 block "Many control planes on one backend" OK
