@@ -19,6 +19,7 @@ use std::process::Command;
 
 const FIRST_RELEASE: &str = "6bc1a0a";
 const SECOND_RELEASE: &str = "6b4aa21";
+const THIRD_RELEASE: &str = "6e229727";
 const SERVERS: usize = 3;
 const INSTANCE: &str = "upgraded";
 
@@ -43,11 +44,12 @@ trait Upgradable: Deployment {
     fn restart(&mut self, number: usize, program: &Path);
 }
 
-/// Upgrades every server, takes one back to the release, and upgrades it again.
+/// Upgrades every server, takes all of them back to the release, and upgrades one again.
 async fn upgrade(mut drill: Drill<impl Upgradable>, released: &Path) {
     drill.resume().await;
-    let upgrades = (0..SERVERS).map(|number| (number, current()));
-    for (number, program) in upgrades.chain([(0, released), (0, current())]) {
+    let all_to = |program| (0..SERVERS).map(move |number| (number, program));
+    let restarts = all_to(current()).chain(all_to(released));
+    for (number, program) in restarts.chain([(0, current())]) {
         // This lets the load run on each mix of versions.
         drill.should_continue().await;
         drill.site.restart(number, program);
@@ -95,6 +97,11 @@ async fn three_members_are_upgraded_from_the_first_release() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_members_are_upgraded_from_the_second_release() {
     upgrade_members(SECOND_RELEASE).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn three_members_are_upgraded_from_the_third_release() {
+    upgrade_members(THIRD_RELEASE).await;
 }
 
 async fn upgrade_members(release: &str) {
@@ -163,6 +170,11 @@ async fn foundationdb_servers_are_upgraded_from_the_first_release() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn foundationdb_servers_are_upgraded_from_the_second_release() {
     upgrade_servers(SECOND_RELEASE).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn foundationdb_servers_are_upgraded_from_the_third_release() {
+    upgrade_servers(THIRD_RELEASE).await;
 }
 
 async fn upgrade_servers(release: &str) {
