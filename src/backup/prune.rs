@@ -37,6 +37,12 @@ pub(crate) struct Pruned {
 /// Deletes and merges objects, so that the last `keep` can still be restored.
 pub(crate) async fn prune(archive: &Archive, keep: Duration, is_dry_run: bool) -> Result<Pruned> {
     let (mut pruned, first_segment) = delete_unneeded(archive, keep, is_dry_run).await?;
+    let Some(first_segment) = first_segment else {
+        progress::note(
+            "no segments are merged until a backup of 0.3.0 or later writes the archive",
+        );
+        return Ok(pruned);
+    };
     let (merges, _) = merge::plan(archive, first_segment).await?;
     let sizes = merges.iter().map(|it| it.span.last - it.span.first + 1);
     pruned.merged_segments = sizes.sum();
@@ -59,12 +65,13 @@ pub(crate) async fn prune(archive: &Archive, keep: Duration, is_dry_run: bool) -
 }
 
 /// Deletes what has expired, and thins out the bases. The latest state always remains. Also returns
-/// the first segment that remains.
+/// the first segment that remains, unless the archive ends in format 1. The backup that writes such
+/// an archive would take merged segments for lost.
 pub(super) async fn delete_unneeded(
     archive: &Archive,
     keep: Duration,
     is_dry_run: bool,
-) -> Result<(Pruned, u64)> {
+) -> Result<(Pruned, Option<u64>)> {
     let catalog = Catalog::read_existing(archive).await?;
     // The last state of a timeline stays the best one for the times in the gap after it.
     let bases = Vec::from_iter(catalog.bases());
@@ -94,9 +101,10 @@ pub(super) async fn delete_unneeded(
             failure = pruner.thin(kept, others).await.err().or(failure);
         }
     }
+    let may_merge = catalog.periods.last().is_some_and(|it| it.end.format > 1);
     match failure {
         Some(error) => Err(error.context("cannot thin out the old bases")),
-        None => Ok((pruner.pruned, first.first_segment)),
+        None => Ok((pruner.pruned, may_merge.then_some(first.first_segment))),
     }
 }
 

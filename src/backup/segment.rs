@@ -25,6 +25,9 @@ pub(crate) struct Header {
     /// The SHA-256 of this header's line.
     #[serde(skip)]
     pub(super) hash: String,
+    /// The format in the segment's first line.
+    #[serde(skip)]
+    pub(super) format: u32,
     pub(super) number: u64,
     /// The hash of the preceding segment's header.
     pub(super) previous: String,
@@ -214,7 +217,7 @@ impl Header {
     pub(super) fn seal(&mut self, records: &[u8]) -> serde_json::Result<String> {
         self.records_sha256 = sha256(records);
         let line = serde_json::to_string(self)?;
-        self.hash = sha256(line.as_bytes());
+        (self.hash, self.format) = (sha256(line.as_bytes()), FORMAT);
         Ok(format!("{MAGIC} {FORMAT} {}\n{line}\n", self.hash))
     }
 
@@ -228,15 +231,15 @@ impl Header {
         let [MAGIC, format, hash] = Vec::from_iter(first.split(' '))[..] else {
             return Err(corrupt("it is not a segment"));
         };
-        match format.parse() {
-            Ok(1..=FORMAT) if hash == sha256(line) => {}
+        let format = match format.parse() {
+            Ok(format @ 1..=FORMAT) if hash == sha256(line) => format,
             Ok(format) if format > FORMAT => return Err(ArchiveError::NewerFormat(format)),
             _ => return Err(corrupt("its header does not match its hash")),
-        }
-        let header =
+        };
+        let mut header: Self =
             serde_json::from_slice(line).map_err(|_| corrupt("its header is malformed"))?;
-        let hash = hash.to_owned();
-        Ok((Self { hash, ..header }, rest))
+        (header.hash, header.format) = (hash.to_owned(), format);
+        Ok((header, rest))
     }
 }
 
