@@ -75,10 +75,11 @@ pub struct CompactArgs {
     older_than: Option<Duration>,
     /// Raise the revision by at least this much, and compact to it
     ///
-    /// Run this after the store was restored to an earlier state, such as from a FoundationDB backup.
-    /// Every watch is cancelled, so Kubernetes reloads its caches. Use 1000000000. The new revision is
-    /// also at least the time in microseconds, so that no restore repeats the revisions of an earlier
-    /// one. The server must be kvtool 0.3.0 or later, and the command does not wait for deletion.
+    /// Run this after the store was restored to an earlier state, such as from a FoundationDB
+    /// backup. Every watch is cancelled, so Kubernetes reloads its caches. Use 1000000000. The new
+    /// revision is also at least the time in microseconds, so that no restore repeats the revisions
+    /// of an earlier one. All servers must be kvtool 0.3.0 or later, because older ones keep their
+    /// watches. The command does not wait for deletion.
     #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(JUMP_MIN..), conflicts_with_all = ["dry_run", "defrag"])]
     bump_revision: Option<i64>,
     /// State file for --older-than
@@ -458,7 +459,10 @@ fn draw(report: &Report) -> String {
     } = report;
     let headline = match report.outcome {
         Outcome::Compacted if target - revision >= JUMP_MIN => {
-            format!("raised the revision from {revision} to {target}, and cancelled all watches")
+            format!(
+                "raised the revision from {revision} to {target}; servers of 0.3.0 or later \
+                 cancel all watches"
+            )
         }
         Outcome::Compacted if report.waited => {
             format!("compacted to revision {target} of {revision} in {seconds:.1} s")
