@@ -220,6 +220,37 @@ fn a_port_in_use_is_refused_before_the_data_is_touched() {
     assert!(!data_dir.exists());
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn server_stops_when_its_data_directory_is_deleted() {
+    for store in ["raft", "local"] {
+        let directory = TempDir::new().unwrap();
+        let data = directory.path().join("data");
+        let mut command = kvtool(&["--store", store, "--listen-client-urls", ANY_PORT]);
+        command.arg("--data-dir").arg(&data);
+        let mut server = Server::start_with(command);
+        let mut kv = server.kv().await;
+        let request = PutRequest {
+            key: "a".into(),
+            ..PutRequest::default()
+        };
+        let mut put_for = async |duration| {
+            let writes = async { while kv.put(request.clone()).await.is_ok() {} };
+            tokio::time::timeout(duration, writes).await.is_err()
+        };
+
+        fs::remove_file(data.join("LOCK")).unwrap();
+        let several_heartbeats = std::time::Duration::from_millis(400);
+        assert!(put_for(several_heartbeats).await, "{store} has stopped");
+
+        fs::remove_dir_all(&data).unwrap();
+        assert!(!put_for(REFUSAL_LIMIT).await, "{store} accepts writes");
+        let mut log = String::new();
+        server.log.read_to_string(&mut log).unwrap();
+        assert!(log.contains("was deleted while the server"), "{log}");
+        assert_eq!(server.exit_code(), Some(EXIT_FAILURE.into()));
+    }
+}
+
 #[test]
 fn a_data_directory_that_is_a_file_is_refused() {
     let directory = TempDir::new().unwrap();

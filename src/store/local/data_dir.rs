@@ -224,6 +224,16 @@ impl DataDir {
         }
     }
 
+    /// Fails if the directory was deleted. Writes to its open files would succeed, and be lost.
+    pub(super) fn check_exists(&self) -> Result<(), StoreError> {
+        // The store survives the deletion of its lock file alone.
+        let is_unlinked = self.lock.metadata().is_ok_and(|lock| lock.nlink() == 0);
+        match is_unlinked && !self.path.join(FORMAT).exists() {
+            true => Err(errors::deleted(&self.path)),
+            false => Ok(()),
+        }
+    }
+
     /// Returns the path of the data directory.
     pub(super) fn path(&self) -> &Path {
         &self.path

@@ -258,6 +258,12 @@ impl Engine {
         Ok(self.dir.acknowledge_entry(index)?)
     }
 
+    /// Fails if the data directory was deleted, or if one of its files may return wrong data.
+    pub(super) fn check_usable(&self) -> Result<(), StoreError> {
+        self.dir.check_exists()?;
+        self.corruption.check_usable()
+    }
+
     /// Fails if the member's log and state end before an acknowledged entry.
     pub(in crate::store) fn check_log(&self, last_index: u64) -> Result<(), StoreError> {
         self.dir.check_log(last_index)

@@ -43,6 +43,16 @@ pub(super) fn io(directory: &Path, doing: &str, error: &io::Error) -> StoreError
     StoreError::Fatal(message.into())
 }
 
+/// Returns the error for a data directory that was deleted while its store was open.
+pub(super) fn deleted(directory: &Path) -> StoreError {
+    let message = format!(
+        "the data directory {} was deleted while the server was running: replace this member if \
+         its cluster has a quorum, or else restore a backup",
+        directory.display()
+    );
+    StoreError::Fatal(message.into())
+}
+
 /// Returns whether an error results from reading a truncated, malformed or missing file.
 pub(super) fn is_corruption(error: &io::Error) -> bool {
     use ErrorKind::{InvalidData, InvalidInput, NotFound, UnexpectedEof};

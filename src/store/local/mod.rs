@@ -164,9 +164,10 @@ impl Shared {
             .is_ok_and(|engine| engine.is_placeholder)
     }
 
-    /// Fails if the store has stopped, or if one of its files may return wrong data.
+    /// Fails if the store has stopped, if its directory was deleted, or if one of its files may
+    /// return wrong data.
     pub(super) fn check_usable(&self) -> Result<(), StoreError> {
-        self.read(|_| Ok(()))
+        self.read(Engine::check_usable)
     }
 
     /// Completes when a write stall may have ended, or the engine has stopped.

@@ -44,8 +44,7 @@ fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
     while let Some(first) = waiting.blocking_recv() {
         let group = CommitGroup::collect(first, &mut waiting);
         let committed = shared.engine().and_then(|engine| {
-            let usable = engine.corruption.check_usable();
-            usable.map_err(|error| error.to_string())?;
+            engine.check_usable().map_err(|error| error.to_string())?;
             let results = commit(&engine, group.batches);
             results.map_err(|error| engine.store_error("writing", &error).to_string().into())
         });
