@@ -229,6 +229,21 @@ async fn busiest_tenant_comes_first() {
     .await;
 }
 
+#[test]
+fn top_tells_a_tenant_what_it_cannot_see() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let (certificate, key) = site.authority.issue_to("anybody", &["one"], 1);
+    let mut top = site.operator(&["top", "--once", "--interval=100ms", "--no-watch"]);
+    for (variable, text) in [("KVTOOL_CERT", certificate), ("KVTOOL_KEY", key)] {
+        let file = site.directory.path().join(variable);
+        std::fs::write(&file, text).unwrap();
+        top.env(variable, file);
+    }
+    let shown = String::from_utf8(top.output().unwrap().stdout).unwrap();
+    assert!(shown.contains("a tenant cannot see"), "{shown}");
+    assert!(!shown.contains("--metrics-urls"), "{shown}");
+}
+
 #[tokio::test]
 async fn benchmark_deletes_only_the_instances_that_it_has_created() {
     let site = TenantServer::on(vec!["--store=memory".to_owned()]);

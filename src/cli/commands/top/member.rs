@@ -149,9 +149,7 @@ impl<'a> Poller<'a> {
             }
         }
         poll.tenants = self.tenants(&client).await;
-        let mut clients = client.clients.clone();
-        self.client = Some(client);
-        let mut is_kvtool = false;
+        let (mut is_kvtool, mut metrics_problem) = (false, None);
         match in_time(Metrics::fetch(&self.metrics_url)).await {
             Ok(metrics) => {
                 poll.member.set_gauges(&metrics);
@@ -163,14 +161,16 @@ impl<'a> Poller<'a> {
                 }
                 self.previous = Some((metrics, Instant::now()));
             }
-            Err(error) => poll.problems.push(format!(
-                "cannot fetch {}/metrics ({error}): see --metrics-urls",
-                self.metrics_url.url()
-            )),
+            Err(error) => {
+                let url = self.metrics_url.url();
+                let problem = format!("cannot fetch {url}/metrics ({error}): see --metrics-urls");
+                metrics_problem = Some(problem);
+            }
         }
         // Other servers would count the request as an error.
         if is_kvtool || self.previous.is_none() {
-            match timeout(STEP_TIMEOUT, clients.list_clients(ListClientsRequest {})).await {
+            let listing = client.clients.list_clients(ListClientsRequest {});
+            match timeout(STEP_TIMEOUT, listing).await {
                 Ok(Ok(response)) => {
                     let totals = Totals::of(response.into_inner().clients);
                     poll.clients = previous_clients
@@ -178,13 +178,21 @@ impl<'a> Poller<'a> {
                         .unwrap_or_default();
                     self.previous_clients = Some(totals);
                 }
-                Ok(Err(status)) if status.code() == Code::PermissionDenied => poll.problems.push(
-                    format!("{url}: only a user with the root role sees the clients"),
-                ),
+                Ok(Err(status)) if status.code() == Code::PermissionDenied => {
+                    let reason = if is_tenant(&client).await {
+                        metrics_problem.take_if(|_| self.metrics_url.url() == url);
+                        "a tenant cannot see the server's clients, nor its metrics on this port"
+                    } else {
+                        "only a user with the root role sees the clients"
+                    };
+                    poll.problems.push(format!("{url}: {reason}"));
+                }
                 // An older kvtool has no such table.
                 Ok(Err(_)) | Err(_) => {}
             }
         }
+        poll.problems.extend(metrics_problem);
+        self.client = Some(client);
         poll
     }
 
@@ -223,6 +231,12 @@ impl<'a> Poller<'a> {
         let status = client.maintenance.status(StatusRequest {}).await?;
         Ok((client, status.into_inner()))
     }
+}
+
+/// Returns whether the server has tenants, and the client is not one of its operators.
+async fn is_tenant(client: &Client) -> bool {
+    let selection = timeout(STEP_TIMEOUT, client.selection()).await;
+    matches!(selection, Ok(Ok(Some(selection))) if !selection.is_operator)
 }
 
 /// Waits for one step of a poll.
