@@ -16,6 +16,7 @@
 
 mod apply;
 mod batch;
+mod call;
 mod compat;
 pub(crate) mod directory;
 pub mod disk;

@@ -31,6 +31,7 @@ mod tree;
 mod writer;
 
 use super::apply::ChangeSet;
+use super::call::call;
 use super::disk::Disk;
 use super::{
     ApplyError, Batch, ChangeNotifier, Direction, Leadership, Limits, Page, PageLimit, StoreError,
@@ -390,9 +391,7 @@ impl Local {
 
     /// Sends work to the writer and waits for the response. The error says why the writer stopped.
     async fn submit<T>(&self, work: Work, response: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
-        if self.work.send(work).await.is_ok()
-            && let Ok(response) = response.await
-        {
+        if let Some(response) = call(&self.work, work, response).await {
             return Ok(response);
         }
         match self.shared.engine() {

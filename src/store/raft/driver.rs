@@ -207,7 +207,8 @@ impl Driver {
             .map_err(fault)?;
         let thread = std::thread::Builder::new().name("kvtool-raft".into());
         // The driver and the inbox hold the replies of waiting callers. After a failure they must
-        // be dropped after the store has shut down, so that those callers find the reason.
+        // be dropped after the store has shut down, so that those callers find the reason. The
+        // inbox goes last, because callers take its end for the release of the directory.
         let run = move || match self.run_catching_panics(&runtime, &mut inbox) {
             Ok(reply) => self.close(reply),
             Err(failure) => self.fail(failure),
@@ -247,8 +248,9 @@ impl Driver {
         }
     }
 
-    /// Shuts the store down, so that every later call fails with the message of `failure`.
-    fn fail(&self, failure: Failure) {
+    /// Shuts the store down, so that every later call fails with the message of `failure`, and
+    /// releases the log.
+    fn fail(self, failure: Failure) {
         let message = StoreError::from(failure.clone()).to_string();
         self.publisher.status.failure.get_or_init(|| failure);
         self.shared.shut_down(message.into());

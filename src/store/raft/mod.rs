@@ -94,6 +94,7 @@ pub use stage::Stage;
 pub use transport::{NullTransport, RaftTransport};
 pub use validate::Refusal;
 
+use super::call::call;
 use super::local::{Local, LocalView};
 use super::{
     ApplyError, Batch, Consistency, Leadership, Limits, Progress, StoreError, Usage, closed,
@@ -268,9 +269,7 @@ impl Raft {
         request: DriverRequest,
         response: oneshot::Receiver<T>,
     ) -> Result<T, Arc<str>> {
-        if self.driver.requests.send(request).await.is_ok()
-            && let Ok(response) = response.await
-        {
+        if let Some(response) = call(&self.driver.requests, request, response).await {
             return Ok(response);
         }
         match self.local.shared().engine() {

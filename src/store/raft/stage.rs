@@ -3,6 +3,7 @@
 use super::snapshot::Arrived;
 use super::{Incoming, Point, Raft};
 use crate::store::StoreError;
+use crate::store::call::call;
 use raft::eraftpb::Message;
 use tokio::sync::{OwnedMutexGuard, oneshot};
 
@@ -81,18 +82,15 @@ impl Raft {
     ///
     /// Fails if the member stops before it has processed the snapshot.
     pub async fn install(&self, message: Message, mut stage: Stage) -> Result<(), StoreError> {
-        let (taken, response) = oneshot::channel();
-        if let Some(state) = stage.state.take() {
-            let arrived = Arrived {
-                message,
-                state,
-                taken,
-            };
-            // A send fails only if the thread has exited, which the receiver below reports.
-            let _ = self.driver.snapshots.send(arrived).await;
-        }
         let lost = || StoreError::Unavailable("the snapshot was not installed".into());
-        stage.state = response.await.map_err(|_| lost())?;
+        let (taken, response) = oneshot::channel();
+        let arrived = Arrived {
+            message,
+            state: stage.state.take().ok_or_else(lost)?,
+            taken,
+        };
+        let returned = call(&self.driver.snapshots, arrived, response).await;
+        stage.state = returned.ok_or_else(lost)?;
         // A stale snapshot would only waste disk space. Anything left after an error is removed at
         // the next start.
         let _ = tokio::task::spawn_blocking(move || stage.discard()).await;
