@@ -98,14 +98,8 @@ async fn a_new_size_adds_and_removes_members() {
     );
 
     // The leader alone has a lower size, which does not suffice. It also wants itself removed.
-    site.group.kill(2);
     fs::write(site.file("size"), "\u{feff}3\r\n").unwrap();
-    let mut command = site.group.command(2);
-    let arguments = Vec::from_iter(command.get_args().map(|it| it.to_str().unwrap().to_owned()));
-    fs::write(site.file("own"), "1").unwrap();
-    command = Command::new(KVTOOL);
-    command.args(arguments.iter().map(|it| it.replace("/size", "/own")));
-    site.group.start_as(2, command);
+    restart_with_own_size(&mut site, 2, 1);
     site.move_leader(members[2]).await;
     assert!(site.group.server(2).wait_for_log("are in effect on m0"));
     assert_eq!(site.settle().await, members);
@@ -114,6 +108,33 @@ async fn a_new_size_adds_and_removes_members() {
     assert_eq!(site.settle().await, members[..1]);
     assert!(site.group.server(2).wait_for_log("moving the data aside"));
     assert_eq!(site.keys(0).await, "a");
+}
+
+/// Restarts a server with the file `own` in place of the common size.
+fn restart_with_own_size(site: &mut Site, number: usize, size: usize) {
+    site.group.kill(number);
+    fs::write(site.file("own"), size.to_string()).unwrap();
+    let common = site.group.command(number);
+    let arguments = common.get_args().map(|it| it.to_str().unwrap());
+    let mut command = Command::new(KVTOOL);
+    command.args(arguments.map(|it| it.replace("/size", "/own")));
+    site.group.start_as(number, command);
+}
+
+#[tokio::test]
+async fn server_that_was_removed_before_it_joined_is_added_later() {
+    let mut site = Site::start(2, 1, &[]);
+    restart_with_own_size(&mut site, 1, 1);
+    site.settle().await;
+    // The second server misses a growth that is soon taken back.
+    site.resize(2);
+    assert!(site.group.server(0).wait_for_log("added an empty server"));
+    site.resize(1);
+    assert!(site.group.server(0).wait_for_log("removed a member"));
+
+    site.resize(2);
+    fs::write(site.file("own"), "2").unwrap();
+    site.settle().await;
 }
 
 #[tokio::test]

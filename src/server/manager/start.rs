@@ -38,6 +38,8 @@ enum Step {
     Join(Members),
     /// Starts a cluster with this server as its only member. The others then join it.
     Bootstrap,
+    /// The leader has added and removed this ID before the server has joined, so it is used up.
+    ChangeId,
     Wait(String),
 }
 
@@ -45,6 +47,9 @@ impl Candidate<'_> {
     /// Decides on the replies of all listed servers.
     fn choose(&self, replies: &[Reply<'_>]) -> Step {
         let mut running = replies.iter().filter_map(Reply::member);
+        if running.clone().any(|it| it.report.is_caller_removed) {
+            return Step::ChangeId;
+        }
         if let Some(found) = running.find(|it| it.cluster.members.contains_key(&self.id)) {
             return Step::Join(found.cluster.clone());
         }
@@ -108,18 +113,27 @@ impl Manager {
     ) -> Result<Identity> {
         self.config.check_listed(&self.name).await?;
         let urls = self.config.initial.get(&self.name);
-        let own = Member {
-            id: rand::random_range(1..=u64::MAX),
-            peer_urls: texts(urls.unwrap_or(&self.config.advertised)),
-            ..Member::default()
-        };
-        tokio::select! {
-            identity = self.wait(own.clone(), has_data) => identity,
-            never = serve_waiting(listeners, own, has_data, self.status.clone()) => match never {},
+        loop {
+            let own = Member {
+                id: rand::random_range(1..=u64::MAX),
+                peer_urls: texts(urls.unwrap_or(&self.config.advertised)),
+                ..Member::default()
+            };
+            let found = tokio::select! {
+                found = self.wait(own.clone(), has_data) => found?,
+                never = serve_waiting(listeners, own, has_data, self.status.clone()) => match never {},
+            };
+            match found {
+                Some(identity) => return Ok(identity),
+                None => tracing::info!(
+                    "choosing a new member ID, because the leader has removed the last one"
+                ),
+            }
         }
     }
 
-    async fn wait(&self, own: Member, has_data: bool) -> Result<Identity> {
+    /// Returns `None` if the server needs another ID.
+    async fn wait(&self, own: Member, has_data: bool) -> Result<Option<Identity>> {
         let mut warnings = Warnings::default();
         let mut wants_archive = !has_data && self.membership.restore.is_some();
         // The cluster ID of the restored archive.
@@ -129,12 +143,13 @@ impl Manager {
             let problem = match self.next_step(&own, has_data).await {
                 Step::Join(peer_view) => {
                     self.finish_aside().await?;
-                    return Ok(Identity {
+                    return Ok(Some(Identity {
                         own: own.id,
                         peer_view,
                         initial_members: Vec::new(),
-                    });
+                    }));
                 }
+                Step::ChangeId => return self.finish_aside().await.map(|()| None),
                 // Another server may get its data back during the restore, so all are asked again.
                 Step::Bootstrap if wants_archive => match self.restore().await {
                     Ok(cluster) => {
@@ -152,7 +167,7 @@ impl Manager {
                         problem
                     }
                 },
-                Step::Bootstrap => return self.bootstrap(own, restored),
+                Step::Bootstrap => return self.bootstrap(own, restored).map(Some),
                 Step::Wait(_) if self.is_in_memory => WAITING_IN_MEMORY.to_owned(),
                 Step::Wait(problem) => problem,
             };
