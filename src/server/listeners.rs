@@ -5,8 +5,14 @@ use crate::api::tls::{self, Tls};
 use crate::api::transport::listener::Listener;
 use crate::error::UsageError;
 use crate::mvcc::Advertised;
+use crate::retry::Backoff;
 use anyhow::{Context, Result};
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long a server that restarts itself waits for its previous listeners to close.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the URLs of `listeners`, for a log line.
 pub(super) fn urls(listeners: &[Listener]) -> String {
@@ -66,4 +72,36 @@ pub(super) async fn bind_all(
         listeners.push(if shared { bound.with_plain() } else { bound });
     }
     Ok(listeners)
+}
+
+/// Repeats `bind` until the server's previous listeners have closed. Each of them belongs to a task
+/// that ends a little later than the server has stopped serving.
+pub(super) async fn bind_again<T, F>(bind: impl Fn() -> F) -> Result<T>
+where
+    F: Future<Output = Result<T>>,
+{
+    let mut backoff = Backoff::for_request(Instant::now() + CLOSE_TIMEOUT);
+    loop {
+        match bind().await {
+            Err(_) if backoff.may_retry() => backoff.pause().await,
+            bound => return bound,
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::api::transport::listener::connections;
+
+    #[tokio::test]
+    async fn port_is_bound_again_before_its_task_has_ended() {
+        let listener = Listener::bind("127.0.0.1", 0, None).await.unwrap();
+        let address = listener.address().unwrap();
+        drop(connections(vec![listener], 1));
+        let bind = || async { Ok(std::net::TcpListener::bind(address)?) };
+        assert!(bind().await.is_err(), "the task has not run yet");
+        bind_again(bind).await.unwrap();
+    }
 }

@@ -65,7 +65,7 @@ use backend::Opener;
 use discovery::Discovery;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, FusedFuture, select};
-use listeners::bind_all;
+use listeners::{bind_again, bind_all};
 use manager::Manager;
 use resources::OwnedResources;
 use serving::{Host, Serving};
@@ -127,12 +127,14 @@ async fn serve_until(
         extras.membership.clone(),
         memory.as_ref().map(|it| it.path()),
     );
+    // Bind first, so that configuration errors surface before the data is touched.
+    let mut ports = bind(settings, node.clone()).await?;
     loop {
-        let (node, extras, manager) = (node.clone(), extras.clone(), manager.as_ref());
+        let (extras, manager) = (extras.clone(), manager.as_ref());
         let outcome = serve_store(
             settings,
             discovery,
-            node,
+            ports,
             extras,
             manager,
             host,
@@ -142,21 +144,20 @@ async fn serve_until(
         if signal.is_terminated() || !manager.is_some_and(|it| it.restarts()) {
             return outcome;
         }
+        ports = bind_again(|| bind(settings, node.clone())).await?;
     }
 }
 
-/// Binds the ports, opens the store, and serves it until `signal` completes or the store stops.
+/// Opens the store, and serves it until `signal` completes or the store stops.
 async fn serve_store(
     settings: &Settings,
     discovery: Option<&Discovery>,
-    node: Option<NodeSettings>,
+    ports: Listeners,
     extras: Extras,
     manager: Option<&Arc<Manager>>,
     host: Host<'_>,
     mut signal: impl FusedFuture<Output = ()> + Unpin,
 ) -> Result<()> {
-    // Bind first, so that configuration errors surface before the data is touched.
-    let ports = bind(settings, node).await?;
     let resources = OwnedResources::start(&extras)?;
     let cache = match extras.cache {
         Some(options) => Some(storage::open_disk_cache(options).await?),

@@ -88,7 +88,7 @@ impl PeerPort {
         self.stop_forwarding.send_replace(true);
     }
 
-    /// Closes the listeners, so that their ports can be bound again.
+    /// Stops serving. The listeners close shortly afterwards.
     pub(crate) async fn close(mut self) {
         self.serving.abort();
         // The task ends with the error of its cancellation.
