@@ -48,7 +48,7 @@ fn doubling(first: Duration, longest: Duration) -> ExponentialBackoff {
 }
 
 impl Backoff {
-    /// Returns the backoff of a request to the sharded service, for which an application waits.
+    /// Returns a backoff with short pauses, as for a request that an application waits for.
     pub(crate) fn for_request(deadline: Instant) -> Self {
         Self {
             pauses: doubling(FIRST_REQUEST_PAUSE, REQUEST_PAUSE),

@@ -75,7 +75,7 @@ pub(super) async fn bind_all(
 }
 
 /// Repeats `bind` until the server's previous listeners have closed. Each of them belongs to a task
-/// that ends a little later than the server has stopped serving.
+/// that ends shortly after the server has stopped serving.
 pub(super) async fn bind_again<T, F>(bind: impl Fn() -> F) -> Result<T>
 where
     F: Future<Output = Result<T>>,

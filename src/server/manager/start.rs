@@ -38,7 +38,7 @@ enum Step {
     Join(Members),
     /// Starts a cluster with this server as its only member. The others then join it.
     Bootstrap,
-    /// The leader has added and removed this ID before the server has joined, so it is used up.
+    /// The leader added and removed this ID before the server joined, and never adds it again.
     ChangeId,
     Wait(String),
 }

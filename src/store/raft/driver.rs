@@ -208,7 +208,7 @@ impl Driver {
         let thread = std::thread::Builder::new().name("kvtool-raft".into());
         // The driver and the inbox hold the replies of waiting callers. After a failure they must
         // be dropped after the store has shut down, so that those callers find the reason. The
-        // inbox goes last, because callers take its end for the release of the directory.
+        // inbox is dropped last, because a caller may reopen the directory once its queue is closed.
         let run = move || match self.run_catching_panics(&runtime, &mut inbox) {
             Ok(reply) => self.close(reply),
             Err(failure) => self.fail(failure),
