@@ -3,7 +3,7 @@
 
 use std::io;
 use std::path::Path;
-use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
+use tokio_rustls::rustls::pki_types::pem::{self, PemObject, SectionKind};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 /// The first byte of every certificate and key in DER format.
@@ -36,6 +36,31 @@ pub(crate) fn certificates(file: &[u8]) -> Result<Vec<CertificateDer<'static>>, 
 /// Returns the first private key in a file.
 pub(crate) fn private_key(file: &[u8]) -> Result<PrivateKeyDer<'static>, pem::Error> {
     PrivateKeyDer::from_pem_slice(&ascii(file))
+}
+
+/// Returns the first public key in a file, which may be that of a certificate.
+pub(crate) fn public_key(file: &[u8]) -> Option<Vec<u8>> {
+    // The parser skips the sections of PKCS #1 keys.
+    let text = String::from_utf8(ascii(file)).ok()?;
+    let text = text.replace(" RSA PUBLIC KEY-", " PUBLIC KEY-");
+    let mut sections = PemObject::pem_slice_iter(text.as_bytes()).map_while(Result::ok);
+    sections.find_map(|(kind, der): (SectionKind, Vec<u8>)| match kind {
+        SectionKind::Certificate => key_of(&der.into()),
+        SectionKind::PublicKey => Some(der),
+        _ => None,
+    })
+}
+
+fn key_of(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
+    // webpki reads a certificate of version 1 only as a trust anchor, whose key lacks its header.
+    let anchor = webpki::anchor_from_trusted_cert(certificate).ok()?;
+    let key = &anchor.subject_public_key_info[..];
+    let header: &[u8] = match u16::try_from(key.len()).ok()?.to_be_bytes() {
+        [0, length @ ..0x80] => &[DER_SEQUENCE, length],
+        [0, length] => &[DER_SEQUENCE, 0x81, length],
+        [high, low] => &[DER_SEQUENCE, 0x82, high, low],
+    };
+    Some([header, key].concat())
 }
 
 /// Reads a file and checks that it has the expected content.

@@ -2,7 +2,7 @@
 //!
 //! Every method returns `None` for input that is not the one valid encoding of its value.
 
-use x509_parser::prelude::{ASN1Time, FromDer};
+use time::{Date, Month};
 
 pub(super) const BOOLEAN: u8 = 0x01;
 pub(super) const INTEGER: u8 = 0x02;
@@ -148,11 +148,17 @@ impl<'a> Der<'a> {
             true => (UTC_TIME, 12),
             false => (GENERALIZED_TIME, 14),
         };
-        let encoded = self.encoded(tag)?;
-        let text = encoded[2..].strip_suffix(b"Z")?;
+        let text = self.read(tag)?.0.strip_suffix(b"Z")?;
         require(text.len() == digits && text.iter().all(u8::is_ascii_digit))?;
-        let (_, time) = ASN1Time::from_der(encoded).ok()?;
-        Some(time.timestamp())
+        let pair = |digits: &[u8]| (digits[0] - b'0') * 10 + (digits[1] - b'0');
+        let pairs = Vec::from_iter(text.chunks(2).map(pair));
+        let (century, &[year, month, day, hour, minute, second]) = pairs.split_last_chunk()?;
+        // A year of two digits is between 1950 and 2049.
+        let century = *century.first().unwrap_or(if year < 50 { &20 } else { &19 });
+        let year = i32::from(century) * 100 + i32::from(year);
+        let date = Date::from_calendar_date(year, Month::try_from(month).ok()?, day).ok()?;
+        let time = date.with_hms(hour, minute, second).ok()?;
+        Some(time.assume_utc().unix_timestamp())
     }
 
     /// Reads an algorithm identifier, and returns its content: an OID and optional parameters.
@@ -167,4 +173,46 @@ impl<'a> Der<'a> {
 
 fn oid_parts(oid: &[u8]) -> impl Iterator<Item = &[u8]> {
     oid.split_inclusive(|byte| byte & 0x80 == 0)
+}
+
+/// Writes an object identifier that [`Der::oid`] has read as numbers with dots between them.
+pub(super) fn oid_text(oid: &[u8]) -> String {
+    let number = |part: &[u8]| (part.iter()).fold(0, |sum, it| sum << 7 | u32::from(it & 0x7f));
+    let mut numbers = oid_parts(oid).map(number);
+    // The first part holds two numbers.
+    let both = numbers.next().unwrap_or_default();
+    let first = (both / 40).min(2);
+    let start = format!("{first}.{}", both - 40 * first);
+    numbers.fold(start, |text, number| format!("{text}.{number}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_forms_of_time_are_read() {
+        let read =
+            |tag, text: &str| Der(&[&[tag, text.len() as u8], text.as_bytes()].concat()).time();
+        assert_eq!(read(UTC_TIME, "491231235959Z"), Some(2_524_607_999));
+        assert_eq!(read(UTC_TIME, "500101000000Z"), Some(-631_152_000));
+        assert_eq!(
+            read(GENERALIZED_TIME, "20500101000000Z"),
+            Some(2_524_608_000)
+        );
+        for invalid in [
+            "230229000000Z",
+            "231301000000Z",
+            "230101000060Z",
+            "2301010000Z",
+        ] {
+            assert_eq!(read(UTC_TIME, invalid), None, "{invalid}");
+        }
+    }
+
+    #[test]
+    fn object_identifiers_are_written_with_dots() {
+        assert_eq!(oid_text(&[0x2a, 0x86, 0x48, 1]), "1.2.840.1");
+        assert_eq!(oid_text(&[0x88, 0x37, 3]), "2.999.3");
+    }
 }

@@ -1,11 +1,10 @@
 //! The extensions of a certificate.
 
 use super::constraints::NameConstraints;
-use super::der::{Der, INTEGER, OCTET_STRING, SEQUENCE, constructed, primitive, require};
+use super::der::{Der, INTEGER, OCTET_STRING, SEQUENCE, constructed, oid_text, primitive, require};
 use super::names::{AltNames, URI};
 use super::{Extension, Malformed};
 use std::collections::HashSet;
-use x509_parser::asn1_rs::Oid;
 
 const SUBJECT_KEY_ID: &[u8] = &[0x55, 29, 14];
 const KEY_USAGE: &[u8] = &[0x55, 29, 15];
@@ -70,7 +69,7 @@ impl<'a> Extensions<'a> {
             let is_understood = parsed.add(extension);
             let is_understood = is_understood.ok_or(Malformed::Part(name(extension.oid)))?;
             if extension.is_critical && !is_understood {
-                parsed.unknown_critical = Some(Oid::new(extension.oid.into()).to_id_string());
+                parsed.unknown_critical = Some(oid_text(extension.oid));
             }
         }
         Ok(parsed)

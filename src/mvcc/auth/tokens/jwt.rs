@@ -17,7 +17,6 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
-use x509_parser::pem::Pem;
 
 /// The supported sizes of RSA keys.
 const RSA_BITS: std::ops::RangeInclusive<u32> = 2048..=8192;
@@ -316,13 +315,7 @@ fn public_key(
     algorithm: &'static dyn signature::VerificationAlgorithm,
     file: &[u8],
 ) -> Option<ParsedPublicKey> {
-    let text = pem::ascii(file);
-    let mut sections = Pem::iter_from_buffer(&text).map_while(Result::ok);
-    let der = sections.find_map(|section| match section.label.as_str() {
-        "CERTIFICATE" => Some(section.parse_x509().ok()?.public_key().raw.to_vec()),
-        "PUBLIC KEY" | "RSA PUBLIC KEY" => Some(section.contents.clone()),
-        _ => None,
-    })?;
+    let der = pem::public_key(file)?;
     // Parsing accepts RSA keys of any size, but they would verify nothing.
     let rsa = rsa::PublicKey::from_der(&der).ok();
     if rsa.is_some_and(|key| !RSA_BITS.contains(&(8 * key.modulus_len() as u32))) {

@@ -192,15 +192,28 @@ fn token_is_valid_only_in_its_own_instance() {
 
 #[test]
 fn certificate_is_accepted_as_public_key() {
-    let pair = rcgen::KeyPair::generate().unwrap();
-    let certificate = rcgen::CertificateParams::default().self_signed(&pair);
-    let certificate = certificate.unwrap().pem();
-    let private = pair.serialize_pem();
-    let (private, public) = (private.as_bytes(), certificate.as_bytes());
-    let both = Jwt::new("ES256", Some(private), Some(public), TTL).unwrap();
-    let reader = Jwt::new("ES256", None, Some(public), TTL).unwrap();
-    let token = both.assign("alice", 7).unwrap();
-    assert_eq!(reader.caller(&token), user("alice"));
+    // The lengths of these keys have the three encodings.
+    for (method, pair) in [
+        ("ES256", rcgen::KeyPair::generate()),
+        (
+            "ES512",
+            rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P521_SHA512),
+        ),
+        (
+            "RS256",
+            rcgen::KeyPair::from_pem(str::from_utf8(RSA).unwrap()),
+        ),
+    ] {
+        let pair = pair.unwrap();
+        let certificate = rcgen::CertificateParams::default().self_signed(&pair);
+        let certificate = certificate.unwrap().pem();
+        let private = pair.serialize_pem();
+        let (private, public) = (private.as_bytes(), certificate.as_bytes());
+        let both = Jwt::new(method, Some(private), Some(public), TTL).unwrap();
+        let reader = Jwt::new(method, None, Some(public), TTL).unwrap();
+        let token = both.assign("alice", 7).unwrap();
+        assert_eq!(reader.caller(&token), user("alice"));
+    }
 }
 
 #[test]
