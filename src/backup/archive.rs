@@ -1,11 +1,11 @@
 //! Names, lists, reads and creates the objects of an archive.
 
-use super::ArchiveError;
+use super::error::{ArchiveError, BackupError};
+use super::http::{Refusal, with_refusal};
 use super::location::{self, CredentialArgs};
 use super::retries::{Retries, WAIT_MAX};
 use crate::error::UsageError;
 use crate::upstream::tenants::path_of;
-use anyhow::bail;
 use futures_util::future::ready;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
@@ -28,13 +28,13 @@ const NUMBER_DIGITS: usize = 12;
 /// How often an object is sent if the store keeps reporting a conflict but has no such object.
 const CONFLICTS_MAX: usize = 5;
 
-type Result<T> = std::result::Result<T, ArchiveError>;
+type Result<T, E = ArchiveError> = std::result::Result<T, E>;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Archive {
     pub(crate) url: String,
     pub(super) store: Arc<dyn ObjectStore>,
-    retries: Arc<Retries>,
+    pub(super) retries: Arc<Retries>,
     /// The merged objects that the last listing has found, by their last segments.
     pub(super) merged: Arc<Mutex<BTreeMap<u64, Span>>>,
 }
@@ -93,12 +93,9 @@ pub(super) fn create_folders(url: &str) -> std::io::Result<()> {
     let Some(directory) = location::directory(url) else {
         return Ok(());
     };
-    let create = |folder| {
-        DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(directory.join(folder))
-    };
+    let mut builder = DirBuilder::new();
+    builder.recursive(true).mode(0o700);
+    let create = |folder| builder.create(directory.join(folder));
     [LOG, MERGED, BASES, INDEX].into_iter().try_for_each(create)
 }
 
@@ -139,31 +136,29 @@ impl Archive {
     }
 
     /// Creates or replaces an object.
-    pub(super) async fn overwrite(&self, object: &str, text: String) -> anyhow::Result<()> {
-        let stored = self.store.put(&object.into(), text.into()).await;
-        Ok(stored.map(drop).map_err(ArchiveError::from)?)
+    pub(super) async fn overwrite(&self, object: &str, text: String) -> Result<()> {
+        with_refusal(self.store.put(&object.into(), text.into())).await?;
+        Ok(())
     }
 
     /// Returns whether an operand names an archive rather than another source.
     pub(crate) fn is_named_by(operand: &str) -> bool {
         let has_bases = |directory: &std::path::Path| directory.join(BASES).is_dir();
-        location::SCHEMES
-            .iter()
-            .any(|scheme| operand.starts_with(scheme))
-            || location::directory(operand).is_some_and(has_bases)
+        let has_scheme = location::SCHEMES.iter().any(|it| operand.starts_with(it));
+        has_scheme || location::directory(operand).is_some_and(has_bases)
     }
 
     /// Fails unless the store refuses to create an object twice, on which the log depends.
-    pub(super) async fn check_writable(&self) -> anyhow::Result<()> {
+    pub(super) async fn check_writable(&self) -> Result<(), BackupError> {
         create_folders(&self.url)?;
         let probe = Path::from("kvtool-probe");
         let create = || self.put_if_absent(&probe, "probe\n".into());
         if create().await? && create().await? {
-            bail!(UsageError::new(format!(
+            Err(UsageError::new(format!(
                 "the store of {} ignores conditional writes (If-None-Match), so backups could \
                  overwrite each other: upgrade it, or use another store",
                 self.url
-            )));
+            )))?;
         }
         Ok(())
     }
@@ -171,11 +166,8 @@ impl Archive {
     /// Creates an object. Returns `false` if it exists.
     pub(super) async fn put_if_absent(&self, path: &Path, payload: PutPayload) -> Result<bool> {
         for _ in 0..CONFLICTS_MAX {
-            match self
-                .store
-                .put_opts(path, payload.clone(), PutMode::Create.into())
-                .await
-            {
+            let mode = PutMode::Create.into();
+            match with_refusal(self.store.put_opts(path, payload.clone(), mode)).await {
                 Ok(_) => return Ok(true),
                 Err(object_store::Error::AlreadyExists { .. }) => {}
                 Err(error) => return Err(error.into()),
@@ -185,9 +177,8 @@ impl Archive {
                 return Ok(false);
             }
         }
-        Err(ArchiveError::Store(format!(
-            "{path} keeps conflicting with another request"
-        )))
+        let reason = format!("{path} keeps conflicting with another request");
+        Err(ArchiveError::store(reason))
     }
 
     /// Lists the objects in `folder` with the number `first` or a higher one, in order, and keeps
@@ -225,16 +216,12 @@ impl Archive {
 
     /// Deletes objects, roughly in order, and calls `deleted` after each. They may be gone already.
     pub(super) async fn delete(&self, paths: Vec<Path>, deleted: impl Fn()) -> Result<()> {
-        let mut deletions = self
-            .store
-            .delete_stream(stream::iter(paths).map(Ok).boxed());
-        while let Some(result) = deletions.next().await {
-            match result {
-                Ok(_) | Err(object_store::Error::NotFound { .. }) => deleted(),
-                Err(error) => return Err(error.into()),
-            }
-        }
-        Ok(())
+        let paths = stream::iter(paths).map(Ok).boxed();
+        let deletions = self.store.delete_stream(paths).map(|result| match result {
+            Ok(_) | Err(object_store::Error::NotFound { .. }) => Ok(()),
+            Err(error) => Err(error),
+        });
+        Ok(with_refusal(deletions.inspect_ok(|()| deleted()).try_collect()).await?)
     }
 
     pub(super) async fn has(&self, path: &Path) -> Result<bool> {
@@ -246,11 +233,13 @@ impl Archive {
 
     /// Returns the size of an object, and fails if it is missing.
     pub(super) async fn size_of(&self, path: &Path) -> Result<u64> {
-        let found = self.retries.retry(|| self.store.head(path)).await;
-        match found.map_err(|error| read_error(path, error)) {
+        match self.retries.retry(|| self.store.head(path)).await {
+            Ok(object) => Ok(object.size),
             // The response to HEAD has no body, so only another request shows the reason.
-            Err(error) if error.has_status("400") => Ok(self.get(path).await?.meta.size),
-            found => Ok(found?.size),
+            Err(error) if Refusal::of(&error) == Some(Refusal::Status(400)) => {
+                Ok(self.get(path).await?.meta.size)
+            }
+            Err(error) => Err(read_error(path, error)),
         }
     }
 
@@ -263,13 +252,7 @@ impl Archive {
 fn read_error(path: &Path, error: object_store::Error) -> ArchiveError {
     match error {
         object_store::Error::NotFound { .. } => ArchiveError::Missing(path.to_string()),
-        // These are the codes of S3 and of Azure.
-        _ if ["InvalidObjectState", "BlobArchived"]
-            .iter()
-            .any(|it| error.to_string().contains(it)) =>
-        {
-            ArchiveError::Cold(path.to_string())
-        }
+        _ if Refusal::of(&error) == Some(Refusal::Cold) => ArchiveError::Cold(path.to_string()),
         error => error.into(),
     }
 }

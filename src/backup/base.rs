@@ -2,13 +2,15 @@
 
 use super::archive::{BASES, path};
 use super::encryption::{Identities, Recipients};
+use super::error::Result;
+use super::http::with_refusal;
 use super::segment::{Base, hex};
 use super::{Archive, ArchiveError};
 use crate::input::TemporaryFile;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
 use crate::upstream::snapshot::{database, hash_of};
-use anyhow::{Context, Result};
+use anyhow::Context;
 use aws_lc_rs::digest;
 use bytes::{Buf, Bytes};
 use futures_util::TryStreamExt;
@@ -37,10 +39,8 @@ pub(super) async fn upload(
 ) -> Result<(String, String)> {
     let suffix = recipients.id.as_ref().map_or("", |_| ".age");
     let unique: u64 = rand::random();
-    let object = format!(
-        "{}-{unique:016x}.db.zst{suffix}",
-        path(BASES, first_segment)
-    );
+    let prefix = path(BASES, first_segment);
+    let object = format!("{prefix}-{unique:016x}.db.zst{suffix}");
     let encode = move || {
         let mut encoded = TemporaryFile::new(Path::new(""))?;
         snapshot.rewind()?;
@@ -48,10 +48,9 @@ pub(super) async fn upload(
         encoded.file.rewind()?;
         io::Result::Ok((hash_of(&encoded.file, encoded.bytes, &drop)?, encoded))
     };
-    let (hash, encoded) = spawn_blocking(encode)
-        .await?
-        .context("cannot compress the base")?;
-    let upload = archive.store.put_multipart(&object.as_str().into()).await;
+    let encoded = spawn_blocking(encode).await?;
+    let (hash, encoded) = encoded.context("cannot compress the base")?;
+    let upload = with_refusal(archive.store.put_multipart(&object.as_str().into())).await;
     let mut upload = upload.map_err(ArchiveError::from)?;
     let sent = async {
         let (mut file, bytes) = (tokio::fs::File::from_std(encoded.file), encoded.bytes);
@@ -63,12 +62,11 @@ pub(super) async fn upload(
             file.read_exact(&mut part).await?;
             // This thread keeps the last reference.
             let part = Bytes::from(part);
-            upload
-                .put_part(part.clone().into())
-                .await
-                .map_err(ArchiveError::from)?;
+            let sent = with_refusal(upload.put_part(part.clone().into())).await;
+            sent.map_err(ArchiveError::from)?;
         }
-        anyhow::Ok(upload.complete().await.map_err(ArchiveError::from)?)
+        let completed = with_refusal(upload.complete()).await;
+        Result::<_>::Ok(completed.map_err(ArchiveError::from)?)
     };
     if let Err(error) = sent.await {
         // The store is probably unreachable, and the first error says more.
@@ -79,14 +77,10 @@ pub(super) async fn upload(
 }
 
 /// Downloads, verifies and decodes a base into an unnamed temporary file. This blocks.
-pub(super) fn open(
-    archive: &Archive,
-    identities: &Identities,
-    base: &Base,
-) -> Result<SnapshotReader> {
+pub(super) fn open(archive: &Archive, keys: &Identities, base: &Base) -> Result<SnapshotReader> {
     let mut download = Download::start(archive, base)?;
     let mut copy = TemporaryFile::new(Path::new(""))?;
-    let decoder = identities.decode(&mut download, base.object.ends_with(".age"));
+    let decoder = keys.decode(&mut download, base.object.ends_with(".age"));
     let decoded = decoder.and_then(|mut decoder| {
         let mut output = BufWriter::with_capacity(BUFFER_BYTES, &mut copy);
         let copied = io::copy(&mut decoder, &mut output).and_then(|_| output.flush());
@@ -142,9 +136,7 @@ impl Download {
 impl Read for Download {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.body.read(buffer).map_err(|error| {
-            let error = error
-                .downcast()
-                .unwrap_or_else(|it| ArchiveError::Store(it.to_string()));
+            let error = error.downcast().unwrap_or_else(ArchiveError::store);
             io::Error::other(self.failure.insert(error).clone())
         })?;
         self.hash.update(&buffer[..count]);

@@ -1,15 +1,17 @@
 //! Finds the bases of an archive and the periods that they cover, without reading the whole log.
 
 use super::archive::{BASES, INDEX, LOG, MERGED, number_of, path};
+use super::error::BackupError;
 use super::log::{REQUESTS_AT_ONCE, gaps, missing};
 use super::segment::{Base, Header};
 use super::{Archive, ArchiveError};
+use crate::error::UsageError;
 use crate::upstream::tenants::MANIFEST;
 use futures_util::{StreamExt, stream};
 use std::collections::{BTreeMap, HashSet};
 use std::pin::pin;
 
-type Result<T> = std::result::Result<T, ArchiveError>;
+type Result<T, E = ArchiveError> = std::result::Result<T, E>;
 
 /// The retained part of a timeline.
 #[derive(Debug, Clone)]
@@ -108,25 +110,20 @@ impl Catalog {
     }
 
     /// Like [`read`](Self::read), but fails if nothing can be restored.
-    pub(crate) async fn read_existing(archive: &Archive) -> anyhow::Result<Self> {
+    pub(crate) async fn read_existing(archive: &Archive) -> Result<Self, BackupError> {
         let mut catalog = Self::read(archive).await?;
         if !catalog.periods.is_empty() {
             return Ok(catalog);
         }
-        Err(match catalog.problems.pop() {
-            Some(problem) => problem.into(),
-            None if catalog.last_segment > 0 => ArchiveError::Missing(format!("{BASES}/")).into(),
-            None if archive.has(&MANIFEST.into()).await? => crate::error::UsageError::new(format!(
-                "{} holds the archives of tenants: choose one with --tenant",
-                archive.url
-            ))
-            .into(),
-            None => crate::error::UsageError::new(format!(
-                "{} holds no backup: check the URL, or start one with `kvtool backup run`",
-                archive.url
-            ))
-            .into(),
-        })
+        let problem = match catalog.problems.pop() {
+            Some(problem) => Err(problem)?,
+            None if catalog.last_segment > 0 => Err(ArchiveError::Missing(format!("{BASES}/")))?,
+            None if archive.has(&MANIFEST.into()).await? => {
+                "holds the archives of tenants: choose one with --tenant"
+            }
+            None => "holds no backup: check the URL, or start one with `kvtool backup run`",
+        };
+        Err(UsageError::new(format!("{} {problem}", archive.url)).into())
     }
 
     /// Lists all objects, and adds the missing ones to the problems. Returns the archive's size.
@@ -172,9 +169,7 @@ impl Catalog {
 
     /// Returns the first segment that a restore can need.
     pub(super) fn first_segment(&self) -> u64 {
-        self.periods
-            .first()
-            .map_or(0, |period| period.start().first_segment)
+        self.bases().next().map_or(0, |base| base.first_segment)
     }
 }
 

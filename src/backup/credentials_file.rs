@@ -1,5 +1,6 @@
 //! Reads S3 credentials from AWS's shared credentials file.
 
+use super::http::failure_of;
 use object_store::CredentialProvider;
 use object_store::aws::AwsCredential;
 use std::path::PathBuf;
@@ -36,9 +37,8 @@ fn parse(text: &str, profile: &str) -> Option<AwsCredential> {
     let settings = lines.take_while(|line| !line.starts_with('['));
     let settings = Vec::from_iter(settings.filter_map(|line| line.split_once('=')));
     let value = |wanted: &str| {
-        let (_, value) = settings
-            .iter()
-            .rfind(|(key, _)| key.trim().eq_ignore_ascii_case(wanted))?;
+        let is_wanted = |(key, _): &&(&str, &str)| key.trim().eq_ignore_ascii_case(wanted);
+        let (_, value) = settings.iter().rfind(is_wanted)?;
         // A comment may follow the value.
         Some(value.split_whitespace().next()?.to_owned())
     };
@@ -54,12 +54,8 @@ impl CredentialProvider for Profile {
     type Credential = AwsCredential;
 
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
-        self.read()
-            .map(Arc::new)
-            .map_err(|problem| object_store::Error::Generic {
-                store: "S3",
-                source: problem.into(),
-            })
+        let credential = self.read().map_err(|it| failure_of("S3")(it.into()))?;
+        Ok(Arc::new(credential))
     }
 }
 

@@ -87,20 +87,15 @@ impl RecipientArgs {
         texts.sort();
         texts.dedup();
         let all = texts.join(" ");
+        let keys = texts.iter().map(|it| recipient(it));
         let recipients = Recipients {
-            keys: texts
-                .iter()
-                .map(|it| recipient(it))
-                .collect::<Result<_, _>>()?,
+            keys: keys.collect::<Result<_, _>>()?,
             id: (!texts.is_empty()).then(|| sha256(format!("recipients {all}").as_bytes())),
             fingerprint_key: hmac::Key::new(hmac::HMAC_SHA256, all.as_bytes()),
         };
-        match recipients.encode(io::empty(), io::sink()) {
-            Ok(()) => Ok(recipients),
-            Err(error) => Err(UsageError::new(format!(
-                "cannot use the recipients: {error}"
-            ))),
-        }
+        let tried = recipients.encode(io::empty(), io::sink());
+        tried.map_err(|error| UsageError::new(format!("cannot use the recipients: {error}")))?;
+        Ok(recipients)
     }
 }
 

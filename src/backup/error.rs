@@ -1,12 +1,84 @@
-//! The errors of an archive.
+//! The errors of an archive, and of the operations on it.
 
-use crate::error::{EXIT_DATA, EXIT_REFUSED, EXIT_UNAVAILABLE};
+use super::http::{BoxError, Refusal};
+use super::segment::Cause;
+use crate::error::{EXIT_DATA, EXIT_REFUSED, EXIT_UNAVAILABLE, UsageError};
 use crate::output::encoding::printable;
+use crate::upstream::SourceError;
+use crate::upstream::continuity::Mismatch;
 use std::error::Error;
-use std::fmt::Display;
+use std::fmt::{self, Display};
+use std::sync::Arc;
 
 /// How much of a store's error is shown. It can contain a whole response.
 const CAUSE_CHARS_MAX: usize = 700;
+
+pub(super) type Result<T, E = BackupError> = std::result::Result<T, E>;
+
+/// The error of an operation. Decisions depend only on its `kind`, and the user sees its `report`.
+#[derive(Debug)]
+pub(crate) struct BackupError {
+    pub(super) kind: Kind,
+    pub(super) report: anyhow::Error,
+}
+
+#[derive(Debug)]
+pub(super) enum Kind {
+    Archive(ArchiveError),
+    /// The source cannot continue the timeline.
+    Break(Cause),
+    Usage,
+    Other,
+}
+
+impl BackupError {
+    pub(super) fn context(mut self, context: impl Into<String>) -> Self {
+        self.report = self.report.context(context.into());
+        self
+    }
+
+    /// Returns the missing, corrupt or cold object that has caused the error, if there is one.
+    pub(super) fn data_loss(&self) -> Option<&ArchiveError> {
+        match &self.kind {
+            Kind::Archive(error) if error.is_data_loss() => Some(error),
+            _ => None,
+        }
+    }
+}
+
+impl From<BackupError> for anyhow::Error {
+    fn from(error: BackupError) -> Self {
+        error.report
+    }
+}
+
+/// Lets `?` convert each type to a [`BackupError`], with a function that returns its kind.
+macro_rules! kinds {
+    ($($source:ty => $kind:expr,)*) => {$(
+        impl From<$source> for BackupError {
+            fn from(error: $source) -> Self {
+                let kind_of: fn(&$source) -> Kind = $kind;
+                Self { kind: kind_of(&error), report: error.into() }
+            }
+        }
+    )*};
+}
+
+kinds! {
+    ArchiveError => |error| Kind::Archive(error.clone()),
+    SourceError => |error| match (error.mismatch(), error.root()) {
+        (Some(Mismatch::Cluster), _) => Kind::Break(Cause::OtherCluster),
+        (Some(_), _) => Kind::Break(Cause::OtherHistory),
+        (_, SourceError::HistoryGone(_)) => Kind::Break(Cause::Compacted),
+        (_, SourceError::Usage(_)) => Kind::Usage,
+        _ => Kind::Other,
+    },
+    UsageError => |_| Kind::Usage,
+    anyhow::Error => |_| Kind::Other,
+    crate::error::Error => |_| Kind::Other,
+    std::io::Error => |_| Kind::Other,
+    tokio::task::JoinError => |_| Kind::Other,
+}
 
 #[derive(Debug, Clone, thiserror::Error)]
 pub(crate) enum ArchiveError {
@@ -19,28 +91,30 @@ pub(crate) enum ArchiveError {
     #[error("{0}; `kvtool backup list` shows what can be restored")]
     NotCovered(String),
     #[error("the store denied access: check the credentials and their permissions ({0})")]
-    Denied(String),
+    Denied(StoreError),
     #[error(
         "{0} is in a cold storage class: have the store restore it, and keep lifecycle rules away \
          from the archive"
     )]
     Cold(String),
     #[error("the store's credentials have expired: renew them, or use a credentials file ({0})")]
-    Expired(String),
+    Expired(StoreError),
     #[error(
         "the store's certificate is not trusted: name its CA in AWS_CA_BUNDLE or SSL_CERT_FILE ({0})"
     )]
-    Untrusted(String),
+    Untrusted(StoreError),
     #[error("a request to the store failed: {0}")]
-    Store(String),
+    Store(StoreError),
 }
 
 impl ArchiveError {
     pub(super) fn corrupt(object: impl Display, reason: impl Display) -> Self {
-        Self::Corrupt {
-            object: object.to_string(),
-            reason: reason.to_string(),
-        }
+        let (object, reason) = (object.to_string(), reason.to_string());
+        Self::Corrupt { object, reason }
+    }
+
+    pub(super) fn store(cause: impl Into<BoxError>) -> Self {
+        Self::Store(StoreError(cause.into().into()))
     }
 
     pub(super) fn hash_mismatch(object: impl Display) -> Self {
@@ -50,32 +124,14 @@ impl ArchiveError {
 
     /// Returns whether an object is missing, corrupt or cold, so that a retry cannot help.
     pub(super) fn is_data_loss(&self) -> bool {
-        matches!(
-            self,
-            Self::Missing(_) | Self::Corrupt { .. } | Self::Cold(_)
-        )
+        use ArchiveError::{Cold, Corrupt, Missing};
+        matches!(self, Missing(_) | Corrupt { .. } | Cold(_))
     }
 
     /// Returns whether the error lasts until the process is started with other variables.
     pub(super) fn needs_restart(&self) -> bool {
         let has_token = std::env::var_os("AWS_SESSION_TOKEN").is_some_and(|it| !it.is_empty());
         matches!(self, Self::Expired(_)) && has_token
-    }
-
-    /// Returns whether the store has asked its clients to slow down.
-    pub(super) fn is_throttling(&self) -> bool {
-        self.has_status("503") || self.has_status("429")
-    }
-
-    /// Returns whether the same request may succeed later.
-    pub(super) fn is_transient(&self) -> bool {
-        let is_refused = self.has_status("3") || self.has_status("4") && !self.has_status("408");
-        matches!(self, Self::Store(_)) && !is_refused
-    }
-
-    /// `object_store` has the HTTP status only in the text of its error.
-    pub(super) fn has_status(&self, prefix: &str) -> bool {
-        matches!(self, Self::Store(text) if text.contains(&format!("status code: {prefix}")))
     }
 
     pub(crate) fn exit_code(&self) -> u8 {
@@ -87,36 +143,40 @@ impl ArchiveError {
             Self::Store(_) | Self::Untrusted(_) => EXIT_UNAVAILABLE,
         }
     }
+}
 
-    /// Keeps only the text, because a broken pipe among an error's causes counts as success.
-    pub(super) fn of(error: &object_store::Error) -> Self {
+impl From<object_store::Error> for ArchiveError {
+    fn from(error: object_store::Error) -> Self {
         use object_store::Error::{PermissionDenied, Unauthenticated};
-        let mut text = error.to_string();
-        let root = std::iter::successors(error.source(), |&cause| cause.source()).last();
-        if let Some(root) = root
-            .map(ToString::to_string)
-            .filter(|it| !text.contains(it))
-        {
+        let variant = match (Refusal::of(&error), &error) {
+            (Some(Refusal::Expired), _) => Self::Expired,
+            (Some(Refusal::Untrusted), _) => Self::Untrusted,
+            (_, PermissionDenied { .. } | Unauthenticated { .. }) => Self::Denied,
+            // The error of a listing is `Generic` whatever its status.
+            (Some(Refusal::Status(403)), _) => Self::Denied,
+            _ => Self::Store,
+        };
+        variant(StoreError(Arc::new(error)))
+    }
+}
+
+/// The cause of a failed request. It is not a `source` of the [`ArchiveError`], because a broken
+/// pipe among the sources counts as success, and because their texts can hold a credential.
+#[derive(Debug, Clone)]
+pub(crate) struct StoreError(Arc<dyn Error + Send + Sync>);
+
+impl Display for StoreError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut text = self.0.to_string();
+        let root = std::iter::successors(self.0.source(), |&cause| cause.source()).last();
+        let root = root.map(ToString::to_string).unwrap_or_default();
+        if !text.contains(&root) {
             text = format!("{root}: {text}");
         }
         // The signature in an Azure URL is a credential.
         let mut parts = text.split("sig=");
         let mut shown = parts.next().unwrap_or_default().to_owned();
         shown.extend(parts.map(|it| it.trim_start_matches(|c| c != '&' && c != ' ')));
-        let shown = printable(shown.as_bytes(), CAUSE_CHARS_MAX);
-        match error {
-            _ if text.contains("ExpiredToken") => Self::Expired(shown),
-            _ if text.contains("invalid peer certificate") => Self::Untrusted(shown),
-            PermissionDenied { .. } | Unauthenticated { .. } => Self::Denied(shown),
-            // The error of a listing has the status only in its text.
-            _ if shown.contains("403 Forbidden") => Self::Denied(shown),
-            _ => Self::Store(shown),
-        }
-    }
-}
-
-impl From<object_store::Error> for ArchiveError {
-    fn from(error: object_store::Error) -> Self {
-        Self::of(&error)
+        f.write_str(&printable(shown.as_bytes(), CAUSE_CHARS_MAX))
     }
 }

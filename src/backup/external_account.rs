@@ -1,7 +1,7 @@
 //! Gets Google's access tokens by workload identity federation, which `object_store` lacks.
 
 use super::Time;
-use super::http::Connector;
+use super::http::{BoxError, Connector, failure_of};
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use object_store::client::{HttpClient, HttpConnector};
 use object_store::gcp::GcpCredential;
@@ -14,10 +14,12 @@ use tokio::sync::Mutex;
 use tonic::async_trait;
 
 const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
+const GRANT_TYPE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
+const TOKEN_TYPE: &str = "urn:ietf:params:oauth:token-type:access_token";
 /// The lifetime of a token unless its response names another. Half of it is used.
 const LIFETIME_SECONDS: u64 = 3600;
 
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
+type Result<T> = std::result::Result<T, BoxError>;
 
 /// A credential configuration of the type `external_account`, whose own token is in a file.
 #[derive(Debug)]
@@ -72,14 +74,8 @@ impl ExternalAccount {
             subject = text(&serde_json::from_str(&subject)?, &format!("/{name}"))?.to_owned();
         }
         let fields = [
-            (
-                "grant_type",
-                "urn:ietf:params:oauth:grant-type:token-exchange",
-            ),
-            (
-                "requested_token_type",
-                "urn:ietf:params:oauth:token-type:access_token",
-            ),
+            ("grant_type", GRANT_TYPE),
+            ("requested_token_type", TOKEN_TYPE),
             ("scope", SCOPE),
             ("audience", field("/audience")?),
             ("subject_token_type", field("/subject_token_type")?),
@@ -117,14 +113,10 @@ impl ExternalAccount {
             .header(AUTHORIZATION, format!("Bearer {token}"));
         let body = json!({"scope": [SCOPE], "lifetime": format!("{LIFETIME_SECONDS}s")});
         let response = self.post(request, body.to_string()).await?;
-        let end = text(&response, "/expireTime")
-            .ok()
-            .and_then(|it| it.parse::<Time>().ok());
+        let end = text(&response, "/expireTime").and_then(|it| Ok(it.parse::<Time>()?));
         let seconds = end.map_or(LIFETIME_SECONDS, |end| end.since(Time::now()).as_secs());
-        Ok((
-            text(&response, "/accessToken")?.into(),
-            seconds.min(LIFETIME_SECONDS),
-        ))
+        let token = text(&response, "/accessToken")?;
+        Ok((token.into(), seconds.min(LIFETIME_SECONDS)))
     }
 }
 
@@ -137,15 +129,9 @@ impl CredentialProvider for ExternalAccount {
         if let Some((credential, _)) = token.as_ref().filter(|(_, end)| Instant::now() < *end) {
             return Ok(credential.clone());
         }
-        let failed = |source| object_store::Error::Generic {
-            store: "GCS",
-            source,
-        };
-        let (bearer, seconds) = self.fetch().await.map_err(failed)?;
+        let (bearer, seconds) = self.fetch().await.map_err(failure_of("GCS"))?;
         let end = Instant::now() + Duration::from_secs(seconds) / 2;
-        Ok(token
-            .insert((GcpCredential { bearer }.into(), end))
-            .0
-            .clone())
+        let (credential, _) = token.insert((GcpCredential { bearer }.into(), end));
+        Ok(credential.clone())
     }
 }

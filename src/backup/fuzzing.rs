@@ -74,14 +74,9 @@ pub(crate) fn archive_segment_seeds() -> Vec<Vec<u8>> {
 }
 
 fn segment(number: u64, records: &[u8]) -> Segment {
-    let (from, to) = (Time::from_millis(1), Time::from_millis(2));
     let mut header = Header {
         number,
-        marks: vec![Mark {
-            revision: 2,
-            from,
-            to,
-        }],
+        marks: vec![Mark::at(2, Time::from_millis(1))],
         base: Some(Base::default()),
         ..Header::default()
     };

@@ -3,6 +3,9 @@
 //! That library's own client limits the time of a whole upload, refuses a self-signed certificate
 //! that is marked as a CA, and cannot start on a host without CA certificates. This one gives up only
 //! on a transfer that makes no progress, and verifies certificates as kvtool's other clients do.
+//!
+//! The library's errors have a response's status and body only in private types, so this client
+//! notes each [`Refusal`], and [`with_refusal`] adds it to the causes of the error.
 
 use crate::api::tls::{Encryption, Trust, system_authorities};
 use bytes::Bytes;
@@ -13,12 +16,14 @@ use object_store::client::{
 };
 use object_store::{ClientConfigKey as Key, ClientOptions};
 use parking_lot::Mutex;
+use std::cell::Cell;
 use std::error::Error;
 use std::path::PathBuf;
 use std::time::Duration;
 use std::{env, fs, io};
 use tokio::sync::watch;
 use tokio::time::timeout;
+use tokio_rustls::rustls;
 use tonic::async_trait;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -31,7 +36,77 @@ const BUFFERED_BYTES_MAX: usize = 4 << 20;
 /// The rate at which those bytes are expected to leave, in bytes per second.
 const SLOWEST_RATE: usize = 32 << 10;
 
-type BoxError = Box<dyn Error + Send + Sync>;
+pub(super) type BoxError = Box<dyn Error + Send + Sync>;
+
+/// Why a request has failed, if the store or its certificate is the reason.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Refusal {
+    Expired,
+    Cold,
+    Untrusted,
+    Status(u16),
+}
+
+impl Refusal {
+    /// Reads the error code in the XML of S3, AWS STS, GCS or Azure.
+    fn of_response(status: u16, body: &[u8]) -> Self {
+        let body = String::from_utf8_lossy(body);
+        let rest = body.split("<Code>").nth(1).unwrap_or_default();
+        match rest.split('<').next() {
+            Some("ExpiredToken" | "ExpiredTokenException") => Self::Expired,
+            Some("InvalidObjectState" | "BlobArchived") => Self::Cold,
+            _ => Self::Status(status),
+        }
+    }
+
+    /// Finds the refusal among the causes of `error`.
+    pub(super) fn of(error: &(dyn Error + 'static)) -> Option<Self> {
+        if let Some(rustls::Error::InvalidCertificate(_)) = error.downcast_ref() {
+            return Some(Self::Untrusted);
+        }
+        match (error.downcast_ref(), error.downcast_ref::<io::Error>()) {
+            (Some(Refused(refusal, _)), _) => Some(*refusal),
+            // The `source` of an I/O error skips the error that it wraps.
+            (_, Some(error)) => Self::of(error.get_ref()?),
+            _ => Self::of(error.source()?),
+        }
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("{1}")]
+struct Refused(Refusal, #[source] BoxError);
+
+tokio::task_local! {
+    static LAST_REFUSAL: Cell<Option<Refusal>>;
+}
+
+/// Runs an operation of a store. If it fails, [`Refusal::of`] finds its last refusal in the error.
+pub(super) async fn with_refusal<T>(
+    operation: impl Future<Output = object_store::Result<T>>,
+) -> object_store::Result<T> {
+    use object_store::Error::{AlreadyExists, Generic, NotFound, Precondition};
+    use object_store::Error::{PermissionDenied, Unauthenticated};
+    let noting = async { (operation.await, LAST_REFUSAL.with(Cell::get)) };
+    let (mut result, refusal) = LAST_REFUSAL.scope(Cell::new(None), noting).await;
+    if let Some(refusal) = refusal
+        && let Err(Generic { source, .. } | NotFound { source, .. })
+        | Err(AlreadyExists { source, .. } | Precondition { source, .. })
+        | Err(PermissionDenied { source, .. } | Unauthenticated { source, .. }) = &mut result
+    {
+        *source = Refused(refusal, std::mem::replace(source, "".into())).into();
+    }
+    result
+}
+
+fn note(refusal: Option<Refusal>) {
+    let _ = LAST_REFUSAL.try_with(|last| last.set(refusal));
+}
+
+/// Returns a function that wraps a cause in the error type of `object_store`.
+pub(super) fn failure_of(store: &'static str) -> impl Fn(BoxError) -> object_store::Error {
+    move |source| object_store::Error::Generic { store, source }
+}
 
 /// Creates the HTTP clients of a store.
 #[derive(Debug)]
@@ -39,11 +114,8 @@ pub(super) struct Connector;
 
 impl HttpConnector for Connector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
-        let failed = |source| object_store::Error::Generic {
-            store: "HTTP",
-            source,
-        };
-        Ok(HttpClient::new(Client(build(options).map_err(failed)?)))
+        let client = build(options).map_err(failure_of("HTTP"))?;
+        Ok(HttpClient::new(Client(client)))
     }
 }
 
@@ -83,10 +155,8 @@ fn authorities() -> Result<Vec<u8>, BoxError> {
         return Ok(fs::read(&file).map_err(failed)?);
     }
     let directories = variable("SSL_CERT_DIR").unwrap_or_default();
-    let entries = env::split_paths(&directories)
-        .flat_map(fs::read_dir)
-        .flatten();
-    let files = entries.flatten().map(|entry| entry.path());
+    let entries = env::split_paths(&directories).flat_map(fs::read_dir);
+    let files = entries.flatten().flatten().map(|entry| entry.path());
     let files: Vec<PathBuf> = files.chain(system_authorities()).collect();
     Ok(Vec::from_iter(files.iter().flat_map(fs::read)).join(&b'\n'))
 }
@@ -126,12 +196,15 @@ impl HttpService for Client {
         // The time counts only while the caller waits, because it may read another response first.
         let chunks = stream::try_unfold(chunks.boxed(), async |mut chunks| {
             let chunk = timeout(STALL_TIMEOUT, chunks.try_next()).await;
-            Ok(chunk
-                .map_err(stalled)?
-                .map_err(classify)?
-                .map(|it| (it, chunks)))
+            let chunk = chunk.map_err(stalled)?.map_err(classify)?;
+            Ok(chunk.map(|it| (it, chunks)))
         });
-        let body = HttpResponseBody::new(Chunks(Mutex::new(chunks.boxed())));
+        let mut body = HttpResponseBody::new(Chunks(Mutex::new(chunks.boxed())));
+        if head.status.is_client_error() || head.status.is_server_error() {
+            let bytes = body.bytes().await?;
+            note(Some(Refusal::of_response(head.status.as_u16(), &bytes)));
+            body = bytes.into();
+        }
         Ok(HttpResponse::from_parts(head, body))
     }
 }
@@ -158,12 +231,14 @@ impl http_body::Body for Chunks {
 }
 
 fn stalled(_: tokio::time::error::Elapsed) -> HttpError {
+    note(None);
     let error = io::Error::other("the transfer makes no progress");
     HttpError::new(HttpErrorKind::Timeout, error)
 }
 
 /// Tells `object_store` whether to retry. Every request to an archive is safe to repeat.
 fn classify(error: reqwest::Error) -> HttpError {
+    note(None);
     let kind = match error.is_builder() || error.is_redirect() {
         true => HttpErrorKind::Unknown,
         false => HttpErrorKind::Request,
@@ -171,3 +246,6 @@ fn classify(error: reqwest::Error) -> HttpError {
     // The URL can contain a signature.
     HttpError::new(kind, error.without_url())
 }
+
+#[cfg(test)]
+mod tests;

@@ -5,7 +5,7 @@
 
 use super::credentials_file::Profile;
 use super::external_account::ExternalAccount;
-use super::http::Connector;
+use super::http::{BoxError, Connector};
 use crate::error::UsageError;
 use clap::Args;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as S3, Checksum};
@@ -24,7 +24,7 @@ pub(super) const SCHEMES: [&str; 4] = ["file://", "s3://", "gs://", "az://"];
 
 type Variables = [(OsString, OsString)];
 type Store = Arc<dyn ObjectStore>;
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
+type Result<T> = std::result::Result<T, BoxError>;
 
 #[derive(Debug, Clone, Copy, Args)]
 pub(crate) struct CredentialArgs {
@@ -41,9 +41,8 @@ pub(super) fn directory(url: &str) -> Option<&Path> {
     let path = url.strip_prefix("file://").unwrap_or(url);
     // `s3:bucket` and `s3//bucket` are mistyped URLs, and must not become a local directory.
     let first = path.split('/').next().unwrap_or_default();
-    let lacks_colon = SCHEMES
-        .iter()
-        .any(|it| path.starts_with(&it.replace(':', "")));
+    let begins_with = |scheme: &&str| path.starts_with(&scheme.replace(':', ""));
+    let lacks_colon = SCHEMES.iter().any(begins_with);
     (!path.is_empty() && !first.contains(':') && !lacks_colon).then(|| Path::new(path))
 }
 
@@ -67,12 +66,9 @@ fn variable<'a>(variables: &'a Variables, name: &str) -> Option<&'a str> {
 fn profile(variables: &Variables, uses_instance: bool) -> Option<Profile> {
     let named = variable(variables, "AWS_SHARED_CREDENTIALS_FILE").map(Into::into);
     let usual = variable(variables, "HOME").map(|home| Path::new(home).join(".aws/credentials"));
-    Some(Profile {
-        file: named.or(usual.filter(|file| !uses_instance && file.exists()))?,
-        name: variable(variables, "AWS_PROFILE")
-            .unwrap_or("default")
-            .to_owned(),
-    })
+    let file = named.or(usual.filter(|file| !uses_instance && file.exists()))?;
+    let name = variable(variables, "AWS_PROFILE").map_or("default".into(), String::from);
+    Some(Profile { file, name })
 }
 
 fn client_options() -> ClientOptions {
@@ -97,12 +93,9 @@ fn check_endpoint(endpoint: Option<String>) -> Result<()> {
         (it.parse::<hyper::Uri>())
             .is_ok_and(|url| matches!(url.scheme_str(), Some("http" | "https")))
     };
-    match endpoint.filter(|it| !is_url(it)) {
-        Some(text) => {
-            Err(format!("the endpoint {text:?} is not an http:// or https:// URL").into())
-        }
-        None => Ok(()),
-    }
+    let failed = |text| format!("the endpoint {text:?} is not an http:// or https:// URL").into();
+    let wrong = endpoint.filter(|it| !is_url(it));
+    wrong.map(failed).map_or(Ok(()), Err)
 }
 
 impl CredentialArgs {
@@ -228,9 +221,8 @@ impl CredentialArgs {
 
 fn local(path: &Path) -> Result<Store> {
     path.read_dir()?;
-    Ok(Arc::new(
-        LocalFileSystem::new_with_prefix(path)?.with_fsync(true),
-    ))
+    let store = LocalFileSystem::new_with_prefix(path)?;
+    Ok(Arc::new(store.with_fsync(true)))
 }
 
 #[cfg(test)]

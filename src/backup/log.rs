@@ -81,12 +81,8 @@ impl Archive {
         };
         let mut stamps = HashMap::new();
         for folder in [BASES, MERGED, LOG] {
-            stamps.extend(
-                self.list(folder, first, stamp)
-                    .await?
-                    .into_iter()
-                    .map(|it| it.1),
-            );
+            let listed = self.list(folder, first, stamp).await?;
+            stamps.extend(listed.into_iter().map(|(_, stamp)| stamp));
         }
         Ok(stamps)
     }
@@ -111,9 +107,8 @@ impl Archive {
         match self.get(&span.path()).await {
             Err(missing @ ArchiveError::Missing(_)) if !span.is_merged() => {
                 let mut merged = self.list_merged(span.last).await?.into_iter();
-                let (span, _) = merged
-                    .find(|(it, _)| it.first <= span.first)
-                    .ok_or(missing)?;
+                let holder = merged.find(|(it, _)| it.first <= span.first);
+                let (span, _) = holder.ok_or(missing)?;
                 Ok((span, self.get(&span.path()).await?))
             }
             response => Ok((span, response?)),
@@ -171,22 +166,17 @@ fn split(
     let segments = objects.map_ok(move |(span, wanted, bytes)| {
         let segments = match span.is_merged() {
             true => merged::decode(span, &bytes, has_records),
-            false => {
-                vec![Segment::parse(span.path(), span.first, &bytes).and_then(
-                    |it| match has_records {
-                        true => it.verified(span.path()),
-                        false => Ok(it),
-                    },
-                )]
-            }
+            false => vec![match Segment::parse(span.path(), span.first, &bytes) {
+                Ok(segment) if has_records => segment.verified(span.path()),
+                parsed => parsed,
+            }],
         };
         // Parsing stops at a corrupt header. A caller that wants a later segment gets that error.
         let end = (segments.len() as u64 - 1).saturating_add(span.first);
         let wanted = end.min(*wanted.start())..=*wanted.end();
         let numbered = (span.first..=span.last).zip(segments);
-        stream::iter(
-            numbered.filter_map(move |(number, it)| wanted.contains(&number).then_some(it)),
-        )
+        let numbered = numbered.filter(move |(number, _)| wanted.contains(number));
+        stream::iter(numbered.map(|(_, segment)| segment))
     });
     segments.try_flatten()
 }
@@ -216,7 +206,7 @@ async fn read_body(response: GetResult) -> Result<Bytes> {
     let mut bytes = Vec::new();
     match file.read_to_end(&mut bytes) {
         Ok(_) => Ok(bytes.into()),
-        Err(error) => Err(ArchiveError::Store(format!("{}: {error}", path.display()))),
+        Err(error) => Err(ArchiveError::store(format!("{}: {error}", path.display()))),
     }
 }
 
@@ -248,8 +238,7 @@ pub(super) fn follow_chain(previous: &mut String, header: &Header) -> Result<()>
     if std::mem::replace(previous, header.hash.clone()) == header.previous {
         return Ok(());
     }
-    Err(ArchiveError::corrupt(
-        path(LOG, header.number),
-        "it does not continue the segment before it, so one of them is from another archive",
-    ))
+    let reason =
+        "it does not continue the segment before it, so one of them is from another archive";
+    Err(ArchiveError::corrupt(path(LOG, header.number), reason))
 }

@@ -24,53 +24,69 @@ pub(super) struct Merge {
 pub(super) async fn plan(archive: &Archive, first: u64) -> Result<(Vec<Merge>, u64)> {
     let spans = archive.spans(first).await?;
     let index = archive.numbers(INDEX, first).await?;
-    Ok(divide(
-        &spans,
-        &index,
-        &archive.numbers(BASES, first).await?,
-        first,
-    ))
+    let bases = archive.numbers(BASES, first).await?;
+    Ok(divide(&spans, &index, &bases, first))
 }
 
-/// The segments in the `index` stay single, because every command reads their headers. The first
-/// segments of the `bases` begin an object, so that no loss before a base affects the states after it.
+/// Divides the ordered `spans` into runs of single segments, and returns a merge for each run that
+/// has ended. The last run can still grow, so its first segment is where the next search begins.
 fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (Vec<Merge>, u64) {
     let newest = spans.last().map_or(0, |(span, _)| span.last);
-    let (mut merges, mut cover) = (Vec::<Merge>::new(), Span::single(0));
-    // The current run has the segments from `start` up to, but without, `next`.
-    let (mut start, mut next, mut run_bytes) = (first, first, 0);
-    for &(span, bytes) in spans {
-        if span.last <= cover.last {
-            if !span.is_merged() && merges.last().is_none_or(|it| it.span != cover) {
-                let (span, exists) = (cover, true);
-                merges.push(Merge { span, exists });
-            }
-            continue;
-        }
-        let stays = span.is_merged()
-            || bytes > merged::BYTES_MAX / SEGMENTS_MIN
-            || index.binary_search(&span.first).is_ok();
-        let is_full = next - start == SEGMENTS_MAX || run_bytes + bytes > merged::BYTES_MAX;
-        if stays || is_full || span.first != next || bases.binary_search(&span.first).is_ok() {
-            if next - start >= SEGMENTS_MIN {
-                let (first, last, exists) = (start, next - 1, false);
-                let span = Span { first, last };
-                merges.push(Merge { span, exists });
-            }
-            (start, run_bytes) = (span.first, 0);
+    let (mut merges, mut run, mut rest) = (Vec::new(), Run::at(first), spans);
+    while let Some(&(span, bytes)) = rest.split_off_first() {
+        // Every command reads the headers of the segments in the index, so those stay single.
+        let can_merge = !span.is_merged()
+            && bytes <= merged::BYTES_MAX / SEGMENTS_MIN
+            && index.binary_search(&span.first).is_err();
+        // A base begins a run, so that no loss before the base affects the states after it.
+        let begins_base = bases.binary_search(&span.first).is_ok();
+        if !can_merge || begins_base || !run.accepts(span.first, bytes) {
+            merges.extend(run.merge());
+            run = Run::at(span.first);
         }
         if !span.is_merged() && span.first + TAIL_SEGMENTS > newest {
             break;
         }
-        (next, run_bytes) = (span.last + 1, run_bytes + bytes);
-        if stays {
-            (start, run_bytes) = (next, 0);
+        if can_merge {
+            (run.end, run.bytes) = (run.end + 1, run.bytes + bytes);
+        } else {
+            run = Run::at(span.last + 1);
         }
-        if span.is_merged() {
-            cover = span;
+        // Single segments within a merged object are left over from an interrupted merge.
+        let within = rest.iter().take_while(|(it, _)| it.last <= span.last);
+        if within.clone().any(|(it, _)| !it.is_merged()) {
+            merges.push(Merge { span, exists: true });
         }
+        rest = &rest[within.count()..];
     }
-    (merges, start)
+    (merges, run.first)
+}
+
+/// Single segments from `first` up to, but without, `end` that fit in one merged object.
+struct Run {
+    first: u64,
+    end: u64,
+    bytes: u64,
+}
+
+impl Run {
+    fn at(first: u64) -> Self {
+        let (end, bytes) = (first, 0);
+        Self { first, end, bytes }
+    }
+
+    /// Returns whether the segment `number` follows the run and fits in it.
+    fn accepts(&self, number: u64, bytes: u64) -> bool {
+        let fits = self.end - self.first < SEGMENTS_MAX && self.bytes + bytes <= merged::BYTES_MAX;
+        fits && number == self.end
+    }
+
+    /// Returns the merge of the run, unless the run is too short.
+    fn merge(&self) -> Option<Merge> {
+        let (first, last, exists) = (self.first, self.end.checked_sub(1)?, false);
+        let span = Span { first, last };
+        (self.end - first >= SEGMENTS_MIN).then_some(Merge { span, exists })
+    }
 }
 
 impl Merge {
@@ -89,8 +105,7 @@ impl Merge {
     async fn create(&self, archive: &Archive) -> Result<bool> {
         let segments = archive.segments(self.span.first..=self.span.last);
         let pieces = merged::encode(segments.try_collect().await?);
-        let pieces = pieces.map_err(|error| ArchiveError::Store(error.to_string()))?;
-        let payload = pieces.into_iter().collect();
+        let payload = pieces.map_err(ArchiveError::store)?.into_iter().collect();
         archive.put_if_absent(&self.span.path(), payload).await
     }
 }
@@ -98,6 +113,9 @@ impl Merge {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rand::rngs::StdRng;
+    use rand::{RngExt, SeedableRng};
+    use std::cmp::Reverse;
 
     fn singles(numbers: impl IntoIterator<Item = u64>, bytes: u64) -> Vec<(Span, u64)> {
         let spans = numbers.into_iter().map(Span::single);
@@ -131,5 +149,76 @@ mod tests {
         let merged = |first, last| vec![(Span { first, last }, 1000)];
         let spans = [merged(1, 9), merged(10, 30), singles(25..=60, 1000)].concat();
         assert_eq!(divided(&spans, &[]), (vec![(10, 30, true)], 31));
+    }
+
+    /// Returns the spans, the index and the bases of a log with gaps, large segments, and merged
+    /// objects that may overlap.
+    fn random_log(seed: u64) -> (Vec<(Span, u64)>, Vec<u64>, Vec<u64>) {
+        let mut random = StdRng::seed_from_u64(seed);
+        let (mut spans, mut index, mut bases) = (Vec::new(), Vec::new(), Vec::new());
+        let rarity = [8, 40, 1000][random.random_range(0..3)];
+        let mib_max: u64 = [0, 1, 5][random.random_range(0..3)];
+        let mut deleted_up_to = 0;
+        for first in 1u64..random.random_range(1..400) {
+            let [is_merged, is_lost, is_indexed, is_base] =
+                [(); 4].map(|()| random.random_ratio(1, rarity));
+            if is_merged {
+                let last = first + random.random_range(1..30);
+                spans.push((Span { first, last }, 1000));
+                deleted_up_to = random.random_range(first - 1..last + 30).min(last);
+            }
+            if !is_lost && first > deleted_up_to {
+                spans.push((Span::single(first), random.random_range(0..=mib_max) << 20));
+            }
+            index.extend(is_indexed.then_some(first));
+            bases.extend(is_base.then_some(first));
+        }
+        spans.sort_by_key(|(span, _)| (span.first, Reverse(span.last)));
+        (spans, index, bases)
+    }
+
+    #[test]
+    fn merges_of_random_logs_keep_the_rules() {
+        for seed in 0..500 {
+            let (spans, index, bases) = random_log(seed);
+            let (merges, next) = divide(&spans, &index, &bases, 0);
+            let newest = spans.last().map_or(0, |(span, _)| span.last);
+            for Merge { span, exists } in &merges {
+                let has = |number: &u64| (span.first..=span.last).contains(number);
+                let parts = spans
+                    .iter()
+                    .filter(|(it, _)| has(&it.first) || has(&it.last));
+                assert!(span.last < next, "seed {seed}");
+                if *exists {
+                    assert!(parts.clone().any(|(it, _)| it == span), "seed {seed}");
+                    assert!(parts.clone().any(|(it, _)| !it.is_merged()), "seed {seed}");
+                    continue;
+                }
+                let singles = (span.first..=span.last).map(Span::single);
+                assert!(parts.clone().map(|it| it.0).eq(singles), "seed {seed}");
+                let count = parts.clone().count() as u64;
+                assert!(
+                    (SEGMENTS_MIN..=SEGMENTS_MAX).contains(&count),
+                    "seed {seed}"
+                );
+                assert!(
+                    parts.map(|it| it.1).sum::<u64>() <= merged::BYTES_MAX,
+                    "seed {seed}"
+                );
+                assert!(span.last + TAIL_SEGMENTS <= newest, "seed {seed}");
+                assert!(!index.iter().any(has), "seed {seed}");
+                assert!(
+                    !bases.iter().any(|it| has(it) && *it > span.first),
+                    "seed {seed}"
+                );
+            }
+            // The next search finds nothing to do until the log grows.
+            let rest = Vec::from_iter(spans.into_iter().filter(|(it, _)| it.last >= next));
+            assert_eq!(
+                divide(&rest, &index, &bases, next),
+                (vec![], next),
+                "seed {seed}"
+            );
+        }
     }
 }

@@ -1,12 +1,12 @@
 //! Finds the revision, the bases and the segments for a time or a revision.
 
 use super::catalog::{Catalog, Period};
+use super::error::{BackupError, Result};
 use super::log::follow_chain;
 use super::segment::{Base, Mark, Timeline};
 use super::{Archive, ArchiveError, Time};
 use crate::error::UsageError;
 use crate::output::progress;
-use anyhow::{Result, bail};
 use futures_util::StreamExt;
 use std::pin::pin;
 use std::str::FromStr;
@@ -83,25 +83,18 @@ impl Point {
 
     /// Finds `target` in a period that covers it.
     pub(super) async fn find(archive: &Archive, period: &Period, target: Target) -> Result<Self> {
-        let mut point = Self {
-            target,
-            ..Self::end_of(period)
-        };
+        let mut point = Self::end_of(period);
+        point.target = target;
         if let Target::Latest = target {
             return match &period.lost_end {
                 Some(problem) => Err(intact_until(problem.clone(), point.revision)),
                 None => Ok(point),
             };
         }
-        point
-            .bases
-            .retain(|base| target.includes(base.revision, base.time));
+        let is_included = |base: &Base| target.includes(base.revision, base.time);
+        point.bases.retain(is_included);
         let base = point.bases.last().unwrap_or(period.start());
-        let mut seen = Mark {
-            revision: base.revision,
-            from: base.time,
-            to: base.time,
-        };
+        let mut seen = Mark::at(base.revision, base.time);
         let (mut previous, mut reached) = (base.previous.clone(), (base.revision, base.time));
         point.last_segment = base.first_segment.saturating_sub(1);
         let mut headers = pin!(archive.headers(base.first_segment..=period.end.number));
@@ -110,14 +103,9 @@ impl Point {
         {
             let header = header.and_then(|it| follow_chain(&mut previous, &it).map(|()| it));
             let header = header.map_err(|error| intact_until(error, reached.0))?;
-            let marks = header
-                .marks
-                .iter()
-                .filter(|mark| mark.revision >= base.revision);
-            seen = *marks
-                .rev()
-                .find(|it| target.includes(it.revision, it.from))
-                .unwrap_or(&seen);
+            let is_seen =
+                |it: &&Mark| it.revision >= base.revision && target.includes(it.revision, it.from);
+            seen = *header.marks.iter().rfind(is_seen).unwrap_or(&seen);
             reached = (header.revision.max(base.revision), header.time);
             point.last_segment = header.number;
         }
@@ -140,12 +128,11 @@ impl Point {
 }
 
 /// Adds to the error for a lost segment which revision does not need it.
-pub(super) fn intact_until(error: ArchiveError, revision: i64) -> anyhow::Error {
-    match error.is_data_loss() {
-        true => {
-            anyhow::Error::new(error).context(format!("the log breaks after revision {revision}"))
-        }
-        false => error.into(),
+pub(super) fn intact_until(error: ArchiveError, revision: i64) -> BackupError {
+    let error = BackupError::from(error);
+    match error.data_loss() {
+        Some(_) => error.context(format!("the log breaks after revision {revision}")),
+        None => error,
     }
 }
 
@@ -161,20 +148,17 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
         ([], _) => {}
         _ => {
             let numbers = covering.iter().map(|it| it.end.timeline.number.to_string());
-            bail!(UsageError::new(format!(
-                "the timelines {} each have that point: choose one with --timeline",
-                Vec::from_iter(numbers).join(" and ")
-            )));
+            let numbers = Vec::from_iter(numbers).join(" and ");
+            let text =
+                format!("the timelines {numbers} each have that point: choose one with --timeline");
+            return Err(UsageError::new(text).into());
         }
     }
     let before = periods.iter().copied().rfind(has_begun);
-    if let Some(Period {
-        lost_end: Some(problem),
-        end,
-        ..
-    }) = before
+    if let Some(period) = before
+        && let Some(problem) = &period.lost_end
     {
-        return Err(intact_until(problem.clone(), end.revision));
+        return Err(intact_until(problem.clone(), period.end.revision));
     }
     let after = periods.iter().copied().find(lasts).map(Period::start);
     let end = before.map(|it| format!("revision {} at {}", it.end.revision, it.end.time));
@@ -184,11 +168,13 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
         Target::Time(time) => time.to_string(),
         Target::Revision(revision) => format!("revision {revision}"),
     };
-    bail!(ArchiveError::NotCovered(match (end, start) {
+    let reason = match (end, start) {
         (Some(end), Some(start)) => format!("{wanted} is in the gap between {end} and {start}"),
-        (Some(end), None) =>
-            format!("{wanted} is after the latest state ({end}), which is the default"),
+        (Some(end), None) => {
+            format!("{wanted} is after the latest state ({end}), which is the default")
+        }
         (None, Some(start)) => format!("{wanted} is before the earliest state, which is {start}"),
         (None, None) => "the archive has no such timeline".to_owned(),
-    }))
+    };
+    Err(ArchiveError::NotCovered(reason).into())
 }

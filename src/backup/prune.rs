@@ -2,11 +2,12 @@
 
 use super::archive::{BASES, INDEX, LOG, MERGED, create_folders, number_of, path};
 use super::catalog::Catalog;
+use super::error::{BackupError, Result};
 use super::log::follow_chain;
 use super::segment::Base;
 use super::{Archive, Time, base, location, merge};
 use crate::output::progress;
-use anyhow::{Context, Result, ensure};
+use anyhow::anyhow;
 use futures_util::TryStreamExt;
 use object_store::path::Path;
 use serde::Serialize;
@@ -38,9 +39,8 @@ pub(crate) struct Pruned {
 pub(crate) async fn prune(archive: &Archive, keep: Duration, is_dry_run: bool) -> Result<Pruned> {
     let (mut pruned, first_segment) = delete_unneeded(archive, keep, is_dry_run).await?;
     let Some(first_segment) = first_segment else {
-        progress::note(
-            "no segments are merged until a backup of 0.3.0 or later writes the archive",
-        );
+        let text = "no segments are merged until a backup of 0.3.0 or later writes the archive";
+        progress::note(text);
         return Ok(pruned);
     };
     let (merges, _) = merge::plan(archive, first_segment).await?;
@@ -60,8 +60,8 @@ pub(crate) async fn prune(archive: &Archive, keep: Duration, is_dry_run: bool) -
         }
         bar.inc(1);
     }
-    loss.map_or(Ok(pruned), Err)
-        .context("some segments could not be merged")
+    let failed = |loss| BackupError::from(loss).context("some segments could not be merged");
+    loss.map(failed).map_or(Ok(pruned), Err)
 }
 
 /// Deletes what has expired, and thins out the bases. The latest state always remains. Also returns
@@ -77,21 +77,20 @@ pub(super) async fn delete_unneeded(
     let bases = Vec::from_iter(catalog.bases());
     let older = bases.iter().take_while(|it| it.time.age() >= keep).count();
     let first = bases[older.saturating_sub(1)];
+    let mut pruned = Pruned::default();
+    (pruned.first_revision, pruned.first_time) = (first.revision, first.time);
     let mut pruner = Pruner {
         archive,
         is_dry_run,
-        pruned: Pruned {
-            first_revision: first.revision,
-            first_time: first.time,
-            ..Pruned::default()
-        },
+        pruned,
     };
     let refusal = "nothing was deleted, because the oldest base to keep cannot be verified";
+    let refused = |error: BackupError| error.context(refusal);
     match catalog.problems.first() {
         // The unreadable segment may announce an older base that the kept time needs.
-        Some(problem) if older == 0 => return Err(problem.clone()).context(refusal),
+        Some(problem) if older == 0 => return Err(refused(problem.clone().into())),
         _ if older <= 1 => {}
-        _ => pruner.verify(first, first).await.context(refusal)?,
+        _ => pruner.verify(first, first).await.map_err(refused)?,
     }
     pruner.expire(first).await?;
     let mut failure = None;
@@ -148,10 +147,8 @@ impl Pruner<'_> {
         let (archive, base) = (self.archive.clone(), kept.clone());
         tokio::task::spawn_blocking(move || base::check(&archive, &base)).await??;
         let mut previous = kept.previous.clone();
-        let mut segments = pin!(
-            self.archive
-                .segments(kept.first_segment..=last.announced_in)
-        );
+        let numbers = kept.first_segment..=last.announced_in;
+        let mut segments = pin!(self.archive.segments(numbers));
         while let Some(segment) = segments.try_next().await? {
             follow_chain(&mut previous, &segment.header)?;
         }
@@ -206,10 +203,10 @@ impl Pruner<'_> {
     /// of its own bases and then calls this, so two that rely on each other's cannot both go on.
     async fn confirm(&self, kept: &Base) -> Result<()> {
         for object in [path(INDEX, kept.announced_in), kept.object.as_str().into()] {
-            ensure!(
-                self.is_dry_run || self.archive.has(&object).await?,
-                "another command is pruning the archive: try again later"
-            );
+            if !self.is_dry_run && !self.archive.has(&object).await? {
+                let text = "another command is pruning the archive: try again later";
+                return Err(anyhow!(text).into());
+            }
         }
         Ok(())
     }
@@ -228,17 +225,12 @@ impl Pruner<'_> {
 }
 
 /// Removes the files `NAME#N` that a killed backup has left. Listings of the store omit them.
-fn remove_partial_files(
-    directory: &std::path::Path,
-    folder: &str,
-    first_kept: u64,
-) -> std::io::Result<()> {
+fn remove_partial_files(directory: &std::path::Path, folder: &str, first_kept: u64) -> Result<()> {
     // An archive of format 1 has no folder for merged objects.
     for entry in directory.join(folder).read_dir().into_iter().flatten() {
         let file = format!("{folder}/{}", entry?.file_name().display());
-        let number = file
-            .split_once('#')
-            .and_then(|(object, _)| number_of(folder, object));
+        let object = file.split_once('#').map(|(object, _)| object);
+        let number = object.and_then(|object| number_of(folder, object));
         if number.is_some_and(|number| number < first_kept) {
             std::fs::remove_file(directory.join(file))?;
         }

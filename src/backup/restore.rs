@@ -3,16 +3,17 @@
 use super::archive::{BASES, LOG, path};
 use super::catalog::Catalog;
 use super::encryption::Identities;
+use super::error::Result;
 use super::log::{follow_chain, gaps, missing};
 use super::point::{Point, intact_until, select};
-use super::segment::{Base, Record, Segment};
+use super::segment::{Base, Record};
 use super::{Archive, ArchiveError, Target, Time, base};
 use crate::mvcc::snapshot::extension::Extension;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::mvcc::snapshot::{BUMP_MARGIN, UNKNOWN_LEASE_SECONDS};
 use crate::output::progress;
 use crate::upstream::snapshot::hash_of;
-use anyhow::{Context, Result};
+use anyhow::Context;
 use futures_util::StreamExt;
 use serde::Serialize;
 use std::collections::HashMap;
@@ -38,15 +39,11 @@ pub(crate) struct Restored {
 
 impl fmt::Display for Restored {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self {
-            timeline,
-            revision,
-            time,
-            ..
-        } = self;
+        let (revision, timeline) = (self.revision, self.timeline);
         write!(
             f,
-            "revision {revision} of timeline {timeline}, as of {time}"
+            "revision {revision} of timeline {timeline}, as of {}",
+            self.time
         )
     }
 }
@@ -61,10 +58,8 @@ pub(crate) struct Needed {
 /// Returns the time of the latest state, or `None` if no backup has ever written to the archive.
 pub(crate) async fn latest_time(archive: &Archive) -> Result<Option<Time>> {
     let catalog = Catalog::read(archive).await?;
-    if catalog.last_segment == 0
-        && catalog.problems.is_empty()
-        && archive.numbers(BASES, 0).await?.is_empty()
-    {
+    let has_no_log = catalog.last_segment == 0 && catalog.problems.is_empty();
+    if has_no_log && archive.numbers(BASES, 0).await?.is_empty() {
         return Ok(None);
     }
     let periods = Catalog::read_existing(archive).await?.periods;
@@ -134,13 +129,8 @@ pub(crate) async fn restore(
     let source = archive.clone();
     let write = move || {
         let (base, snapshot) = newest_intact(&archive, &identities, &point.bases)?;
-        let unknown = rebuild(
-            &archive,
-            &identities,
-            (base, &snapshot),
-            &point,
-            file.try_clone()?,
-        )?;
+        let output = file.try_clone()?;
+        let unknown = rebuild(&archive, &identities, (base, &snapshot), &point, output)?;
         if unknown > 0 {
             progress::warn(format_args!(
                 "{unknown} leases had ended before the backup could read their TTLs, and get \
@@ -148,15 +138,15 @@ pub(crate) async fn restore(
             ));
         }
         drop(snapshot);
-        append_hash(&file).context("cannot write the snapshot")
+        Result::<()>::Ok(append_hash(&file).context("cannot write the snapshot")?)
     };
     let Err(error) = tokio::task::spawn_blocking(write).await? else {
         return Ok(restored);
     };
-    if let Some(missing @ ArchiveError::Missing(_)) = error.downcast_ref()
-        && Catalog::read(&source).await.is_ok_and(|it| {
-            it.has_pruned(missing) && it.bases().all(|base| base.time > restored.time)
-        })
+    if let Some(missing @ ArchiveError::Missing(_)) = error.data_loss()
+        && let Ok(later) = Catalog::read(&source).await
+        && later.has_pruned(missing)
+        && later.bases().all(|base| base.time > restored.time)
     {
         let reason = "that state was pruned during the restore";
         return Err(ArchiveError::NotCovered(reason.into()).into());
@@ -167,10 +157,8 @@ pub(crate) async fn restore(
 fn append_hash(file: &File) -> std::io::Result<()> {
     let (bar, bytes) = (progress::sized("hashing"), file.metadata()?.len());
     bar.set_length(bytes);
-    file.write_all_at(
-        hash_of(file, bytes, &|count| bar.inc(count))?.as_ref(),
-        bytes,
-    )
+    let hash = hash_of(file, bytes, &|count| bar.inc(count))?;
+    file.write_all_at(hash.as_ref(), bytes)
 }
 
 fn newest_intact<'a>(
@@ -180,14 +168,12 @@ fn newest_intact<'a>(
 ) -> Result<(&'a Base, SnapshotReader)> {
     loop {
         let base = bases.split_off_last().context("the timeline has no base")?;
-        match base::open(archive, identities, base) {
-            Err(error)
-                if !bases.is_empty()
-                    && error.downcast_ref().is_some_and(ArchiveError::is_data_loss) =>
-            {
-                progress::warn(format_args!("{error}; the base before it is used instead"));
+        let opened = base::open(archive, identities, base);
+        match opened.as_ref().err().and_then(|error| error.data_loss()) {
+            Some(loss) if !bases.is_empty() => {
+                progress::warn(format_args!("{loss}; the base before it is used instead"));
             }
-            opened => return Ok((base, opened?)),
+            _ => return Ok((base, opened?)),
         }
     }
 }
@@ -211,10 +197,9 @@ pub(super) fn rebuild(
     let mut segments = pin!(archive.segments(base.first_segment..=point.last_segment));
     while let Some(segment) = Handle::current().block_on(segments.next()) {
         let segment = segment.and_then(|it| follow_chain(&mut previous, &it.header).map(|()| it));
-        let Segment {
-            header, records, ..
-        } = segment.map_err(|error| intact_until(error, reached))?;
-        let records = identities.decode(&records[..], point.timeline.recipients.is_some())?;
+        let segment = segment.map_err(|error| intact_until(error, reached))?;
+        let (header, is_encrypted) = (segment.header, point.timeline.recipients.is_some());
+        let records = identities.decode(&segment.records[..], is_encrypted)?;
         let mut records = BufReader::new(records);
         let corrupt = |error| ArchiveError::corrupt(path(LOG, header.number), error);
         while let Some(record) = Record::read(&mut records).map_err(corrupt)? {
@@ -228,11 +213,10 @@ pub(super) fn rebuild(
 
 /// Applies the part of a record that is between `base` and `point`.
 fn apply(output: &mut Extension<'_>, record: Record, base: &Base, point: &Point) -> Result<()> {
+    let time = Time::from_millis(record.millis);
     let is_included = match record.changes.first() {
         Some(first) => first.mod_revision <= point.revision,
-        None => point
-            .target
-            .includes(record.revision, Time::from_millis(record.millis)),
+        None => point.target.includes(record.revision, time),
     };
     if !is_included {
         // Changes that were stored later than this record may still need its TTLs.

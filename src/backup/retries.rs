@@ -1,12 +1,13 @@
 //! Lets reads from an archive outlast throttling, outages and broken connections.
 
 use super::ArchiveError;
+use super::http::{Refusal, with_refusal};
 use crate::output::progress;
 use crate::retry::Backoff;
 use crate::stats::Throttle;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
-use object_store::{GetOptions, GetRange, GetResult, GetResultPayload, ObjectStore, Result};
+use object_store::{GetOptions, GetResult, GetResultPayload, ObjectStore, ObjectStoreExt, Result};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
@@ -40,7 +41,7 @@ impl Retries {
     {
         let (since, mut backoff) = (Instant::now(), Backoff::endless());
         loop {
-            match request().await {
+            match with_refusal(request()).await {
                 Ok(response) => {
                     self.has_responded.store(true, Relaxed);
                     return Ok(response);
@@ -53,13 +54,16 @@ impl Retries {
 
     /// Returns `error` unless the read, which has been failing `since` then, should try again.
     fn check(&self, error: object_store::Error, since: Instant) -> Result<()> {
-        let cause = ArchiveError::of(&error);
-        let may_pass =
-            cause.is_throttling() || (cause.is_transient() && self.has_responded.load(Relaxed));
-        if !may_pass || since.elapsed() >= self.wait_max {
+        let is_transient = match Refusal::of(&error) {
+            Some(Refusal::Status(429 | 503)) => true,
+            Some(Refusal::Status(408 | 500..)) | None => self.has_responded.load(Relaxed),
+            Some(_) => false,
+        };
+        if !is_transient || since.elapsed() >= self.wait_max {
             return Err(error);
         }
         if self.warning.is_due() {
+            let cause = ArchiveError::from(error);
             progress::warn(format_args!("{cause}; trying again"));
         }
         Ok(())
@@ -71,9 +75,7 @@ impl Retries {
         store: &Arc<dyn ObjectStore>,
         path: &Path,
     ) -> Result<GetResult> {
-        let mut response = self
-            .retry(|| store.get_opts(path, GetOptions::default()))
-            .await?;
+        let mut response = self.retry(|| store.get(path)).await?;
         if let GetResultPayload::Stream(chunks) = &mut response.payload {
             let rest = Download {
                 retries: self.clone(),
@@ -101,7 +103,7 @@ impl Download {
     async fn next(mut self) -> Result<Option<(bytes::Bytes, Self)>> {
         let (since, mut backoff) = (Instant::now(), Backoff::endless());
         loop {
-            match self.chunks.try_next().await {
+            match with_refusal(self.chunks.try_next()).await {
                 Ok(Some(chunk)) => {
                     self.left.start += chunk.len() as u64;
                     return Ok(Some((chunk, self)));
@@ -110,18 +112,10 @@ impl Download {
                 _ => return Ok(None),
             }
             backoff.pause().await;
-            let Self {
-                retries,
-                store,
-                path,
-                left,
-                chunks,
-            } = &mut self;
-            let rest = || GetOptions::new().with_range(Some(GetRange::Bounded(left.clone())));
-            *chunks = retries
-                .retry(|| store.get_opts(path, rest()))
-                .await?
-                .into_stream();
+            let rest = GetOptions::new().with_range(Some(self.left.clone()));
+            let (store, path) = (&self.store, &self.path);
+            let response = self.retries.retry(|| store.get_opts(path, rest.clone()));
+            self.chunks = response.await?.into_stream();
         }
     }
 }

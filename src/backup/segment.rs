@@ -91,6 +91,13 @@ pub(super) struct Mark {
     pub(super) to: Time,
 }
 
+impl Mark {
+    pub(super) fn at(revision: i64, time: Time) -> Self {
+        let (from, to) = (time, time);
+        Self { revision, from, to }
+    }
+}
+
 /// A snapshot in the archive.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Base {
@@ -244,12 +251,11 @@ impl Header {
 }
 
 pub(super) fn hex(bytes: impl AsRef<[u8]>) -> String {
-    let digits = bytes
+    bytes
         .as_ref()
         .iter()
-        .flat_map(|byte| [byte >> 4, byte & 15]);
-    let digits = digits.filter_map(|digit| char::from_digit(digit.into(), 16));
-    digits.collect()
+        .map(|it| format!("{it:02x}"))
+        .collect()
 }
 
 pub(super) fn sha256(bytes: &[u8]) -> String {

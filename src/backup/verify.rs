@@ -2,6 +2,7 @@
 
 use super::catalog::{Catalog, Period};
 use super::encryption::Identities;
+use super::error::{BackupError, Result};
 use super::log::follow_chain;
 use super::point::Point;
 use super::restore::rebuild;
@@ -13,7 +14,6 @@ use crate::mvcc::keyspace::KeyRange;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
 use crate::upstream::snapshot::database;
-use anyhow::{Context, Result, bail};
 use futures_util::StreamExt;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -40,19 +40,16 @@ pub(crate) struct Verified {
 pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<Verified> {
     let catalog = Catalog::read_existing(&archive).await?;
     let mut verified = Verified::default();
-    verified
-        .problems
-        .extend(catalog.problems.iter().map(ToString::to_string));
+    let problems = catalog.problems.iter().map(ToString::to_string);
+    verified.problems.extend(problems);
     verified.check_log(&archive, &catalog).await?;
     let check_bases = move || {
         for period in &catalog.periods {
-            match period.end.timeline.recipients.is_some() && identities.is_empty() {
-                true => verified.check_hashes(&archive, period)?,
-                false => verified
-                    .check_contents(&archive, &identities, period)
-                    .with_context(|| {
-                        format!("cannot verify timeline {}", period.end.timeline.number)
-                    })?,
+            let timeline = &period.end.timeline;
+            if timeline.recipients.is_some() && identities.is_empty() {
+                verified.check_hashes(&archive, period)?;
+            } else if let Err(error) = verified.check_contents(&archive, &identities, period) {
+                return Err(error.context(format!("cannot verify timeline {}", timeline.number)));
             }
         }
         if !verified.missing.is_empty() {
@@ -66,15 +63,12 @@ pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<V
 
 impl Verified {
     /// Records a loss of data as a problem, and passes other errors on.
-    fn record<T>(&mut self, result: Result<T, impl Into<anyhow::Error>>) -> Result<Option<T>> {
+    fn record<T>(&mut self, result: Result<T, impl Into<BackupError>>) -> Result<Option<T>> {
         let error = match result {
             Ok(value) => return Ok(Some(value)),
             Err(error) => error.into(),
         };
-        let Some(problem) = error
-            .downcast_ref::<ArchiveError>()
-            .filter(|it| it.is_data_loss())
-        else {
+        let Some(problem) = error.data_loss() else {
             return Err(error);
         };
         if let ArchiveError::Missing(object) = problem {
@@ -91,19 +85,15 @@ impl Verified {
         let lost = missing.map(ArchiveError::Missing);
         let lost = lost.filter(|problem| !later.has_pruned(problem));
         let lost = later.problems.iter().cloned().chain(lost);
-        let room = PROBLEMS_MAX.saturating_sub(self.problems.len());
-        self.problems
-            .extend(lost.take(room).map(|it| it.to_string()));
+        let lost = lost.take(PROBLEMS_MAX.saturating_sub(self.problems.len()));
+        self.problems.extend(lost.map(|it| it.to_string()));
     }
 
     async fn check_log(&mut self, archive: &Archive, catalog: &Catalog) -> Result<()> {
         let numbers = catalog.first_segment()..=catalog.last_segment;
         let bar = progress::counted("verifying", "segments");
         bar.set_length(numbers.clone().count() as u64);
-        let mut previous = catalog
-            .periods
-            .first()
-            .map(|it| it.start().previous.clone());
+        let mut previous = catalog.bases().next().map(|it| it.previous.clone());
         let mut segments = pin!(archive.segments(numbers));
         while let Some(segment) = segments.next().await {
             bar.inc(1);
@@ -142,14 +132,9 @@ impl Verified {
     ) -> Result<()> {
         let build = |(base, snapshot): (&Base, SnapshotReader), point: &Point| {
             let file = TemporaryFile::new(Path::new(""))?.file;
-            rebuild(
-                archive,
-                identities,
-                (base, &snapshot),
-                point,
-                file.try_clone()?,
-            )?;
-            anyhow::Ok(SnapshotReader::new(database(&file)?.0)?)
+            let output = file.try_clone()?;
+            rebuild(archive, identities, (base, &snapshot), point, output)?;
+            Result::<_>::Ok(SnapshotReader::new(database(&file)?.0)?)
         };
         let mut before: Option<(&Base, SnapshotReader)> = None;
         for base in &period.bases {
@@ -158,14 +143,11 @@ impl Verified {
             };
             self.bases += 1;
             if let Some(before) = before {
-                let period = Period {
-                    bases: vec![before.0.clone()],
-                    ..period.clone()
-                };
+                let mut period = period.clone();
+                period.bases = vec![before.0.clone()];
                 let point = Point::find(archive, &period, Target::Revision(base.revision));
-                let rebuilt = Handle::current()
-                    .block_on(point)
-                    .and_then(|it| build(before, &it));
+                let point = Handle::current().block_on(point);
+                let rebuilt = point.and_then(|it| build(before, &it));
                 let is_kine = period.end.timeline.cluster == 0;
                 let compared = rebuilt.and_then(|it| compare(base, &snapshot, &it, is_kine));
                 self.rebuilt_bases += u64::from(self.record(compared)?.is_some());
@@ -187,10 +169,8 @@ fn compare(
     is_kine: bool,
 ) -> Result<()> {
     let all = KeyRange::Span("\0".into(), None);
-    let sides = [
-        (stored, stored.index(&all, 0)?),
-        (rebuilt, rebuilt.index(&all, 0)?),
-    ];
+    let indexed = |reader| SnapshotReader::index(reader, &all, 0).map(|index| (reader, index));
+    let sides = [indexed(stored)?, indexed(rebuilt)?];
     for position in 0.. {
         let [a, b] = sides.each_ref().map(|(reader, index)| {
             let entry = index.entries.get(position);
@@ -206,12 +186,9 @@ fn compare(
         };
         if pair[0] != pair[1] {
             let log = format!("the log before revision {}", base.revision);
-            let reason = format!(
-                "it disagrees with {} about the key {}",
-                base.object,
-                quoted(key)
-            );
-            bail!(ArchiveError::corrupt(log, reason));
+            let (object, key) = (&base.object, quoted(key));
+            let reason = format!("it disagrees with {object} about the key {key}");
+            return Err(ArchiveError::corrupt(log, reason).into());
         }
     }
     Ok(())

@@ -5,6 +5,7 @@ use crate::client::{ConnectError, is_too_many};
 use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 pub use crate::error::{Interrupted, UsageError};
 use crate::retry::{broken_connection, timed_out};
+use crate::upstream::SourceError;
 use std::error::Error as StdError;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -48,6 +49,18 @@ pub(super) fn exit_code(error: &anyhow::Error) -> u8 {
 }
 
 fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
+    if let Some(error) = cause.downcast_ref::<SourceError>() {
+        // The chain of causes skips the errors that these variants hold.
+        return match error.root() {
+            SourceError::WatchFailed(cause) => code_of(&**cause),
+            SourceError::Status(status) => code_of(status),
+            SourceError::Connect(error) => code_of(error),
+            SourceError::Local(error) => code_of(error),
+            SourceError::Usage(error) => code_of(error),
+            SourceError::Other(error) => code_of(&**error),
+            _ => None,
+        };
+    }
     if let Some(error) = cause.downcast_ref::<io::Error>() {
         // The reader closed the pipe, as `head` does. That is not a failure.
         return (error.kind() == io::ErrorKind::BrokenPipe).then_some(0);
@@ -102,6 +115,34 @@ mod tests {
         assert_eq!(code(Interrupted), EXIT_INTERRUPTED);
         assert_eq!(code(error::Error::Corrupt), error::EXIT_DATA);
         assert_eq!(code(anyhow!("x")), EXIT_FAILURE);
+    }
+
+    #[test]
+    fn error_of_an_upstream_keeps_the_code_and_message_of_its_cause() {
+        let causes: [fn() -> anyhow::Error; 7] = [
+            || Status::out_of_range("etcdserver: mvcc: compacted").into(),
+            || Status::from(h2::Error::from(h2::Reason::PROTOCOL_ERROR)).into(),
+            || ConnectError::new("x").into(),
+            || UsageError::new("x").into(),
+            || error::Error::Corrupt.into(),
+            || Interrupted.into(),
+            || anyhow!("x"),
+        ];
+        let outcome = |error: anyhow::Error| (exit_code(&error), error_message(&error));
+        for cause in causes {
+            let typed = || SourceError::from(cause());
+            assert_eq!(outcome(typed().into()), outcome(cause()));
+            let nested = || cause().context("a").context("b");
+            assert_eq!(
+                outcome(SourceError::from(nested()).into()),
+                outcome(nested())
+            );
+            let watch = SourceError::WatchFailed(Box::new(typed()));
+            assert_eq!(
+                outcome(watch.into()),
+                outcome(cause().context("the watch failed"))
+            );
+        }
     }
 
     #[test]

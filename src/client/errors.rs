@@ -5,13 +5,18 @@ pub use crate::retry::is_transient;
 
 use crate::api::transport::dialer::error_chain;
 use crate::retry::{broken_connection, timed_out};
-use std::error::Error as _;
+use std::error::Error as StdError;
 use tonic::{Code, Status};
 
 /// Returns all causes on one line. A gRPC status contributes only its message.
 pub(crate) fn error_message(error: &anyhow::Error) -> String {
+    chain_message(&**error)
+}
+
+/// Like [`error_message`], for an error of any type.
+pub(crate) fn chain_message(error: &(dyn StdError + 'static)) -> String {
     let mut parts: Vec<String> = Vec::new();
-    for cause in error.chain() {
+    for cause in anyhow::Chain::new(error) {
         if let Some(status) = cause.downcast_ref::<Status>() {
             parts.push(status_message(status));
             break;

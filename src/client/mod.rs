@@ -44,7 +44,7 @@ use crate::pb::etcdserverpb::{
 };
 use crate::pb::kvtool::admin::v1::clients_client::ClientsClient;
 use crate::pb::kvtool::admin::v1::standby_client::StandbyClient;
-use crate::pb::kvtool::admin::v1::{GetStandbyRequest, StandbyStatus};
+use crate::pb::kvtool::admin::v1::{GetStandbyRequest, StandbyRecord, StandbyStatus};
 use crate::retry::is_transient;
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -163,6 +163,11 @@ impl Client {
         }
     }
 
+    /// Returns the record of a server that is or was a standby.
+    pub(crate) async fn standby_record(&self) -> Result<Option<StandbyRecord>, Status> {
+        Ok(self.standby_status().await?.and_then(|it| it.record))
+    }
+
     /// Returns the TTLs of a lease, and its keys if `keys` is set. A lease that does not exist has
     /// a granted TTL of 0.
     pub(crate) async fn look_up_lease(
@@ -226,6 +231,11 @@ impl Dialer {
         &self.endpoints
     }
 
+    /// Returns whether the flags name the endpoint `url`.
+    pub(crate) fn is_given(&self, url: &str) -> bool {
+        self.endpoints.iter().any(|it| it.url() == url)
+    }
+
     /// Returns the given endpoints, and then the discovered ones.
     pub(crate) fn all_endpoints(&self) -> Vec<Endpoint> {
         [&self.endpoints[..], &self.discovered.lock()].concat()
@@ -233,7 +243,7 @@ impl Dialer {
 
     /// Replaces the discovered endpoints.
     pub(crate) fn discover(&self, mut endpoints: Vec<Endpoint>) {
-        endpoints.retain(|new| self.endpoints.iter().all(|it| it.url() != new.url()));
+        endpoints.retain(|new| !self.is_given(new.url()));
         for endpoint in &mut endpoints {
             endpoint.reconnects = self.endpoints.iter().all(|it| it.reconnects);
         }

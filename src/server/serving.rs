@@ -77,9 +77,7 @@ impl Serving<'_> {
             let Some(instance) = started else {
                 return Ok(());
             };
-            let scratch = options.scratch.clone();
-            let following = match standby::start(self.standby.as_deref(), &instance, scratch).await
-            {
+            let following = match standby::start(self.standby.as_deref(), &instance).await {
                 Ok(following) => following,
                 Err(error) => {
                     instance.close().await;

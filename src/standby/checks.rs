@@ -1,24 +1,28 @@
 //! What `kvtool promote` checks before a switch.
 
 use super::comparison::is_overtaken;
+use super::context::Standby;
+use super::describe;
 use super::fence::{self, Sides};
 use super::former_source::is_standby;
-use super::members::{Survey, members_of};
+use super::members::{Survey, members_of, survey};
 use super::revisions::Keyspace;
-use super::{Follower, describe};
+use super::switch::Connected;
+use super::unversioned::{catch_up, copy_compaction, copy_leases};
 use crate::api::limits::REQUEST_OVERHEAD_BYTES;
-use crate::client::Client;
 use crate::client::endpoint::Endpoint;
 use crate::client::kine::{HEALTH_KEY, ONLY_SLASH_KEYS};
 use crate::client::metrics::Metrics;
 use crate::client::scan::KeyRange;
+use crate::client::{Client, Dialer};
 use crate::error::Error;
+use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{HashKvRequest, RangeRequest, RequestOp, TxnRequest};
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
-use crate::upstream::Upstream;
 use crate::upstream::continuity::check_not_fenced;
 use crate::upstream::verify::first_difference;
+use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::join_all;
 use std::time::Duration;
@@ -37,216 +41,213 @@ const COUNT_PAUSE: Duration = Duration::from_millis(50);
 const PROBE_BYTES_MAX: usize = 64 << 20;
 const PROBE_OPS_MAX: usize = 100_000;
 
-impl<'a> Follower<'a> {
-    /// Fails unless both sides are ready for the switch. It adds its findings to `response`.
-    pub(super) async fn check(
-        &self,
-        request: &PromoteRequest,
-        response: &mut PromoteResponse,
-    ) -> Result<()> {
-        let source = self.connect_after(&mut None).await;
-        let mut source = source.context("cannot reach the source (if it is lost, see --force)")?;
+/// Fails unless both sides are ready for the switch. It adds its findings to `response`.
+pub(super) async fn check(
+    standby: &Standby<'_>,
+    request: &PromoteRequest,
+    response: &mut PromoteResponse,
+) -> Result<()> {
+    let source = standby.connect_after(&mut None).await;
+    let mut source = source.context("cannot reach the source (if it is lost, see --force)")?;
+    ensure!(
+        !is_standby(&source.client).await?,
+        "the source is itself a standby, so a fence would not stop its writes: promote it first"
+    );
+    check_standby(&standby.instance).await?;
+    check_lag(standby, &mut source).await?;
+    let warnings = &mut response.warnings;
+    if source.is_kine() {
         ensure!(
-            !is_standby(&source.client).await?,
-            "the source is itself a standby, so a fence would not stop its writes: promote it first"
+            request.allow_unfenced,
+            "kine cannot be fenced, so its direct clients could go on writing to it: stop \
+             them or move them to the proxy, and add --allow-unfenced"
         );
-        self.check_standby().await?;
-        self.check_lag(&mut source).await?;
-        let warnings = &mut response.warnings;
-        if source.is_kine() {
+        ensure!(
+            !request.end_quorum,
+            "kine has no quorum: stop it after the switch"
+        );
+        warnings.push("kine stays writable: stop it after the switch".to_owned());
+        if source.range == KeyRange::prefix(b"/") {
+            warnings.push(ONLY_SLASH_KEYS.to_owned());
+        }
+    } else {
+        let survey = survey(standby).await;
+        let members = members_of(&source.client).await?;
+        let has_all = members.iter().all(|it| survey.reached.contains_key(&it.id));
+        check_fence(standby, source.clone()).await?;
+        for problem in problems_of(&standby.options.dialer, &survey, has_all) {
             ensure!(
-                request.allow_unfenced,
-                "kine cannot be fenced, so its direct clients could go on writing to it: stop \
-                 them or move them to the proxy, and add --allow-unfenced"
+                request.allow_unhealthy,
+                "{problem}; to go on, add --allow-unhealthy"
             );
-            ensure!(
-                !request.end_quorum,
-                "kine has no quorum: stop it after the switch"
+            warnings.push(problem);
+        }
+        warnings.extend(check_direct_clients(&survey, has_all, request).await?);
+        warnings.extend(higher_limits(&standby.instance, &source.client).await);
+        copy_leases(&standby.instance, &mut source).await?;
+    }
+    if !request.skip_hash_check {
+        response.comparison = compare(standby, &source).await?.to_owned();
+        source.reconnect().await?;
+        check_lag(standby, &mut source).await?;
+    }
+    Ok(())
+}
+
+/// Fails if the standby would reject writes after the switch.
+async fn check_standby(instance: &Instance) -> Result<()> {
+    let status = instance.status().await?;
+    if let Some(error) = instance.standby_quota_error(&status) {
+        bail!(error);
+    }
+    if let Some(alarm) = status.alarms.first() {
+        let alarm = alarm.alarm().as_str_name();
+        bail!("the standby has a {alarm} alarm: remove its cause and disarm it");
+    }
+    Ok(())
+}
+
+async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
+    let deadline = Instant::now() + LAG_MAX;
+    let caught_up = timeout_at(deadline, catch_up(&standby.instance, source)).await;
+    // After an outage, each task reports its last error until its next attempt has succeeded.
+    while !standby.link.errors.lock().is_empty() && Instant::now() < deadline {
+        sleep(RECOVERY_POLL).await;
+    }
+    let status = standby.instance.standby_status().await?;
+    let has_failed = !standby.link.errors.lock().is_empty();
+    // A full source is one more reason to switch.
+    if let Some(error) = status.errors.first().filter(|_| has_failed) {
+        bail!("the standby {error}");
+    }
+    let Ok(caught_up) = caught_up else {
+        bail!(
+            "the standby is {} revisions and more than {} s behind its source: wait until \
+             `kvtool status` shows a smaller lag",
+            status.lag_revisions,
+            LAG_MAX.as_secs()
+        );
+    };
+    Ok(caught_up?)
+}
+
+/// Fails if the source cannot be fenced, or already has the fence of another standby.
+async fn check_fence(standby: &Standby<'_>, source: Upstream<'_>) -> Result<()> {
+    let (mut sides, record) = (Connected { standby, source }, standby.record());
+    fence::remove_aborted(&mut sides, record).await?;
+    let mut alarms = sides.alarms().await?;
+    alarms.retain(|alarm| !record.owns(alarm.member_id));
+    check_not_fenced(&alarms)?;
+    sides.fence().await.map(drop)
+}
+
+/// Describes the source's unhealthy members. Once it `has_all` of them, an endpoint that does not
+/// respond belongs to none.
+fn problems_of(dialer: &Dialer, survey: &Survey, has_all: bool) -> Vec<String> {
+    let failures = survey
+        .failures
+        .iter()
+        .filter(|(it, _)| !has_all && dialer.is_given(it.url()));
+    let failures = failures.map(|(endpoint, error)| (endpoint, describe(error)));
+    let errors = survey
+        .reached
+        .values()
+        .map(|it| (&it.endpoint, it.status.errors.join(", ")));
+    let problems = failures
+        .chain(errors)
+        .filter(|(_, error)| !error.is_empty());
+    Vec::from_iter(problems.map(|(endpoint, error)| {
+        format!(
+            "the source's member {} is unhealthy: {error}",
+            endpoint.url()
+        )
+    }))
+}
+
+/// Describes the limits on requests that are higher on the source. No RPC reports them, so it sends
+/// reads that just exceed those of the standby.
+async fn higher_limits(instance: &Instance, source: &Client) -> Vec<String> {
+    let options = instance.options();
+    let read = |key| RangeRequest {
+        key,
+        serializable: true,
+        count_only: true,
+        ..RangeRequest::default()
+    };
+    // Only the transport limits the size of a read.
+    let bytes = options
+        .max_request_bytes
+        .saturating_add(REQUEST_OVERHEAD_BYTES);
+    let large = async || {
+        let request = source.request(read(vec![b'x'; bytes].into()));
+        source.kv.clone().range(request).await.is_ok()
+    };
+    let long = async || {
+        let request = Some(Request::RequestRange(read(HEALTH_KEY)));
+        let request = source.request(TxnRequest {
+            failure: vec![RequestOp { request }; options.max_txn_ops + 1],
+            ..TxnRequest::default()
+        });
+        source.kv.clone().txn(request).await.is_ok()
+    };
+    let exceeded = [
+        (bytes <= PROBE_BYTES_MAX && large().await)
+            .then_some(("request-bytes", options.max_request_bytes)),
+        (options.max_txn_ops <= PROBE_OPS_MAX && long().await)
+            .then_some(("txn-ops", options.max_txn_ops)),
+    ];
+    Vec::from_iter(exceeded.into_iter().flatten().map(|(name, limit)| {
+        format!(
+            "the source has a higher --max-{name} than the standby's {limit}, so requests that \
+             work today may be rejected: give the standby the same value"
+        )
+    }))
+}
+
+/// Fails if the copy differs from the source, and returns what was compared.
+async fn compare(standby: &Standby<'_>, used: &Upstream<'_>) -> Result<&'static str> {
+    // An etcd member applies no writes while it hashes, so ask one that the proxy does not use.
+    let used = standby.link.client().unwrap_or_else(|| used.client.clone());
+    let mut source = standby.connect_after(&mut Some(used)).await?;
+    for _ in 0..COMPARISON_RETRIES {
+        match compare_once(&standby.instance, &mut source).await {
+            Err(error) if is_overtaken(&error) => {}
+            compared => return Ok(compared?),
+        }
+    }
+    bail!("the source compacts too often to be compared: add --skip-hash-check")
+}
+
+async fn compare_once(
+    instance: &Instance,
+    source: &mut Upstream<'_>,
+) -> Result<&'static str, SourceError> {
+    copy_compaction(instance, source).await?;
+    let state = instance.state();
+    let revision = state.revision;
+    // etcd has no hash for the revision at which it has compacted.
+    if !source.is_kine() && state.compacted < revision {
+        // This read makes sure that the member has the revision.
+        source.revision().await?;
+        let theirs = source
+            .client
+            .maintenance
+            .hash_kv(HashKvRequest { revision })
+            .await?;
+        if instance.compute_hash(revision).await?.hash == theirs.get_ref().hash {
+            return Ok("hashes");
+        }
+    }
+    // The hashes also differ after a concurrent compaction, or a restore with a revision bump.
+    match first_difference(source, &Keyspace { instance, revision }, revision).await? {
+        None => Ok("keys"),
+        Some(difference) => {
+            let message = format!(
+                "the standby differs from {} ({difference}): check the source's members, and \
+                 run `kvtool resync`",
+                source.client.url()
             );
-            warnings.push("kine stays writable: stop it after the switch".to_owned());
-            if source.range == KeyRange::prefix(b"/") {
-                warnings.push(ONLY_SLASH_KEYS.to_owned());
-            }
-        } else {
-            let survey = self.survey().await;
-            let members = members_of(&source.client).await?;
-            let has_all = members.iter().all(|it| survey.reached.contains_key(&it.id));
-            self.check_fence(source.clone()).await?;
-            for problem in self.problems_of(&survey, has_all) {
-                ensure!(
-                    request.allow_unhealthy,
-                    "{problem}; to go on, add --allow-unhealthy"
-                );
-                warnings.push(problem);
-            }
-            warnings.extend(check_direct_clients(&survey, has_all, request).await?);
-            warnings.extend(self.higher_limits(&source.client).await);
-            self.copy_leases(&mut source).await?;
-        }
-        if !request.skip_hash_check {
-            response.comparison = self.compare(&source).await?.to_owned();
-            source.reconnect().await?;
-            self.check_lag(&mut source).await?;
-        }
-        Ok(())
-    }
-
-    /// Fails if the standby would reject writes after the switch.
-    async fn check_standby(&self) -> Result<()> {
-        let status = self.instance.status().await?;
-        if let Some(error) = self.instance.standby_quota_error(&status) {
-            bail!(error);
-        }
-        if let Some(alarm) = status.alarms.first() {
-            let alarm = alarm.alarm().as_str_name();
-            bail!("the standby has a {alarm} alarm: remove its cause and disarm it");
-        }
-        Ok(())
-    }
-
-    async fn check_lag(&self, source: &mut Upstream<'_>) -> Result<()> {
-        let deadline = Instant::now() + LAG_MAX;
-        let caught_up = timeout_at(deadline, self.catch_up(source)).await;
-        // After an outage, each task reports its last error until its next attempt has succeeded.
-        while !self.link.errors.lock().is_empty() && Instant::now() < deadline {
-            sleep(RECOVERY_POLL).await;
-        }
-        let status = self.instance.standby_status().await?;
-        // A full source is one more reason to switch.
-        if let Some(error) = status
-            .errors
-            .first()
-            .filter(|_| !self.link.errors.lock().is_empty())
-        {
-            bail!("the standby {error}");
-        }
-        let Ok(caught_up) = caught_up else {
-            bail!(
-                "the standby is {} revisions and more than {} s behind its source: wait until \
-                 `kvtool status` shows a smaller lag",
-                status.lag_revisions,
-                LAG_MAX.as_secs()
-            );
-        };
-        caught_up
-    }
-
-    /// Fails if the source cannot be fenced, or already has the fence of another standby.
-    async fn check_fence(&self, source: Upstream<'a>) -> Result<()> {
-        let (mut sides, record) = (self.with(source), self.record());
-        fence::remove_aborted(&mut sides, record).await?;
-        let mut alarms = sides.alarms().await?;
-        alarms.retain(|alarm| !record.owns(alarm.member_id));
-        check_not_fenced(&alarms)?;
-        sides.fence().await.map(drop)
-    }
-
-    /// Describes the source's unhealthy members. Once it `has_all` of them, an endpoint that does not
-    /// respond belongs to none.
-    fn problems_of(&self, survey: &Survey, has_all: bool) -> Vec<String> {
-        let is_given = |url| self.dialer.endpoints().iter().any(|it| it.url() == url);
-        let failures = survey
-            .failures
-            .iter()
-            .filter(|(it, _)| !has_all && is_given(it.url()));
-        let failures = failures.map(|(endpoint, error)| (endpoint, describe(error)));
-        let errors = survey
-            .reached
-            .values()
-            .map(|it| (&it.endpoint, it.status.errors.join(", ")));
-        let problems = failures
-            .chain(errors)
-            .filter(|(_, error)| !error.is_empty());
-        Vec::from_iter(problems.map(|(endpoint, error)| {
-            format!(
-                "the source's member {} is unhealthy: {error}",
-                endpoint.url()
-            )
-        }))
-    }
-
-    /// Describes the limits on requests that are higher on the source. No RPC reports them, so it sends
-    /// reads that just exceed those of the standby.
-    async fn higher_limits(&self, source: &Client) -> Vec<String> {
-        let options = self.instance.options();
-        let read = |key| RangeRequest {
-            key,
-            serializable: true,
-            count_only: true,
-            ..RangeRequest::default()
-        };
-        // Only the transport limits the size of a read.
-        let bytes = options
-            .max_request_bytes
-            .saturating_add(REQUEST_OVERHEAD_BYTES);
-        let large = async || {
-            let request = source.request(read(vec![b'x'; bytes].into()));
-            source.kv.clone().range(request).await.is_ok()
-        };
-        let long = async || {
-            let request = Some(Request::RequestRange(read(HEALTH_KEY)));
-            let request = source.request(TxnRequest {
-                failure: vec![RequestOp { request }; options.max_txn_ops + 1],
-                ..TxnRequest::default()
-            });
-            source.kv.clone().txn(request).await.is_ok()
-        };
-        let exceeded = [
-            (bytes <= PROBE_BYTES_MAX && large().await)
-                .then_some(("request-bytes", options.max_request_bytes)),
-            (options.max_txn_ops <= PROBE_OPS_MAX && long().await)
-                .then_some(("txn-ops", options.max_txn_ops)),
-        ];
-        Vec::from_iter(exceeded.into_iter().flatten().map(|(name, limit)| {
-            format!(
-                "the source has a higher --max-{name} than the standby's {limit}, so requests that \
-                 work today may be rejected: give the standby the same value"
-            )
-        }))
-    }
-
-    /// Fails if the copy differs from the source, and returns what was compared.
-    async fn compare(&self, used: &Upstream<'_>) -> Result<&'static str> {
-        // An etcd member applies no writes while it hashes, so ask one that the proxy does not use.
-        let used = self.link.client().unwrap_or_else(|| used.client.clone());
-        let mut source = self.connect_after(&mut Some(used)).await?;
-        for _ in 0..COMPARISON_RETRIES {
-            match self.compare_once(&mut source).await {
-                Err(error) if is_overtaken(&error) => {}
-                compared => return compared,
-            }
-        }
-        bail!("the source compacts too often to be compared: add --skip-hash-check")
-    }
-
-    async fn compare_once(&self, source: &mut Upstream<'_>) -> Result<&'static str> {
-        self.copy_compaction(source).await?;
-        let (instance, state) = (&self.instance, self.instance.state());
-        let revision = state.revision;
-        // etcd has no hash for the revision at which it has compacted.
-        if !source.is_kine() && state.compacted < revision {
-            // This read makes sure that the member has the revision.
-            source.revision().await?;
-            let theirs = source
-                .client
-                .maintenance
-                .hash_kv(HashKvRequest { revision })
-                .await?;
-            if instance.compute_hash(revision).await?.hash == theirs.get_ref().hash {
-                return Ok("hashes");
-            }
-        }
-        // The hashes also differ after a concurrent compaction, or a restore with a revision bump.
-        match first_difference(source, &Keyspace { instance, revision }, revision).await? {
-            None => Ok("keys"),
-            Some(difference) => {
-                let message = format!(
-                    "the standby differs from {} ({difference}): check the source's members, and \
-                     run `kvtool resync`",
-                    source.client.url()
-                );
-                Err(Error::relayed(tonic::Code::DataLoss, &message).into())
-            }
+            Err(Error::relayed(tonic::Code::DataLoss, &message).into())
         }
     }
 }
@@ -264,7 +265,7 @@ async fn check_direct_clients(
     for _ in 0..STREAM_COUNTS {
         let mut counts = Vec::new();
         for count in join_all(survey.reached.values().map(|it| open_streams(&it.endpoint))).await {
-            counts.extend(count.map_err(|error| doubt = Some(unknown(&describe(&error)))));
+            counts.extend(count.map_err(|error| doubt = Some(unknown(&describe(&error.into())))));
         }
         // One watch is this standby's.
         watches = watches.min(counts.iter().map(|it| it.0).sum::<u64>().saturating_sub(1));

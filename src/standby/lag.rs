@@ -1,22 +1,23 @@
 //! Measures how far a member is behind the source, and keeps its link connected.
 
-use super::Follower;
+use super::context::Standby;
+use super::link::Link;
 use super::revisions::Keyspace;
+use super::task::Task;
 use crate::client::Client;
+use crate::mvcc::Instance;
 use crate::mvcc::keyspace::clock;
 use crate::pb::etcdserverpb::AlarmType;
-use crate::upstream::Upstream;
-use crate::upstream::changes::HistoryGone;
 use crate::upstream::continuity::{check_not_ahead, check_not_fenced};
 use crate::upstream::feed::Feed;
-use anyhow::{Result, bail, ensure};
+use crate::upstream::{Result, SourceError, Upstream};
+use anyhow::anyhow;
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-pub(super) const TASK: &str = "follow the source";
 /// How often each member asks for the source's revision.
 const POLL: Duration = Duration::from_millis(100);
 /// The time after which another member of the source is tried.
@@ -55,111 +56,107 @@ impl Lag {
     }
 }
 
-impl Follower<'_> {
-    /// Offers the connection to the clients' requests for as long as it works.
-    pub(super) async fn measure_lag(&self, mut source: Upstream<'_>) -> Result<Infallible> {
-        let (instance, revision) = (&self.instance, self.instance.state().revision);
-        let keyspace = Keyspace { instance, revision };
-        let feed = Feed::open(&mut source, &keyspace).await;
-        if feed.as_ref().is_err_and(|error| error.is::<HistoryGone>()) {
-            self.sample(&mut source).await?;
-        }
-        let mut feed = feed?;
-        // A keyspace at its first revision has no history.
-        if revision > 1 {
-            feed.check(&source, &keyspace).await?;
-        }
-        drop(feed);
-        self.check_source(&mut source).await?;
-        self.sample(&mut source).await?;
-        self.succeeded(TASK);
-        let client = source.client.clone();
-        let broken = self
-            .link
-            .connect(client.clone(), self.dialer.anonymous(&client));
-        let polling = async {
-            loop {
-                let had = instance.state().revision;
-                for _ in 0..POLLS_PER_CHECK {
-                    sleep(POLL).await;
-                    self.unless_frozen(&client, self.sample(&mut source))
-                        .await?;
-                }
-                let check = async {
-                    // A proxy must not accept writes that its copy will never get.
-                    let is_gone =
-                        source.has_compacted(had).await? && had == instance.state().revision;
-                    ensure!(!is_gone, HistoryGone(had));
-                    self.check_source(&mut source).await
-                };
-                self.unless_frozen(&client, check).await?;
-            }
-        };
-        tokio::select! {
-            status = broken => Err(status.into()),
-            failure = polling => failure,
-        }
+/// Offers the connection to the clients' requests for as long as it works.
+pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> Result<Infallible> {
+    let (instance, link) = (&standby.instance, &*standby.link);
+    let revision = instance.state().revision;
+    let keyspace = Keyspace { instance, revision };
+    let feed = Feed::open(&mut source, &keyspace).await;
+    if let Err(SourceError::HistoryGone(_)) = feed {
+        sample(instance, link, &mut source).await?;
     }
-
-    /// Fails if the source has been restored, or if another standby has fenced it.
-    async fn check_source(&self, source: &mut Upstream<'_>) -> Result<()> {
-        source.check_log().await?;
-        let mut alarms = source.alarms().await?;
-        alarms.retain(|alarm| !self.record().owns(alarm.member_id));
-        check_not_fenced(&alarms)?;
-        let is_full = alarms.iter().any(|it| it.alarm() == AlarmType::Nospace);
-        self.link.is_full.store(is_full, Ordering::Relaxed);
-        self.seen.set(self.seen.get().max(source.seen));
-        Ok(())
+    let mut feed = feed?;
+    // A keyspace at its first revision has no history.
+    if revision > 1 {
+        feed.check(&source, &keyspace).await?;
     }
-
-    /// Tracks whether the copy still gets changes, or confirmations that there are none.
-    pub(super) async fn notice_stalls(&self) -> Infallible {
-        let (mut last, mut advanced_at) = ((0, 0), Instant::now());
+    drop(feed);
+    check_source(standby, &mut source).await?;
+    sample(instance, link, &mut source).await?;
+    link.succeeded(Task::Lag);
+    let client = source.client.clone();
+    let broken = link.connect(client.clone(), standby.options.dialer.anonymous(&client));
+    let polling = async {
         loop {
-            sleep(SLOW_POLL).await;
-            let revision = self.instance.state().revision;
-            let now = (revision, self.link.lag.lock().at(revision).1);
-            if std::mem::replace(&mut last, now) != now {
-                advanced_at = Instant::now();
+            let had = instance.state().revision;
+            for _ in 0..POLLS_PER_CHECK {
+                sleep(POLL).await;
+                unless_frozen(standby, &client, sample(instance, link, &mut source)).await?;
             }
-            let is_stalled = advanced_at.elapsed() > STALL;
-            (self.link.is_stalled)
-                .send_if_modified(|it| std::mem::replace(it, is_stalled) != is_stalled);
+            let check = async {
+                // A proxy must not accept writes that its copy will never get.
+                if source.has_compacted(had).await? && had == instance.state().revision {
+                    return Err(SourceError::HistoryGone(had));
+                }
+                check_source(standby, &mut source).await
+            };
+            unless_frozen(standby, &client, check).await?;
+        }
+    };
+    tokio::select! {
+        status = broken => Err(status.into()),
+        failure = polling => failure,
+    }
+}
+
+/// Fails if the source has been restored, or if another standby has fenced it.
+async fn check_source(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
+    source.check_log().await?;
+    let mut alarms = source.alarms().await?;
+    alarms.retain(|alarm| !standby.record().owns(alarm.member_id));
+    check_not_fenced(&alarms)?;
+    let is_full = alarms.iter().any(|it| it.alarm() == AlarmType::Nospace);
+    standby.link.is_full.store(is_full, Ordering::Relaxed);
+    standby.advance_checkpoint(source.seen);
+    Ok(())
+}
+
+/// Tracks whether the copy still gets changes, or confirmations that there are none.
+pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallible {
+    let (mut last, mut advanced_at) = ((0, 0), Instant::now());
+    loop {
+        sleep(SLOW_POLL).await;
+        let revision = instance.state().revision;
+        let now = (revision, link.lag.lock().at(revision).1);
+        if std::mem::replace(&mut last, now) != now {
+            advanced_at = Instant::now();
+        }
+        let is_stalled = advanced_at.elapsed() > STALL;
+        link.is_stalled
+            .send_if_modified(|it| std::mem::replace(it, is_stalled) != is_stalled);
+    }
+}
+
+/// Waits for a poll of `client`, unless it is slow and another member responds first. Waiting for
+/// its timeout would cost the proxy's clients their short leases.
+async fn unless_frozen(
+    standby: &Standby<'_>,
+    client: &Client,
+    poll: impl Future<Output = Result<()>>,
+) -> Result<()> {
+    let other_responds = async {
+        sleep(SLOW_POLL).await;
+        let other = standby.connect_after(&mut Some(client.clone())).await;
+        other.is_ok_and(|other| other.client.url() != client.url())
+    };
+    tokio::select! {
+        biased;
+        polled = poll => polled,
+        true = other_responds, if standby.options.dialer.all_endpoints().len() > 1 => {
+            standby.link.frozen.send_replace(client.url().to_owned());
+            Err(anyhow!("{} does not respond", client.url()).into())
         }
     }
+}
 
-    /// Waits for a poll of `client`, unless it is slow and another member responds first. Waiting for
-    /// its timeout would cost the proxy's clients their short leases.
-    async fn unless_frozen(
-        &self,
-        client: &Client,
-        poll: impl Future<Output = Result<()>>,
-    ) -> Result<()> {
-        let other_responds = async {
-            sleep(SLOW_POLL).await;
-            let other = self.connect_after(&mut Some(client.clone())).await;
-            other.is_ok_and(|other| other.client.url() != client.url())
-        };
-        tokio::select! {
-            biased;
-            polled = poll => polled,
-            true = other_responds, if self.dialer.all_endpoints().len() > 1 => {
-                self.frozen.send_replace(client.url().to_owned());
-                bail!("{} does not respond", client.url())
-            }
-        }
-    }
-
-    async fn sample(&self, source: &mut Upstream<'_>) -> Result<()> {
-        let (has, asked_ms) = (self.instance.state().revision, clock::now_ms());
-        let revision = source.revision().await?;
-        check_not_ahead(has, revision)?;
-        let mut lag = self.link.lag.lock();
-        lag.add(revision, asked_ms);
-        lag.at(has);
-        Ok(())
-    }
+async fn sample(instance: &Instance, link: &Link, source: &mut Upstream<'_>) -> Result<()> {
+    let (has, asked_ms) = (instance.state().revision, clock::now_ms());
+    let revision = source.revision().await?;
+    check_not_ahead(has, revision)?;
+    let mut lag = link.lag.lock();
+    lag.add(revision, asked_ms);
+    lag.at(has);
+    Ok(())
 }
 
 #[cfg(test)]

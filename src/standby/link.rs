@@ -1,8 +1,9 @@
 //! A member's connection to the source, as its instance uses it.
 
 use super::lag::Lag;
-use super::problem::Problem;
+use super::problem::{Problem, Reason};
 use super::requests;
+use super::task::Task;
 use crate::client::Client;
 use crate::error::{Error, Result};
 use crate::mvcc::instance::standby::{Access, Position, Source};
@@ -53,11 +54,13 @@ pub(super) struct Link {
     commands: mpsc::Sender<Command>,
     pub(super) lag: Mutex<Lag>,
     /// The last error of each failing task.
-    pub(super) errors: Mutex<BTreeMap<&'static str, Problem>>,
+    pub(super) errors: Mutex<BTreeMap<Task, Problem>>,
     /// Whether the source has a NOSPACE alarm that is not part of a fence.
     pub(super) is_full: AtomicBool,
     /// Whether the copy has not advanced for a long time.
     pub(super) is_stalled: watch::Sender<bool>,
+    /// Announces the URL of a member of the source that all tasks should leave.
+    pub(super) frozen: watch::Sender<String>,
 }
 
 #[derive(Clone)]
@@ -87,6 +90,7 @@ impl Link {
             errors: Mutex::default(),
             is_full: AtomicBool::new(false),
             is_stalled: watch::Sender::new(false),
+            frozen: watch::Sender::default(),
         };
         (Arc::new(link), receiver)
     }
@@ -124,6 +128,13 @@ impl Link {
         self.state.send_replace(State::Closed);
         self.is_stalled.send_replace(false);
         self.errors.lock().clear();
+    }
+
+    /// Clears the error of a task.
+    pub(super) fn succeeded(&self, task: Task) {
+        if self.errors.lock().remove(&task).is_some() {
+            tracing::info!("can {task} again");
+        }
     }
 
     /// Waits until there is a connection.
@@ -282,23 +293,21 @@ impl Source for Link {
         let stored = record
             .filter(is_stopped)
             .map(|it| Problem::of(&it.mismatch().into()));
-        let cut_off = stored.as_ref().or(problems.get(super::lag::TASK));
+        let cut_off = stored.as_ref().or(problems.get(&Task::Lag));
         // While the standby is cut off, the other tasks' errors only repeat that. The exception is
         // a new copy after a compaction, which can fail for its own reasons.
         let others = problems.iter().filter(|(_, problem)| {
-            cut_off.is_none_or(|it| it.reason == Some("compacted") && problem.reason.is_none())
+            cut_off
+                .is_none_or(|it| it.reason == Some(Reason::Compacted) && problem.reason.is_none())
         });
-        let shown = cut_off
-            .map(|it| (&super::lag::TASK, it))
-            .into_iter()
-            .chain(others);
-        let mut reasons = shown.clone().map(|(_, it)| it.reason);
+        let shown = cut_off.map(|it| (&Task::Lag, it)).into_iter().chain(others);
+        let reason = shown.clone().find_map(|(_, it)| it.reason);
         let mut status = StandbyStatus {
             record,
             errors: shown
                 .map(|(task, it)| format!("cannot {task}: {}", it.message))
                 .collect(),
-            stopped: reasons.find_map(|it| it).unwrap_or_default().to_owned(),
+            stopped: reason.map_or("", Reason::name).to_owned(),
             ..StandbyStatus::default()
         };
         if let Some(record) = record.filter(|it| !it.is_promoted()) {
@@ -325,5 +334,38 @@ impl Source for Link {
 
     fn resync(&self, request: ResyncRequest) -> BoxFuture<'_, Result<ResyncResponse>> {
         Box::pin(self.send(move |reply| Command::Resync(request, reply)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::upstream::SourceError;
+
+    /// Returns the reason and the failing tasks that the status shows after these errors.
+    fn shown(errors: Vec<(Task, SourceError)>) -> (String, Vec<String>) {
+        let (link, _) = Link::new(false);
+        let problems = errors.iter().map(|(task, it)| (*task, Problem::of(it)));
+        link.errors.lock().extend(problems);
+        let status = link.status(None, 1);
+        let tasks = status.errors.iter().filter_map(|it| it.split(':').next());
+        (status.stopped, tasks.map(str::to_owned).collect())
+    }
+
+    #[test]
+    fn lost_source_hides_other_errors_unless_a_new_copy_is_needed() {
+        let failure = || (Task::Revisions, SourceError::from(Error::NoSpace));
+        let (stopped, tasks) = shown(vec![failure(), (Task::Lag, SourceError::Fenced(1))]);
+        assert_eq!(stopped, "fenced");
+        assert_eq!(tasks, ["cannot follow the source"]);
+        let (stopped, tasks) = shown(vec![failure(), (Task::Lag, SourceError::HistoryGone(1))]);
+        assert_eq!(stopped, "compacted");
+        assert_eq!(
+            tasks,
+            [
+                "cannot follow the source",
+                "cannot copy the source's changes"
+            ]
+        );
     }
 }

@@ -1,25 +1,19 @@
 //! Follows the source's membership and the growth of its Raft log, and stores both for the members
 //! that start without the source.
 
-use super::Follower;
+use super::context::Standby;
 use crate::api::transport::listener::ListenAddress;
 use crate::client::Client;
 use crate::client::endpoint::Endpoint;
 use crate::client::host_url::HostUrl;
 use crate::mvcc::instance::standby::Update;
 use crate::pb::etcdserverpb::{Member, MemberListRequest, StatusRequest, StatusResponse};
-use crate::upstream::{Upstream, if_supported};
-use anyhow::Result;
+use crate::upstream::{Result, SourceError, Upstream, if_supported};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::net::IpAddr;
-use std::time::Duration;
-use tokio::time::sleep;
 
-pub(super) const TASK: &str = "list the source's members";
-const POLL: Duration = Duration::from_millis(500);
 /// How often the checkpoint is stored.
 const CHECKPOINT_MS: i64 = 10_000;
 /// The number of client URLs that are stored. A cluster has at most a few members.
@@ -37,91 +31,75 @@ pub(super) struct Reached {
 pub(super) struct Survey {
     /// The members by their IDs.
     pub(super) reached: BTreeMap<u64, Reached>,
-    pub(super) failures: Vec<(Endpoint, anyhow::Error)>,
+    pub(super) failures: Vec<(Endpoint, SourceError)>,
 }
 
-impl<'a> Follower<'a> {
-    pub(super) async fn poll_members(&self, mut source: Upstream<'a>) -> Result<Infallible> {
-        self.await_check(TASK, &mut source).await?;
-        loop {
-            let mut updates = Vec::new();
-            if !source.is_kine() {
-                let urls = self.urls_of(&members_of(&source.client).await?, source.client.url());
-                if urls != self.instance.source_members().await? {
-                    tracing::info!(urls, "the source's members have changed");
-                    updates.push(Update::Members(urls.into()));
-                }
-            }
-            let (_, complete_ms) = self.link.lag.lock().at(self.instance.state().revision);
-            if complete_ms - self.record().complete_ms > CHECKPOINT_MS {
-                let seen = self.checkpoint();
-                updates.push(Update::Checkpoint {
-                    complete_ms,
-                    raft_index: seen.raft_index,
-                    revision: seen.revision,
-                });
-            }
-            self.instance.update(updates).await?;
-            self.succeeded(TASK);
-            sleep(POLL).await;
+/// Stores the URLs of the source's members if they have changed, and a checkpoint if one is due.
+pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Result<()> {
+    let (instance, mut updates) = (&standby.instance, Vec::new());
+    if !source.is_kine() {
+        let (members, used) = (members_of(&source.client).await?, source.client.url());
+        let urls = urls_of(&members, used, standby.options.dialer.is_given(used));
+        if urls != instance.source_members().await? {
+            tracing::info!(urls, "the source's members have changed");
+            updates.push(Update::Members(urls.into()));
         }
     }
+    let (_, complete_ms) = standby.link.lag.lock().at(instance.state().revision);
+    if complete_ms - standby.record().complete_ms > CHECKPOINT_MS {
+        let seen = standby.checkpoint();
+        updates.push(Update::Checkpoint {
+            complete_ms,
+            raft_index: seen.raft_index,
+            revision: seen.revision,
+        });
+    }
+    Ok(instance.update(updates).await?)
+}
 
-    /// Returns the members' client URLs that can safely replace the `used` one.
-    fn urls_of(&self, members: &[Member], used: &str) -> String {
-        // `--follow` may name a tunnel to a single member, whose own URL then leads elsewhere.
-        if members.len() == 1 && self.dialer.endpoints().iter().any(|it| it.url() == used) {
-            return String::new();
-        }
-        let urls = members.iter().flat_map(|member| &member.client_ur_ls);
-        let urls = urls.filter(|url| may_stand_in(url, used)).take(URLS_MAX);
-        let mut urls = Vec::from_iter(urls.map(String::as_str));
-        urls.sort_unstable();
-        urls.join("\n")
+/// Returns the members' client URLs that can safely replace the `used` one, which `is_given` if
+/// `--follow` names it.
+fn urls_of(members: &[Member], used: &str, is_given: bool) -> String {
+    // `--follow` may name a tunnel to a single member, whose own URL then leads elsewhere.
+    if members.len() == 1 && is_given {
+        return String::new();
     }
+    let urls = members.iter().flat_map(|member| &member.client_ur_ls);
+    let urls = urls.filter(|url| may_stand_in(url, used)).take(URLS_MAX);
+    let mut urls = Vec::from_iter(urls.map(String::as_str));
+    urls.sort_unstable();
+    urls.join("\n")
+}
 
-    /// Passes the stored URLs to the dialer. It keeps the previous ones while the store is
-    /// unavailable.
-    pub(super) async fn load_members(&self) {
-        if let Ok(urls) = self.instance.source_members().await
-            && urls != *self.members.borrow()
-        {
-            let text = String::from_utf8_lossy(&urls);
-            let endpoints = text.lines().flat_map(|url| self.args.endpoint(url));
-            self.dialer.discover(endpoints.collect());
-            self.members.replace(urls);
-        }
-    }
-
-    /// Asks every known endpoint for its status.
-    pub(super) async fn survey(&self) -> Survey {
-        self.load_members().await;
-        let ask = async |endpoint: &Endpoint| {
-            let mut client = self.dialer.connect_to(endpoint).await?;
-            let request = client.request(StatusRequest {});
-            let asked = client.maintenance.status(request).map(Ok);
-            let status = self.dialer.in_time(endpoint, asked).await??.into_inner();
-            let header = status.header.unwrap_or_default();
-            self.check_identity(&client, header.cluster_id).await?;
-            anyhow::Ok((header.member_id, client, status))
-        };
-        let (endpoints, mut survey) = (self.dialer.all_endpoints(), Survey::default());
-        let responses = join_all(endpoints.iter().map(ask)).await;
-        for (endpoint, response) in endpoints.into_iter().zip(responses) {
-            match response {
-                Ok((id, client, status)) => {
-                    let reached = Reached {
-                        endpoint,
-                        client,
-                        status,
-                    };
-                    survey.reached.entry(id).or_insert(reached);
-                }
-                Err(error) => survey.failures.push((endpoint, error)),
+/// Asks every known endpoint for its status.
+pub(super) async fn survey(standby: &Standby<'_>) -> Survey {
+    standby.load_members().await;
+    let dialer = &standby.options.dialer;
+    let ask = async |endpoint: &Endpoint| {
+        let mut client = dialer.connect_to(endpoint).await?;
+        let request = client.request(StatusRequest {});
+        let asked = client.maintenance.status(request).map(Ok);
+        let status = dialer.in_time(endpoint, asked).await??.into_inner();
+        let header = status.header.unwrap_or_default();
+        standby.check_identity(&client, header.cluster_id).await?;
+        Ok::<_, SourceError>((header.member_id, client, status))
+    };
+    let (endpoints, mut survey) = (dialer.all_endpoints(), Survey::default());
+    let responses = join_all(endpoints.iter().map(ask)).await;
+    for (endpoint, response) in endpoints.into_iter().zip(responses) {
+        match response {
+            Ok((id, client, status)) => {
+                let reached = Reached {
+                    endpoint,
+                    client,
+                    status,
+                };
+                survey.reached.entry(id).or_insert(reached);
             }
+            Err(error) => survey.failures.push((endpoint, error)),
         }
-        survey
     }
+    survey
 }
 
 /// Lists the members as the server of `client` knows them, which works without a quorum.
@@ -150,6 +128,18 @@ fn may_stand_in(url: &str, used: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn url_of_a_single_member_does_not_replace_a_tunnel() {
+        let members = ["http://b:1", "http://a:1"].map(|url| Member {
+            client_ur_ls: vec![url.to_owned()],
+            ..Member::default()
+        });
+        let used = "http://tunnel:1";
+        assert_eq!(urls_of(&members[..1], used, true), "");
+        assert_eq!(urls_of(&members[..1], used, false), "http://b:1");
+        assert_eq!(urls_of(&members, used, true), "http://a:1\nhttp://b:1");
+    }
 
     #[test]
     fn advertised_url_must_not_drop_tls_or_lead_to_this_machine() {

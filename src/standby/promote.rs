@@ -1,19 +1,23 @@
 //! Serves the operator's commands on the leader.
 
+use super::context::Standby;
 use super::link::{Command, Reply};
-use super::{Follower, describe, fence};
-use crate::client::ConnectError;
+use super::resync::Replacer;
+use super::switch::{Connected, commit};
+use super::{checks, describe, fence, former_source};
+use crate::client::Dialer;
 use crate::client::endpoint::Endpoint;
 use crate::error::Error;
-use crate::mvcc::keyspace::standby::Step;
+use crate::mvcc::keyspace::standby::{StandbyRecord, Step};
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::pb::kvtool::admin::v1::promote_request::Action;
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
 use crate::retry::{broken_connection, is_transient};
-use crate::upstream::Upstream;
+use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::FutureExt;
 use futures_util::future::try_join_all;
+use std::error::Error as _;
 use std::io::ErrorKind;
 use tokio::sync::mpsc;
 use tonic::Code;
@@ -25,131 +29,184 @@ async fn respond<T>(mut reply: Reply<T>, work: impl Future<Output = Result<T>>) 
         () = reply.closed() => return,
         response = work => response,
     };
-    let _ = reply.send(
-        response.map_err(|error| match error.downcast_ref::<Error>() {
-            // The command can repeat its request after such an error.
-            Some(own) if error.chain().count() == 1 => own.clone(),
-            _ => Error::relayed(Code::FailedPrecondition, &describe(&error)),
-        }),
-    );
+    let _ = reply.send(response.map_err(|error| match SourceError::from(error) {
+        // The command can repeat its request after such an error.
+        SourceError::Local(own) if own.source().is_none() => own,
+        error => Error::relayed(Code::FailedPrecondition, &describe(&error)),
+    }));
 }
 
-impl Follower<'_> {
-    /// Serves one request at a time.
-    pub(super) async fn serve_commands(&self, mut commands: mpsc::Receiver<Command>) {
-        while let Some(command) = commands.recv().await {
-            match command {
-                Command::Promote(request, reply) => respond(reply, self.promote(request)).await,
-                Command::Resync(request, reply) => {
-                    respond(reply, self.resync(request)).await;
-                    // The keyspace that has just been replaced is still being served.
-                    if !self.instance.is_over() {
-                        self.discard_new_copies().await;
-                    }
+/// Serves one request at a time.
+pub(super) async fn serve_commands(
+    standby: &Standby<'_>,
+    replacer: &Replacer<'_>,
+    mut commands: mpsc::Receiver<Command>,
+) {
+    while let Some(command) = commands.recv().await {
+        match command {
+            Command::Promote(request, reply) => respond(reply, promote(standby, request)).await,
+            Command::Resync(request, reply) => {
+                respond(reply, replacer.resync(request)).await;
+                // The keyspace that has just been replaced is still being served.
+                if !standby.instance.is_over() {
+                    replacer.discard_new_copies().await;
                 }
             }
         }
     }
+}
 
-    async fn promote(&self, request: PromoteRequest) -> Result<PromoteResponse> {
-        let (action, record) = (Action::try_from(request.action)?, self.record());
-        ensure!(
-            action == Action::EndQuorum || !record.is_promoted(),
-            Error::NotStandby
-        );
-        let mut response = PromoteResponse::default();
-        let step = match action {
-            Action::Switch if record.is_switching() && !record.is_expired() => None,
-            Action::Switch => {
-                // The leader is about to abort an expired switch.
-                self.wait_for(|it| !it.is_switching()).await;
-                self.check(&request, &mut response).await?;
-                Some(Step::Switch)
-            }
-            Action::Abort | Action::EndQuorum if request.dry_run => bail!("this has no dry run"),
-            Action::Abort => self.abort().await.map(|()| None)?,
-            Action::EndQuorum => self.end_quorum().await.map(|()| None)?,
-            Action::Force => {
-                let bump = request.bump_revision;
-                ensure!(
-                    (0..=BUMP_MAX).contains(&bump),
-                    "the bump must be 0 to {BUMP_MAX}"
-                );
-                self.check_source_is_lost().await?;
-                Some(Step::Force { bump })
-            }
+/// What a request of `kvtool promote` asks the leader to do.
+#[derive(Debug, PartialEq, Eq)]
+enum Plan {
+    Switch,
+    AlreadySwitching,
+    Abort,
+    EndQuorum,
+    Force { bump: i64 },
+}
+
+/// Decides what to do for a request. Fails if the request is invalid or comes too late.
+fn plan(request: &PromoteRequest, record: &StandbyRecord) -> Result<Plan> {
+    let (action, bump) = (Action::try_from(request.action)?, request.bump_revision);
+    ensure!(
+        action == Action::EndQuorum || !record.is_promoted(),
+        Error::NotStandby
+    );
+    Ok(match action {
+        Action::Switch if record.is_switching() && !record.is_expired() => Plan::AlreadySwitching,
+        Action::Switch => Plan::Switch,
+        Action::Abort | Action::EndQuorum if request.dry_run => bail!("this has no dry run"),
+        Action::Abort => Plan::Abort,
+        Action::EndQuorum => Plan::EndQuorum,
+        Action::Force if (0..=BUMP_MAX).contains(&bump) => Plan::Force { bump },
+        Action::Force => bail!("the bump must be 0 to {BUMP_MAX}"),
+    })
+}
+
+async fn promote(standby: &Standby<'_>, request: PromoteRequest) -> Result<PromoteResponse> {
+    let mut response = PromoteResponse::default();
+    let step = match plan(&request, &standby.record())? {
+        Plan::Switch => {
+            // The leader is about to abort an expired switch.
+            standby.wait_for(|it| !it.is_switching()).await;
+            checks::check(standby, &request, &mut response).await?;
+            Some(Step::Switch)
+        }
+        Plan::AlreadySwitching => None,
+        Plan::Abort => abort(standby).await.map(|()| None)?,
+        Plan::EndQuorum => former_source::end_quorum(standby).await.map(|()| None)?,
+        Plan::Force { bump } => {
+            check_source_is_lost(standby).await?;
+            Some(Step::Force { bump })
+        }
+    };
+    response.status = Some(standby.instance.standby_status().await?);
+    if let Some(step) = step.filter(|_| !request.dry_run) {
+        let force = matches!(step, Step::Force { .. });
+        tracing::info!(force, "starting the switch");
+        commit(&standby.instance, step).await?;
+    }
+    Ok(response)
+}
+
+async fn abort(standby: &Standby<'_>) -> Result<()> {
+    let record = standby.record();
+    let fence = record.fence;
+    let mut has_undone = record.is_switching();
+    let record = commit(&standby.instance, Step::Abort { fence }).await?;
+    if !record.aborted_fences().is_empty() {
+        let removal = async {
+            let source = standby.connect_after(&mut None).await?;
+            fence::remove_aborted(&mut Connected { standby, source }, record).await
         };
-        response.status = Some(self.instance.standby_status().await?);
-        if let Some(step) = step.filter(|_| !request.dry_run) {
-            tracing::info!(force = action == Action::Force, "starting the switch");
-            self.commit(step).await?;
-        }
-        Ok(response)
+        has_undone |= removal.await.context(
+            "the switch is aborted, but the source may stay fenced until the standby reaches it",
+        )?;
     }
+    ensure!(
+        has_undone,
+        "no switch is in progress, so there is nothing to abort"
+    );
+    Ok(())
+}
 
-    async fn abort(&self) -> Result<()> {
-        let record = self.record();
-        let fence = record.fence;
-        let mut has_undone = record.is_switching();
-        let record = self.commit(Step::Abort { fence }).await?;
-        if !record.aborted_fences().is_empty() {
-            let removal = async {
-                let source = self.connect_after(&mut None).await?;
-                fence::remove_aborted(&mut self.with(source), record).await
-            };
-            has_undone |= removal.await.context(
-                "the switch is aborted, but the source may stay fenced until the standby reaches it",
-            )?;
+/// Fails if any member of the source serves linearizable reads, or rejects the standby.
+async fn check_source_is_lost(standby: &Standby<'_>) -> Result<()> {
+    let dialer = &standby.options.dialer;
+    let check = async |endpoint: &Endpoint| {
+        let read = async { Upstream::over(dialer, dialer.connect_to(endpoint).await?).await };
+        match read.await {
+            Ok(source) if source.cluster != standby.record().source => Ok(()),
+            Ok(_) => bail!(
+                "the source still serves requests at {}, so --force would leave two writable \
+                 clusters: promote without --force, or stop the source first",
+                endpoint.url()
+            ),
+            Err(error) if is_down(dialer, endpoint, &error).await => Ok(()),
+            Err(error) => Err(error.context(format!(
+                "{} still responds, so first stop the source and any load balancer in front of it", endpoint.url() )).into()),
         }
-        ensure!(
-            has_undone,
-            "no switch is in progress, so there is nothing to abort"
-        );
-        Ok(())
-    }
+    };
+    standby.load_members().await;
+    try_join_all(dialer.all_endpoints().iter().map(check))
+        .await
+        .map(drop)
+}
 
-    /// Fails if any member of the source serves linearizable reads, or rejects the standby.
-    async fn check_source_is_lost(&self) -> Result<()> {
-        let check = async |endpoint: &Endpoint| {
-            let read = async {
-                Upstream::over(self.dialer, self.dialer.connect_to(endpoint).await?).await
-            };
-            match read.await {
-                Ok(source) if source.cluster != self.record().source => Ok(()),
-                Ok(_) => bail!(
-                    "the source still serves requests at {}, so --force would leave two writable \
-                     clusters: promote without --force, or stop the source first",
-                    endpoint.url()
-                ),
-                Err(error) if self.is_down(endpoint, &error).await => Ok(()),
-                Err(error) => Err(error.context(format!(
-                    "{} still responds, so first stop the source and any load balancer in front of it",
-                    endpoint.url()
-                ))),
-            }
+/// Returns whether `error` shows that `endpoint` is unreachable or has no quorum.
+async fn is_down(dialer: &Dialer, endpoint: &Endpoint, error: &SourceError) -> bool {
+    let status = error.status();
+    if !matches!(error.root(), SourceError::Connect(_)) && !status.is_some_and(broken_connection) {
+        return status.is_some_and(is_transient);
+    }
+    // With TLS 1.3, a server rejects a certificate after the client's part of the handshake, and
+    // its alert can be lost when it closes the connection. So only a failure to connect counts.
+    let is_tls_failure = |error: &std::io::Error| error.kind() == ErrorKind::InvalidData;
+    match dialer.in_time(endpoint, endpoint.stream().map(Ok)).await {
+        Ok(opened) => opened.is_err_and(|error| !is_tls_failure(&error)),
+        Err(_) => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plan_of(action: Action, bump: i64, dry_run: bool, record: StandbyRecord) -> Option<Plan> {
+        let request = PromoteRequest {
+            action: action.into(),
+            bump_revision: bump,
+            dry_run,
+            ..PromoteRequest::default()
         };
-        self.load_members().await;
-        try_join_all(self.dialer.all_endpoints().iter().map(check))
-            .await
-            .map(drop)
+        plan(&request, &record).ok()
     }
 
-    /// Returns whether `error` shows that `endpoint` is unreachable or has no quorum.
-    async fn is_down(&self, endpoint: &Endpoint, error: &anyhow::Error) -> bool {
-        let status = error.downcast_ref();
-        if !error.is::<ConnectError>() && !status.is_some_and(broken_connection) {
-            return status.is_some_and(is_transient);
+    #[test]
+    fn plan_depends_on_the_phase() {
+        let plan = |action, record| plan_of(action, 0, false, record);
+        let mut record = StandbyRecord::new(1, 0);
+        assert_eq!(plan(Action::Switch, record), Some(Plan::Switch));
+        record.take(Step::Switch, 1);
+        assert_eq!(plan(Action::Switch, record), Some(Plan::AlreadySwitching));
+        assert_eq!(plan(Action::Abort, record), Some(Plan::Abort));
+        record.switch_ms = 0;
+        assert_eq!(plan(Action::Switch, record), Some(Plan::Switch));
+        record.take(Step::Force { bump: 0 }, 1);
+        for action in [Action::Switch, Action::Abort, Action::Force] {
+            assert_eq!(plan(action, record), None);
         }
-        // With TLS 1.3, a server rejects a certificate after the client's part of the handshake, and
-        // its alert can be lost when it closes the connection. So only a failure to connect counts.
-        let is_tls_failure = |error: &std::io::Error| error.kind() == ErrorKind::InvalidData;
-        match self
-            .dialer
-            .in_time(endpoint, endpoint.stream().map(Ok))
-            .await
-        {
-            Ok(opened) => opened.is_err_and(|error| !is_tls_failure(&error)),
-            Err(_) => true,
-        }
+        assert_eq!(plan(Action::EndQuorum, record), Some(Plan::EndQuorum));
+    }
+
+    #[test]
+    fn invalid_bump_or_dry_run_is_rejected() {
+        let plan = |action, bump| plan_of(action, bump, true, StandbyRecord::new(1, 0));
+        assert_eq!(plan(Action::Force, 7), Some(Plan::Force { bump: 7 }));
+        assert_eq!(plan(Action::Force, -1), None);
+        assert_eq!(plan(Action::Force, BUMP_MAX + 1), None);
+        assert_eq!(plan(Action::Abort, 0), None);
+        assert_eq!(plan(Action::EndQuorum, 0), None);
     }
 }

@@ -31,13 +31,8 @@ pub(super) async fn position(client: &Client, access: Access) -> Result<Position
 
 pub(super) async fn leases(client: &Client) -> Result<Vec<LeaseStatus>, Status> {
     let request = client.request(LeaseLeasesRequest {});
-    Ok(client
-        .lease
-        .clone()
-        .lease_leases(request)
-        .await?
-        .into_inner()
-        .leases)
+    let response = client.lease.clone().lease_leases(request).await?;
+    Ok(response.into_inner().leases)
 }
 
 pub(super) async fn write(client: &Client, request: Request) -> Result<Response, Status> {

@@ -1,22 +1,25 @@
 //! Replaces the keyspace with a new copy of the source. The old keyspace stays in service until the
 //! new copy has been verified.
 
-use super::former_source::is_standby;
-use super::revisions::{self, Keyspace};
-use super::{Follower, Options, seed};
+use super::context::Standby;
+use super::revisions::Keyspace;
+use super::task::Task;
+use super::{Options, seed};
 use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::mvcc::keyspace::Layout;
+use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::snapshot::Mirror;
 use crate::pb::kvtool::admin::v1::{ResyncRequest, ResyncResponse};
-use crate::upstream::Upstream;
 use crate::upstream::continuity::{Mismatch, check_not_fenced};
 use crate::upstream::feed::Feed;
 use crate::upstream::replica::Replica;
 use crate::upstream::verify::{first_contradiction, first_difference};
+use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::pending;
 use std::time::Duration;
+use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 /// The shortest pause after a new copy has failed. The source pays for each attempt.
@@ -33,40 +36,44 @@ pub(super) async fn check_superseded(options: &Options, instance: &Instance) -> 
     if instance.state().corrupt {
         return Ok(());
     }
-    let record = async {
-        options
-            .dialer
-            .connect()
-            .await
-            .ok()?
-            .standby_status()
-            .await
-            .ok()??
-            .record
-    };
+    let record = async { Ok(options.dialer.connect().await?.standby_record().await?) };
     match record.await {
-        Some(record) if record.is_promoted() && record.source == instance.cluster_id() => {
+        Ok(Some(record)) if record.is_promoted() && record.source == instance.cluster_id() => {
             Ok(instance.raise_corrupt(record.fence).await?)
         }
-        _ => bail!(seed::has_own_data()),
+        Ok(_) => bail!(seed::has_own_data()),
+        Err(error) => bail!(seed::may_be_superseded(&error)),
     }
 }
 
-impl Follower<'_> {
+/// Makes the new copies of one member, one at a time.
+pub(super) struct Replacer<'a> {
+    standby: &'a Standby<'a>,
+    /// Held while a new copy is being made.
+    new_copy: Mutex<()>,
+}
+
+impl<'a> Replacer<'a> {
+    pub(super) fn new(standby: &'a Standby<'a>) -> Self {
+        let new_copy = Mutex::default();
+        Self { standby, new_copy }
+    }
+
     /// Replaces a copy that has fallen behind a compaction, and returns only if that is not the case.
-    pub(super) async fn heal(&self, mut source: Upstream<'_>) -> Result<()> {
+    pub(super) async fn heal(&self, mut source: Upstream<'_>) -> Result<(), SourceError> {
         let begun = Instant::now();
         let healing = async {
             source.reconnect().await?;
-            let (instance, revision) = (&self.instance, self.instance.state().revision);
+            let instance = &self.standby.instance;
+            let revision = instance.state().revision;
             if !source.has_compacted(revision).await? {
                 return Ok(());
             }
             // After a restore with a revision bump, the old copy may be the better one.
-            source.check_not_bumped(self.checkpoint()).await?;
+            source.check_not_bumped(self.standby.checkpoint()).await?;
             let (old, newest) = (Keyspace { instance, revision }, source.revision().await?);
             if let Some(difference) = first_contradiction(&source, &old, newest).await? {
-                return Err(Mismatch::History).context(difference);
+                return Err(Mismatch::History.because(difference));
             }
             tracing::warn!(
                 revision,
@@ -75,19 +82,21 @@ impl Follower<'_> {
             self.replace(source).await?;
             pending().await
         };
-        let healed = healing.await.context("the new copy has failed");
-        if let Err(error) = &healed {
-            self.report(revisions::TASK, error).await;
-            sleep(FAILURE_PAUSE.max(IDLE_FACTOR * begun.elapsed())).await;
-        }
-        healed
+        let Err(error) = healing.await else {
+            return Ok(());
+        };
+        let error = error.context("the new copy has failed");
+        Task::Revisions.report(self.standby, &error).await;
+        sleep(FAILURE_PAUSE.max(IDLE_FACTOR * begun.elapsed())).await;
+        Err(error)
     }
 
     /// Serves a request of `kvtool resync`.
     pub(super) async fn resync(&self, request: ResyncRequest) -> Result<ResyncResponse> {
+        let instance = &self.standby.instance;
         self.check_replaceable().await?;
-        let mut source = Upstream::connect(self.dialer).await?;
-        let (url, record) = (source.client.url().to_owned(), self.record());
+        let mut source = Upstream::connect(&self.standby.options.dialer).await?;
+        let (url, record) = (source.client.url().to_owned(), self.standby.record());
         let mut alarms = source.alarms().await?;
         alarms.retain(|alarm| !record.aborted_fences().contains(&alarm.member_id));
         ensure!(
@@ -95,20 +104,12 @@ impl Follower<'_> {
             "{url} is fenced or corrupt: restart all members with --follow naming the cluster that \
              accepts writes"
         );
-        let theirs = source
-            .client
-            .standby_status()
-            .await?
-            .and_then(|it| it.record);
-        let is_downstream = theirs.is_some_and(|it| {
-            record.owns(it.fence)
-                || (record.is_promoted() && it.source == self.instance.cluster_id())
-        });
+        let theirs = source.client.standby_record().await?;
         ensure!(
-            !(is_downstream && is_standby(&source.client).await?),
+            !theirs.is_some_and(|it| is_downstream(&it, &record, instance.cluster_id())),
             "{url} is this keyspace or a standby of it: check --follow"
         );
-        let (instance, revision) = (&self.instance, self.instance.newest_state().await?.revision);
+        let revision = instance.newest_state().await?.revision;
         let source_revision = source.revision().await?;
         let response = ResyncResponse {
             source: url,
@@ -126,8 +127,9 @@ impl Follower<'_> {
 
     /// Fails if the keyspace accepts writes, or is about to.
     async fn check_replaceable(&self) -> Result<()> {
-        let record = match self.instance.read_standby_record().await {
-            Err(Error::NotStandby) => self.record(),
+        let instance = &self.standby.instance;
+        let record = match instance.read_standby_record().await {
+            Err(Error::NotStandby) => self.standby.record(),
             record => record?,
         };
         ensure!(
@@ -135,7 +137,7 @@ impl Follower<'_> {
             "a switch is in progress: wait for it, or run `kvtool promote --abort`"
         );
         ensure!(
-            !record.is_promoted() || self.instance.newest_state().await?.corrupt,
+            !record.is_promoted() || instance.newest_state().await?.corrupt,
             "this keyspace accepts writes, and only a standby or a fenced keyspace can be replaced: \
              check --endpoints"
         );
@@ -143,14 +145,14 @@ impl Follower<'_> {
     }
 
     async fn replace(&self, source: Upstream<'_>) -> Result<()> {
-        let _only = self.new_copy.lock().await;
+        let (instance, _only) = (&self.standby.instance, self.new_copy.lock().await);
         let is_full = async {
-            while !self.instance.store().is_full() {
+            while !instance.store().is_full() {
                 sleep(SPACE_POLL).await;
             }
         };
         let replaced = async {
-            let name = self.instance.original().begin_copy().await?;
+            let name = instance.original().begin_copy().await?;
             tokio::select! {
                 biased;
                 () = is_full => bail!("the disk has no space for a second copy: free some"),
@@ -158,7 +160,7 @@ impl Follower<'_> {
             }
             self.check_replaceable().await?;
             ensure!(
-                self.instance.replace_with(name).await?,
+                instance.replace_with(name).await?,
                 "the standby has been promoted, or another leader is making a copy"
             );
             tracing::info!("replaced the keyspace with a new copy of the source");
@@ -166,15 +168,16 @@ impl Follower<'_> {
         };
         let replaced = replaced.await;
         if replaced.is_err() {
-            self.instance.original().discard_copies().await?;
+            instance.original().discard_copies().await?;
         }
         replaced
     }
 
     /// Makes the instance `name` a standby, and compares all its keys with the source's.
     async fn make_copy(&self, mut source: Upstream<'_>, name: &str) -> Result<()> {
-        let (store, old) = (self.instance.store(), self.record());
-        let mut record = seed::download(&mut source, store, name, &self.scratch).await?;
+        let (instance, old) = (&self.standby.instance, self.standby.record());
+        let (store, temp_dir) = (instance.store(), &instance.options().scratch);
+        let mut record = seed::download(&mut source, store, name, temp_dir).await?;
         // The fences of aborted switches must still be removed.
         if !old.is_promoted() {
             record.fence = old.fence + u64::from(old.is_switching());
@@ -197,9 +200,67 @@ impl Follower<'_> {
     /// Frees the space of the copies that are no longer being made, and of a replaced keyspace.
     pub(super) async fn discard_new_copies(&self) {
         if let Ok(_only) = self.new_copy.try_lock()
-            && let Err(error) = self.instance.original().discard_copies().await
+            && let Err(error) = self.standby.instance.original().discard_copies().await
         {
             tracing::debug!(%error, "could not delete an unused copy of the source");
         }
+    }
+}
+
+/// Returns whether `theirs` is the record of an unpromoted standby that is the keyspace of `ours`
+/// or follows it. That keyspace has the ID `cluster`.
+fn is_downstream(theirs: &StandbyRecord, ours: &StandbyRecord, cluster: u64) -> bool {
+    let follows = ours.is_promoted() && theirs.source == cluster;
+    !theirs.is_promoted() && (ours.owns(theirs.fence) || follows)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::client::Dialer;
+    use crate::client::testing::AuthServer;
+    use crate::error::UsageError;
+    use crate::mvcc::auth::TokenOptions;
+    use crate::mvcc::keyspace::standby::Phase;
+
+    #[tokio::test]
+    async fn emptying_the_data_directory_is_advised_only_if_the_source_responds() {
+        let server = AuthServer::open(TokenOptions::default()).await;
+        let refusal = async |scheme| {
+            let mut args = server.client.clone();
+            args.endpoints[0] = args.endpoints[0].replace("http", scheme);
+            args.insecure_skip_tls_verify = true;
+            let options = Options {
+                dialer: Dialer::new(&args).unwrap(),
+                args,
+                is_proxy: false,
+            };
+            let checked = check_superseded(&options, &server.instance).await;
+            checked.unwrap_err().downcast::<UsageError>().unwrap()
+        };
+        let message = refusal("http").await.to_string();
+        assert!(message.contains("empty data directories"), "{message}");
+        let message = refusal("https").await.to_string();
+        assert!(message.contains("the server uses TLS"), "{message}");
+        assert!(!message.contains("empty data directories"), "{message}");
+    }
+
+    #[test]
+    fn keyspace_is_not_copied_from_itself_or_its_standby() {
+        let record = |source, fence: u64, phase: Phase| StandbyRecord {
+            source,
+            fence: fence << 32,
+            phase: phase.into(),
+            ..StandbyRecord::default()
+        };
+        let (following, fenced) = (
+            record(1, 1, Phase::Following),
+            record(1, 1, Phase::Promoted),
+        );
+        assert!(is_downstream(&following, &following, 2));
+        assert!(is_downstream(&record(2, 2, Phase::Following), &fenced, 2));
+        assert!(!is_downstream(&record(2, 2, Phase::Promoted), &fenced, 2));
+        assert!(!is_downstream(&record(3, 2, Phase::Following), &fenced, 2));
     }
 }

@@ -1,6 +1,8 @@
 //! Copies the source's revisions into the running instance.
 
-use super::Follower;
+use super::context::Standby;
+use super::resync::Replacer;
+use super::task::Task;
 use crate::error::Result;
 use crate::mvcc::Instance;
 use crate::mvcc::instance::standby::Update;
@@ -8,15 +10,13 @@ use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::Lease;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::KeyValue;
-use crate::upstream::changes::HistoryGone;
 use crate::upstream::feed::Feed;
 use crate::upstream::replica::Replica;
-use crate::upstream::{Upstream, logged_in};
+use crate::upstream::{SourceError, Upstream, logged_in};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::convert::Infallible;
 
-pub(super) const TASK: &str = "copy the source's changes";
 /// The number of keys that are read concurrently.
 const KEYS_AT_ONCE: usize = 64;
 
@@ -26,31 +26,36 @@ pub(super) struct Keyspace<'a> {
     pub(super) revision: i64,
 }
 
-impl Follower<'_> {
-    /// Copies revisions, and makes a new copy if the source has compacted the next one.
-    pub(super) async fn copy_or_heal(&self, source: Upstream<'_>) -> anyhow::Result<Infallible> {
-        let Err(error) = self.copy_revisions(source.clone()).await;
-        if error.is::<HistoryGone>() {
-            self.heal(source).await?;
-        }
-        Err(error)
+/// Copies revisions, and makes a new copy if the source has compacted the next one.
+pub(super) async fn copy_or_heal(
+    standby: &Standby<'_>,
+    replacer: &Replacer<'_>,
+    source: Upstream<'_>,
+) -> Result<Infallible, SourceError> {
+    let Err(error) = copy_revisions(standby, source.clone()).await;
+    if let SourceError::HistoryGone(_) = error {
+        replacer.heal(source).await?;
     }
+    Err(error)
+}
 
-    async fn copy_revisions(&self, mut source: Upstream<'_>) -> anyhow::Result<Infallible> {
-        let instance = &self.instance;
-        let revision = instance.newest_state().await?.revision;
-        let mut keyspace = Keyspace { instance, revision };
-        let mut feed = Feed::open(&mut source, &keyspace).await?;
-        let mut wanted = revision;
-        loop {
-            let is_idle = !feed.step(&mut source, &mut keyspace, wanted).await?;
-            if is_idle {
-                // A member of the source that has lost its quorum sends no events and no error.
-                wanted = logged_in(&mut source, async |it| it.revision().await).await?;
-            }
-            if keyspace.revision > revision || (is_idle && wanted == revision) {
-                self.succeeded(TASK);
-            }
+async fn copy_revisions(
+    standby: &Standby<'_>,
+    mut source: Upstream<'_>,
+) -> Result<Infallible, SourceError> {
+    let instance = &standby.instance;
+    let revision = instance.newest_state().await?.revision;
+    let mut keyspace = Keyspace { instance, revision };
+    let mut feed = Feed::open(&mut source, &keyspace).await?;
+    let mut wanted = revision;
+    loop {
+        let is_idle = !feed.step(&mut source, &mut keyspace, wanted).await?;
+        if is_idle {
+            // A member of the source that has lost its quorum sends no events and no error.
+            wanted = logged_in(&mut source, async |it| it.revision().await).await?;
+        }
+        if keyspace.revision > revision || (is_idle && wanted == revision) {
+            standby.link.succeeded(Task::Revisions);
         }
     }
 }
@@ -119,8 +124,9 @@ impl Replica for Keyspace<'_> {
 }
 
 pub(super) fn lease_updates(leases: Vec<Lease>) -> Vec<Update> {
-    let update = |Lease {
-                      id, ttl_seconds, ..
-                  }| Update::Lease { id, ttl_seconds };
+    let update = |it: Lease| Update::Lease {
+        id: it.id,
+        ttl_seconds: it.ttl_seconds,
+    };
     leases.into_iter().map(update).collect()
 }

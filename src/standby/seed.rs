@@ -1,6 +1,6 @@
 //! Makes the first copy of the source, before any server opens the keyspace.
 
-use super::problem::may_pass;
+use super::problem::is_outage;
 use super::{Options, describe};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::standby::StandbyRecord;
@@ -8,14 +8,14 @@ use crate::mvcc::keyspace::{Layout, clock, identity};
 use crate::mvcc::snapshot::{Bump, Mirror, has_copy, restore};
 use crate::retry::Backoff;
 use crate::store::{Consistency, Store, StoreError};
-use crate::upstream::Upstream;
+use crate::upstream::{SourceError, Upstream};
 use anyhow::{Result, anyhow, ensure};
 use std::collections::HashSet;
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The pause between two looks at the progress of another server.
+/// The pause between two checks of the progress of another server.
 const PAUSE: Duration = Duration::from_millis(250);
 /// A server that makes the copy writes at least once within this many pauses.
 const OTHER_WRITER_PAUSES: usize = 40;
@@ -28,7 +28,7 @@ pub(crate) async fn seed(
     options: &Options,
     store: &Store,
     name: &str,
-    scratch: &Path,
+    temp_dir: &Path,
 ) -> Result<()> {
     let (mut logged, source) = (HashSet::new(), options.dialer.endpoints());
     let mut backoff = Backoff::for_standby();
@@ -44,14 +44,14 @@ pub(crate) async fn seed(
                     .member()
                     .is_none_or(|it| it.leadership().borrow().leads())
             {
-                return copy(options, store, name, scratch).await.map(|()| true);
+                return copy(options, store, name, temp_dir).await.map(|()| true);
             }
             Ok(is_ready)
         };
-        let reason = match attempt.await {
+        let reason = match attempt.await.map_err(SourceError::from) {
             Ok(true) => return Ok(()),
             Ok(false) => "the leader is copying the source".to_owned(),
-            Err(error) if may_pass(&error) || has_other_writer(store, name, &error).await => {
+            Err(error) if is_outage(&error) || has_other_writer(store, name, &error).await => {
                 describe(&error)
             }
             Err(error) => return Err(anyhow!("cannot copy the source: {}", describe(&error))),
@@ -78,12 +78,12 @@ async fn is_ready(store: &Store, name: &str) -> Result<bool, Error> {
 }
 
 /// Restores a snapshot of the source, unless a migration or a restore has left a copy.
-async fn copy(options: &Options, store: &Store, name: &str, scratch: &Path) -> Result<()> {
+async fn copy(options: &Options, store: &Store, name: &str, temp_dir: &Path) -> Result<()> {
     let mut source = Upstream::connect(&options.dialer).await?;
     let record = match has_copy(store, name).await? {
         // The age of an existing copy is unknown.
         true => StandbyRecord::new(source.cluster, 0),
-        false => download(&mut source, store, name, scratch).await?,
+        false => download(&mut source, store, name, temp_dir).await?,
     };
     let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
     let mirror = Mirror::open(store, &layout, source.cluster).await?;
@@ -95,7 +95,7 @@ pub(super) async fn download(
     source: &mut Upstream<'_>,
     store: &Store,
     name: &str,
-    scratch: &Path,
+    temp_dir: &Path,
 ) -> Result<StandbyRecord> {
     ensure!(
         source.auth_state().await?.is_some() || source.is_kine(),
@@ -103,25 +103,21 @@ pub(super) async fn download(
     );
     tracing::info!(source = source.client.url(), "downloading the keyspace");
     let mut record = StandbyRecord::new(source.cluster, clock::now_ms());
-    let theirs = source
-        .client
-        .standby_status()
-        .await?
-        .and_then(|it| it.record);
+    let theirs = source.client.standby_record().await?;
     record.source_fence = theirs.map_or(0, |it| it.fence);
     source.check_log().await?;
     (record.raft_index, record.raft_revision) = (source.seen.raft_index, source.seen.revision);
-    let (database, bytes) = source.snapshot(scratch).await?;
+    let (database, bytes) = source.snapshot(temp_dir).await?;
     tracing::info!(bytes, "restoring the keyspace");
     restore(store, name, database, Bump::default()).await?;
     Ok(record)
 }
 
 /// Returns whether `error` may come from another server that is making the copy.
-async fn has_other_writer(store: &Store, name: &str, error: &anyhow::Error) -> bool {
+async fn has_other_writer(store: &Store, name: &str, error: &SourceError) -> bool {
     let is_refusal = matches!(
-        error.downcast_ref(),
-        Some(Error::Store(StoreError::Fatal(_)))
+        error.root(),
+        SourceError::Local(Error::Store(StoreError::Fatal(_)))
     );
     let state = async || {
         let layout = Layout::new(store.find_instance(name).await.ok()??);
@@ -149,6 +145,14 @@ pub(super) fn has_own_data() -> UsageError {
          --follow does not reach a standby of it that has been promoted: start all members with \
          --follow and empty data directories, or with another --instance",
     )
+}
+
+pub(super) fn may_be_superseded(cause: &SourceError) -> UsageError {
+    UsageError::new(format!(
+        "--follow needs a new keyspace or must name a promoted standby of this one, which cannot \
+         be checked: {}",
+        describe(cause)
+    ))
 }
 
 pub(super) fn needs_source() -> UsageError {

@@ -1,92 +1,92 @@
 //! Makes the switch. The record says that one has begun, and whichever member is the leader
 //! completes or aborts it.
 
-use super::Follower;
+use super::context::Standby;
 use super::fence::{self, Sides};
+use super::members::survey;
+use super::task::Task;
+use super::unversioned::{catch_up, copy_compaction, copy_leases};
 use crate::error::Error;
+use crate::mvcc::Instance;
 use crate::mvcc::instance::standby::Update;
 use crate::mvcc::keyspace::standby::{StandbyRecord, Step};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType, LeaseRevokeRequest};
-use crate::upstream::Upstream;
+use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result};
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
-pub(super) const TASK: &str = "make or undo the switch";
-/// How often the leader looks at the age of a switch, and for the fences of aborted switches, which
+/// How often the leader checks the age of a switch, and for the fences of aborted switches, which
 /// may have arrived late.
 const POLL: Duration = Duration::from_millis(500);
 
 /// This member, and a connection to its source.
-pub(super) struct Connected<'f, 'a> {
-    pub(super) follower: &'f Follower<'a>,
+pub(super) struct Connected<'a> {
+    pub(super) standby: &'a Standby<'a>,
     pub(super) source: Upstream<'a>,
 }
 
-impl<'a> Follower<'a> {
-    pub(super) fn with(&self, source: Upstream<'a>) -> Connected<'_, 'a> {
-        let follower = self;
-        Connected { follower, source }
-    }
-
-    pub(super) async fn await_switch(&self, source: Upstream<'a>) -> Result<Infallible> {
-        let mut sides = self.with(source);
-        loop {
-            let record = self.record();
-            if record.is_switching() {
-                // `promote` has just read all TTLs. Reading them again could exceed the time limit
-                // of the switch.
-                sides.source.ttls_read_at = Some(Instant::now());
-                tokio::select! {
-                    switched = fence::switch(&mut sides, record) => switched?,
-                    _ = self.wait_for(|now| now.fence != record.fence) => {}
-                }
+/// Makes each switch that begins, and removes the fences of the aborted ones.
+pub(super) async fn await_switch(
+    standby: &Standby<'_>,
+    source: Upstream<'_>,
+) -> Result<Infallible, SourceError> {
+    let mut sides = Connected { standby, source };
+    loop {
+        let record = standby.record();
+        if record.is_switching() {
+            // `promote` has just read all TTLs. Reading them again could exceed the time limit
+            // of the switch.
+            sides.source.ttls_read_at = Some(Instant::now());
+            tokio::select! {
+                switched = fence::switch(&mut sides, record) => switched?,
+                _ = standby.wait_for(|now| now.fence != record.fence) => {}
             }
-            fence::remove_aborted(&mut sides, self.record()).await?;
-            self.succeeded(TASK);
-            let _ = timeout(POLL, self.wait_for(StandbyRecord::is_switching)).await;
         }
-    }
-
-    /// Aborts each expired switch, which needs no connection to the source.
-    pub(super) async fn abort_slow_switches(&self) -> Infallible {
-        loop {
-            let record = self.wait_for(StandbyRecord::is_switching).await;
-            if record.is_expired() {
-                tracing::warn!("aborting the switch, because it takes too long");
-                let fence = record.fence;
-                if let Err(error) = self.commit(Step::Abort { fence }).await {
-                    tracing::warn!(%error, "cannot abort the switch");
-                }
-            }
-            sleep(POLL).await;
-        }
-    }
-
-    /// Commits a change of the phase, and returns the record afterwards.
-    pub(super) async fn commit(&self, step: Step) -> Result<StandbyRecord> {
-        self.instance.update(vec![Update::Step(step)]).await?;
-        Ok(self.instance.read_standby_record().await?)
+        fence::remove_aborted(&mut sides, standby.record()).await?;
+        standby.link.succeeded(Task::Switch);
+        let _ = timeout(POLL, standby.wait_for(StandbyRecord::is_switching)).await;
     }
 }
 
-impl Sides for Connected<'_, '_> {
+/// Aborts each expired switch, which needs no connection to the source.
+pub(super) async fn abort_slow_switches(standby: &Standby<'_>) -> Infallible {
+    loop {
+        let record = standby.wait_for(StandbyRecord::is_switching).await;
+        if record.is_expired() {
+            tracing::warn!("aborting the switch, because it takes too long");
+            let fence = record.fence;
+            if let Err(error) = commit(&standby.instance, Step::Abort { fence }).await {
+                tracing::warn!(%error, "cannot abort the switch");
+            }
+        }
+        sleep(POLL).await;
+    }
+}
+
+/// Commits a change of the phase, and returns the record afterwards.
+pub(super) async fn commit(instance: &Instance, step: Step) -> Result<StandbyRecord> {
+    instance.update(vec![Update::Step(step)]).await?;
+    Ok(instance.read_standby_record().await?)
+}
+
+impl Sides for Connected<'_> {
     async fn commit(&mut self, step: Step) -> Result<()> {
-        self.follower.commit(step).await.map(drop)
+        commit(&self.standby.instance, step).await.map(drop)
     }
 
     async fn catch_up(&mut self) -> Result<()> {
-        let Self { follower, source } = self;
-        follower.catch_up(source).await?;
+        let (instance, source) = (&self.standby.instance, &mut self.source);
+        catch_up(instance, source).await?;
         let (same, mut log) = (source.clone(), source.clone());
         let copied = tokio::try_join!(
-            follower.copy_leases(source),
-            follower.copy_compaction(&same),
+            copy_leases(instance, source),
+            copy_compaction(instance, &same),
             log.check_log()
         );
-        copied.map(drop)
+        Ok(copied.map(drop)?)
     }
 
     async fn fence(&mut self) -> Result<&'static [AlarmType]> {
@@ -95,7 +95,7 @@ impl Sides for Connected<'_, '_> {
             return Ok(&[AlarmType::Corrupt]);
         }
         let has_auth = self.source.auth_state().await?.is_some_and(|it| it.enabled);
-        let members = self.follower.survey().await.reached.into_values();
+        let members = survey(self.standby).await.reached.into_values();
         let fences = members.map(|it| fence::alarms_for(&it.status.version, has_auth));
         let fences = fences.collect::<Result<Vec<_>>>()?;
         let strictest = fences.into_iter().max_by_key(|alarms| alarms.len());
@@ -103,7 +103,7 @@ impl Sides for Connected<'_, '_> {
     }
 
     async fn alarms(&mut self) -> Result<Vec<AlarmMember>> {
-        self.source.alarms().await
+        Ok(self.source.alarms().await?)
     }
 
     async fn set_alarm(&mut self, action: AlarmAction, alarm: AlarmMember) -> Result<()> {

@@ -1,12 +1,12 @@
 //! Reads whole revisions from the source. A deletion is a key with the version 0.
 
-use super::Upstream;
+use super::{Result, SourceError, Upstream};
 use crate::client::kine;
 use crate::client::watch::{RangeWatch, Step};
 use crate::mvcc::keyspace::AuthState;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::Context;
 use futures_util::FutureExt;
 use futures_util::stream::{self, LocalBoxStream, StreamExt};
 use std::collections::VecDeque;
@@ -14,21 +14,11 @@ use std::collections::VecDeque;
 /// A batch takes no further revision at this size. One response of etcd can have 1,000 revisions.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// The source no longer has all changes after this revision.
-#[derive(Debug, thiserror::Error)]
-#[error("the server has compacted its history beyond revision {0}, which is the copy's")]
-pub struct HistoryGone(pub i64);
-
-/// The watch has ended, but a new one may succeed.
-#[derive(Debug, thiserror::Error)]
-#[error("the watch failed")]
-pub struct WatchFailed;
-
 /// A watch on the source that continues where a copy ends. Its methods lose nothing if they are
 /// cancelled.
 pub struct Changes {
     /// Each step, and whether more events of its last revision may follow.
-    steps: LocalBoxStream<'static, (Result<Step>, bool)>,
+    steps: LocalBoxStream<'static, (anyhow::Result<Step>, bool)>,
     is_fragment: bool,
     is_kine: bool,
     /// The last revision that the caller has.
@@ -36,7 +26,7 @@ pub struct Changes {
     /// Changes that have not been returned yet.
     received: VecDeque<KeyValue>,
     /// An error that follows the last batch.
-    error: Option<anyhow::Error>,
+    error: Option<SourceError>,
 }
 
 impl Changes {
@@ -57,10 +47,9 @@ impl Changes {
         let range = source.range.clone();
         let watch = RangeWatch::open_unfragmented(&source.client, range, start, false).await?;
         // kine's watches do not report a compaction.
-        ensure!(
-            !source.has_compacted(revision).await?,
-            HistoryGone(revision)
-        );
+        if source.has_compacted(revision).await? {
+            return Err(SourceError::HistoryGone(revision));
+        }
         let steps = stream::unfold(watch, |mut watch| async move {
             let step = watch.next().await;
             Some(((step, watch.is_fragment), watch))
@@ -110,7 +99,7 @@ impl Changes {
         let revision = self.receive(0).await?;
         // An old etcd can skip changes during a compaction.
         if revision > self.revision + 1 && !self.is_kine {
-            bail!(HistoryGone(self.revision));
+            return Err(SourceError::HistoryGone(self.revision));
         }
         let count = (self.received).partition_point(|kv| kv.mod_revision == revision);
         let (is_new, mut bytes) = (revision > self.revision, 0);
@@ -131,8 +120,8 @@ impl Changes {
             {
                 return Ok(first.mod_revision);
             }
-            let (step, is_fragment) = self.steps.next().await.context(WatchFailed)?;
-            match step.context(WatchFailed)? {
+            let (step, is_fragment) = self.steps.next().await.context("the watch has ended")?;
+            match step.map_err(|error| SourceError::WatchFailed(Box::new(error.into())))? {
                 Step::Events(events) => {
                     let changes = events.into_iter().filter_map(|it| change(it, self.is_kine));
                     self.received.extend(changes);
@@ -141,7 +130,7 @@ impl Changes {
                 Step::Reached(_) => {}
                 // A compaction has only shortened the overlap.
                 Step::StartsAt(start) if start <= self.revision => self.received.clear(),
-                Step::StartsAt(_) => bail!(HistoryGone(self.revision)),
+                Step::StartsAt(_) => return Err(SourceError::HistoryGone(self.revision)),
             }
         }
     }

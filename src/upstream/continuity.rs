@@ -3,11 +3,9 @@
 //! A restored etcd keeps its cluster ID and may pass the copy's revision again, but its Raft log
 //! starts again. `changes` and `verify` compare the history and the keys in addition.
 
-use super::{Upstream, if_supported, logged_in, newest};
-use crate::error::Error;
+use super::{Result, SourceError, Upstream, if_supported, logged_in, newest};
 use crate::mvcc::keyspace::AuthState;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmType, StatusRequest};
-use anyhow::{Context, Result, bail};
 use std::fmt;
 use std::time::Duration;
 
@@ -23,14 +21,6 @@ pub(crate) struct Checkpoint {
     pub(crate) revision: i64,
 }
 
-/// The source has a CORRUPT alarm for this member.
-#[derive(Debug, thiserror::Error)]
-#[error(
-    "the source has a CORRUPT alarm for member {0:x} and accepts no writes: another standby has \
-     been promoted and is the source now, or the source's data is corrupt"
-)]
-pub(crate) struct Fenced(u64);
-
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -43,22 +33,11 @@ impl fmt::Display for Mismatch {
     }
 }
 
-impl std::error::Error for Mismatch {}
-
-impl Mismatch {
-    /// Returns the mismatch that `error` reports, if any.
-    pub(crate) fn of(error: &anyhow::Error) -> Option<Self> {
-        let has_diverged = error.downcast_ref() == Some(&Error::Diverged);
-        let own = error.downcast_ref().copied();
-        own.or(has_diverged.then_some(Self::History))
-    }
-}
-
 /// Fails if the copy, at revision `has`, is ahead of a source at revision `wanted`.
 pub(crate) fn check_not_ahead(has: i64, wanted: i64) -> Result<()> {
     if has > wanted {
         let text = format!("the copy is at revision {has} but the server is at {wanted}");
-        return Err(Mismatch::Restored).context(text);
+        return Err(Mismatch::Restored.because(text));
     }
     Ok(())
 }
@@ -66,7 +45,7 @@ pub(crate) fn check_not_ahead(has: i64, wanted: i64) -> Result<()> {
 /// Fails if one of the alarms is a CORRUPT alarm.
 pub(crate) fn check_not_fenced(alarms: &[AlarmMember]) -> Result<()> {
     match alarms.iter().find(|it| it.alarm() == AlarmType::Corrupt) {
-        Some(alarm) => bail!(Fenced(alarm.member_id)),
+        Some(alarm) => Err(SourceError::Fenced(alarm.member_id)),
         None => Ok(()),
     }
 }
@@ -88,7 +67,7 @@ impl Upstream<'_> {
             let (raft_index, seen) = (status.raft_index, self.seen.raft_index);
             if raft_index < seen {
                 let text = format!("the Raft index has gone back from {seen} to {raft_index}");
-                return Err(Mismatch::Restored).context(text);
+                return Err(Mismatch::Restored.because(text));
             }
             self.seen = Checkpoint {
                 raft_index,
@@ -123,7 +102,7 @@ impl Upstream<'_> {
         let gained = revision.abs_diff(earlier.revision);
         if !self.is_kine() && gained > entries.saturating_mul(per_entry) {
             let text = format!("{gained} revisions have taken only {entries} Raft entries");
-            return Err(Mismatch::Restored).context(text);
+            return Err(Mismatch::Restored.because(text));
         }
         Ok(())
     }

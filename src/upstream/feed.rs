@@ -2,11 +2,11 @@
 
 use super::changes::Changes;
 use super::replica::Replica;
-use super::{Upstream, kine, verify};
+use super::{Result, Upstream, kine, verify};
 use crate::client::kine::COMPACTION_KEY;
 use crate::error::Error;
 use crate::pb::mvccpb::KeyValue;
-use anyhow::{Result, bail};
+use anyhow::anyhow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
@@ -87,7 +87,9 @@ impl Feed {
     ) -> Result<()> {
         if self.silence > SILENCE_MAX {
             let has = replica.revision();
-            bail!("the server is at revision {wanted} but has sent no events after {has}");
+            let error =
+                anyhow!("the server is at revision {wanted} but has sent no events after {has}");
+            return Err(error.into());
         }
         // kine's progress notifications are unreliable, so only its keys can show that no event is
         // missing.

@@ -1,10 +1,10 @@
 //! Applies the changes of kine to a copy (ADR 36). They have no versions, and some revisions have
 //! no change.
 
+use super::Result;
 use super::replica::Replica;
 use crate::client::kine::COMPACTION_KEY;
 use crate::pb::mvccpb::KeyValue;
-use anyhow::Result;
 use bytes::Bytes;
 use std::collections::HashMap;
 

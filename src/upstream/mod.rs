@@ -5,9 +5,11 @@
 //! - `unversioned` reads leases, users and roles.
 //! - `tenants` records the instances of a source, and names those that a command leaves out.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
+//! - `error` has the type of their errors.
 
 pub(crate) mod changes;
 pub(crate) mod continuity;
+mod error;
 pub(crate) mod feed;
 mod kine;
 pub(crate) mod replica;
@@ -15,6 +17,8 @@ pub(crate) mod snapshot;
 pub(crate) mod tenants;
 pub(crate) mod unversioned;
 pub(crate) mod verify;
+
+pub(crate) use error::{Result, SourceError};
 
 use crate::bolt::Database;
 use crate::client::kine::{HEALTH_KEY, Kine, least_version};
@@ -25,7 +29,7 @@ use crate::output::progress;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, RangeRequest, ResponseHeader};
 use crate::pb::mvccpb::KeyValue;
 use crate::retry::needs_reauthentication;
-use anyhow::{Context, Result};
+use anyhow::Context;
 use continuity::{Checkpoint, Mismatch};
 use indicatif::ProgressBar;
 use snapshot::{database, download};
@@ -96,7 +100,7 @@ impl<'a> Upstream<'a> {
     pub async fn revision(&mut self) -> Result<i64> {
         let header = newest(&mut self.client).await?;
         if header.cluster_id != self.cluster {
-            return Err(Mismatch::Cluster).context(self.client.url().to_owned());
+            return Err(Mismatch::Cluster.because(self.client.url()));
         }
         Ok(header.revision)
     }
@@ -129,7 +133,7 @@ impl<'a> Upstream<'a> {
             page_keys: PAGE_KEYS_MAX as usize,
         };
         let client = self.dialer.connect_again(&self.client).await?;
-        Scan::over(self.dialer, client, request).await
+        Ok(Scan::over(self.dialer, client, request).await?)
     }
 
     /// Returns the next keys of `scan`, and advances `bar`.
@@ -151,16 +155,12 @@ impl<'a> Upstream<'a> {
     pub async fn download(&self, directory: &Path) -> Result<Option<Snapshot>> {
         let file = tempfile::tempfile_in(directory)
             .with_context(|| format!("cannot write in {}", directory.display()))?;
+        let written = file.try_clone().map_err(anyhow::Error::from)?;
         // Leave free space, because the server may use the same disk.
-        match download(
-            &self.client,
-            file.try_clone()?,
-            crate::store::disk::check_room,
-        )
-        .await
-        {
-            Err(error) if error.downcast_ref().is_some_and(is_unsupported) => return Ok(None),
-            saved => saved.with_context(|| cannot_save(directory))?,
+        let saved = download(&self.client, written, crate::store::disk::check_room).await;
+        match saved.map_err(SourceError::from) {
+            Err(error) if error.status().is_some_and(is_unsupported) => return Ok(None),
+            saved => saved.map_err(|error| error.context(cannot_save(directory)))?,
         }
         let (database, bytes) = database(&file)?;
         Ok(Some((Arc::new(database), bytes)))
@@ -187,7 +187,8 @@ impl<'a> Upstream<'a> {
             }
         }
         let ttl_of = self.assumed_ttl();
-        let file = tokio::task::spawn_blocking(move || listing.finish(revision, ttl_of)).await?;
+        let file = tokio::task::spawn_blocking(move || listing.finish(revision, ttl_of));
+        let file = file.await.map_err(anyhow::Error::from)?;
         let (database, bytes) = database(&file.with_context(|| cannot_save(directory))?)?;
         Ok((Arc::new(database), bytes))
     }
@@ -206,7 +207,7 @@ pub async fn logged_in<'a, T>(
     request: impl AsyncFn(&mut Upstream<'a>) -> Result<T>,
 ) -> Result<T> {
     match request(source).await {
-        Err(error) if error.downcast_ref().is_some_and(needs_reauthentication) => {
+        Err(error) if error.status().is_some_and(needs_reauthentication) => {
             source.reconnect().await?;
             request(source).await
         }

@@ -1,7 +1,7 @@
 //! Reads what watch events do not carry: leases, users and roles.
 
 use super::continuity::Mismatch;
-use super::{Upstream, if_supported, is_unsupported, logged_in};
+use super::{Result, SourceError, Upstream, if_supported, is_unsupported, logged_in};
 use crate::bolt::Database;
 use crate::client::kine::ttl_of;
 use crate::client::{LEASES_AT_ONCE, is_too_many};
@@ -9,7 +9,6 @@ use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::{Lease, UNKNOWN_LEASE_SECONDS};
 use crate::pb::etcdserverpb::{AuthStatusRequest, LeaseLeasesRequest};
 use crate::retry::Backoff;
-use anyhow::{Context, Result};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -60,8 +59,8 @@ impl Upstream<'_> {
                 if known.is_after(AuthState { enabled, revision }) =>
             {
                 let known = known.revision;
-                Err(Mismatch::Users)
-                    .context(format!("the auth revision is {revision}, and was {known}"))
+                Err(Mismatch::Users
+                    .because(format!("the auth revision is {revision}, and was {known}")))
             }
             state => Ok(state),
         }
@@ -136,7 +135,7 @@ impl Upstream<'_> {
             return Ok(ids.iter().map(|id| self.assumed_lease(*id)).collect());
         }
         let mut leases = match logged_in(self, async |it| it.leases(ids).await).await {
-            Err(error) if error.downcast_ref().is_some_and(is_unsupported) => Vec::new(),
+            Err(error) if error.status().is_some_and(is_unsupported) => Vec::new(),
             leases => leases?,
         };
         leases.retain(|lease| lease.ttl_seconds > 0);
@@ -154,7 +153,7 @@ impl Upstream<'_> {
                     lease => break lease?,
                 }
             };
-            anyhow::Ok(Lease {
+            Ok::<_, SourceError>(Lease {
                 id,
                 ttl_seconds: lease.granted_ttl,
                 left_seconds: lease.ttl.max(0),

@@ -1,11 +1,10 @@
 //! Compares the keys of a copy with those of its source.
 
-use super::Upstream;
 use super::replica::Replica;
+use super::{Result, Upstream};
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
-use anyhow::Result;
 
 /// Returns whether a key of the source equals its copy. kine's keys have no version.
 pub fn is_same(source: &Upstream<'_>, mut theirs: KeyValue, ours: &KeyValue) -> bool {

@@ -1,8 +1,9 @@
 //! Keeps an archive up to date with its source.
 //!
+//! - `ownership`, `decisions`: decide who may write to the archive, and when to do what.
 //! - `recorder`: continues a timeline over one connection, by running the tasks in the next line.
 //! - `reader`, `writer`, `upkeep`: read the source, write segments, and look after the archive.
-//! - `changes`, `unversioned`: read the revisions, and the leases, users and roles.
+//! - `changes`, `unversioned`: compare the last revision, and read the leases, users and roles.
 //! - `snapshots`: stores bases.
 //! - `other`: waits for another backup of the same archive.
 //! - `pending`: what waits for the next segment.
@@ -10,13 +11,17 @@
 //! - `status`: the metrics and the reports of errors.
 
 mod changes;
+mod decisions;
 mod other;
+mod ownership;
 mod pending;
 mod reader;
 mod recorder;
 mod snapshots;
 mod status;
 mod tenants;
+#[cfg(test)]
+mod tests;
 mod unversioned;
 mod upkeep;
 mod writer;
@@ -26,21 +31,22 @@ pub(crate) use status::Status;
 use super::archive::BASES;
 use super::catalog::Catalog;
 use super::encryption::Recipients;
+use super::error::{Kind, Result};
 use super::segment::{Base, Cause, Header, Timeline};
-use super::{Archive, ArchiveError};
+use super::{Archive, Time};
 use crate::client::Dialer;
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
-use crate::error::{Interrupted, UsageError};
+use crate::error::Interrupted;
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
 use crate::retry::Backoff;
-use crate::upstream::Upstream;
 use crate::upstream::tenants::warn_of_others;
-use anyhow::{Context, Result, bail};
+use crate::upstream::{Upstream, logged_in};
+use anyhow::{Context, anyhow};
 use bytes::Bytes;
 use object_store::PutPayload;
-use other::Overtaken;
+use ownership::Candidate;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::SetOnce;
@@ -67,39 +73,57 @@ pub(crate) struct Backup {
     pub(crate) stop: SetOnce<()>,
 }
 
+/// What a backup does next on its connection to the source.
+#[derive(Debug)]
+enum Step {
+    /// Continues the timeline whose newest base this is.
+    Record(Base),
+    StartTimeline(Cause),
+    End(End),
+}
+
+/// Why a backup has ceased to write, if nothing has failed.
+#[derive(Debug, PartialEq, Eq)]
+enum End {
+    Stopped,
+    /// Another backup has written the next segment.
+    Overtaken,
+}
+
 impl Backup {
-    /// Runs until it is stopped. Once it has reached both the source and the store, it retries
-    /// after every error except wrong usage and expired credentials in its variables.
+    /// Runs until it is stopped, or until an error [is fatal](decisions::is_fatal).
     pub(crate) async fn run(&self) -> Result<()> {
-        let mut backoff = Backoff::endless();
-        let mut is_overtaken = false;
+        let (mut backoff, mut is_overtaken) = (Backoff::endless(), false);
         loop {
-            let Err(error) = self.attempt(is_overtaken).await else {
-                return Ok(());
+            let error = match self.attempt(is_overtaken).await {
+                Ok(End::Stopped) => return Ok(()),
+                end => end.err(),
             };
-            is_overtaken = error.is::<Overtaken>();
+            is_overtaken = error.is_none();
             self.status.set_active(false);
-            if is_overtaken {
-                progress::note(format_args!(
-                    "{error}, so this one waits until that one stops"
-                ));
-            } else if error.is::<UsageError>()
-                || error
-                    .downcast_ref()
-                    .is_some_and(ArchiveError::needs_restart)
-                || !self.status.has_started()
-                || self.stop.initialized()
-            {
+            let Some(error) = error else {
+                progress::note(other::OVERTAKEN);
+                continue;
+            };
+            if decisions::is_fatal(&error, self.status.has_started(), self.stop.initialized()) {
                 return Err(error);
-            } else {
-                self.status.report(&error);
-                backoff.pause().await;
             }
+            self.status.report(error);
+            backoff.pause().await;
         }
     }
 
-    /// Connects to the source and records it, until the backup is stopped or something fails.
-    async fn attempt(&self, is_overtaken: bool) -> Result<()> {
+    fn candidate(&self, cluster: u64) -> Candidate<'_> {
+        Candidate {
+            cluster,
+            recipients: &self.recipients.id,
+            new_cluster: self.new_cluster,
+            has_started: self.status.has_started(),
+        }
+    }
+
+    /// Connects to the source and records it.
+    async fn attempt(&self, is_overtaken: bool) -> Result<End> {
         self.archive.check_writable().await?;
         let mut source = Upstream::connect(&self.dialer).await?;
         check_root_role(&mut source).await?;
@@ -118,80 +142,56 @@ impl Backup {
             progress::warn(ONLY_SLASH_KEYS);
         }
         if is_overtaken {
+            let waiting = async {
+                let cluster = source.cluster;
+                let revision = async || Ok(logged_in(&mut source, Upstream::revision).await?);
+                self.wait_for_other(cluster, revision).await?;
+                Result::<()>::Ok(source.reconnect().await?)
+            };
             tokio::select! {
-                waited = self.wait_for_other(&mut source) => waited?,
-                _ = self.stop.wait() => return Ok(()),
+                waited = waiting => waited?,
+                _ = self.stop.wait() => return Ok(End::Stopped),
             }
         }
-        let catalog = Catalog::read(&self.archive).await?;
-        self.refuse_clear_text().await?;
+        let (mut step, mut last) = self.inspect_archive(source.cluster).await?;
+        loop {
+            step = match step {
+                Step::Record(base) => {
+                    let recorded = recorder::record(self, source.clone(), &mut last, base).await;
+                    recorded.or_else(|error| match error.kind {
+                        Kind::Break(cause) => Ok(Step::StartTimeline(cause)),
+                        _ => Err(error),
+                    })?
+                }
+                Step::StartTimeline(cause) => tokio::select! {
+                    step = self.start_timeline(&mut source, &mut last, cause) => step?,
+                    _ = self.stop.wait() => return Err(anyhow!(Interrupted).into()),
+                },
+                Step::End(end) => return Ok(end),
+            };
+        }
+    }
+
+    /// Returns the first step of a backup of `cluster`, and the header that it must follow.
+    async fn inspect_archive(&self, cluster: u64) -> Result<(Step, Header)> {
+        let (catalog, candidate) = (Catalog::read(&self.archive).await?, self.candidate(cluster));
+        let is_encrypted = |it: object_store::ObjectMeta| it.location.extension() == Some("age");
+        let bases = self.archive.list(BASES, 0, is_encrypted).await?;
+        candidate.check_keys(bases.iter().any(|(_, is_encrypted)| *is_encrypted))?;
         let period = catalog.periods.last();
         // On FoundationDB, each restore of a tenant gives it another cluster ID.
         if let Some(period) = period.filter(|_| !self.status.is_part()) {
-            self.refuse_other_cluster(period.end.timeline.cluster, source.cluster)?;
+            candidate.check_cluster(period.end.timeline.cluster)?;
         }
         let mut last = period.map(|it| it.end.clone()).unwrap_or_default();
-        last.number = catalog.last_segment;
-        let mut resumed = self.base_to_resume(&catalog, &source).await;
-        loop {
-            let base = match resumed.map_err(anyhow::Error::downcast::<Cause>) {
-                Ok(base) => base,
-                Err(Err(error)) => return Err(error),
-                Err(Ok(cause)) => tokio::select! {
-                    base = self.start_timeline(&mut source, &mut last, cause) => base?,
-                    _ = self.stop.wait() => bail!(Interrupted),
-                },
-            };
-            resumed = match recorder::record(self, source.clone(), &mut last, base).await {
-                Ok(()) => return Ok(()),
-                Err(error) => Err(error),
-            };
-        }
-    }
-
-    /// Fails if this backup has no keys, but the archive has encrypted data.
-    async fn refuse_clear_text(&self) -> Result<()> {
-        let is_encrypted = |it: object_store::ObjectMeta| it.location.extension() == Some("age");
-        let bases = self.archive.list(BASES, 0, is_encrypted).await?;
-        if self.recipients.id.is_none() && bases.iter().any(|(_, is_encrypted)| *is_encrypted) {
-            bail!(UsageError::new(
-                "the archive is encrypted: give its public key with --recipient, or use another URL"
-            ));
-        }
-        Ok(())
-    }
-
-    /// Fails if this backup starts with another cluster than the archive's. It would replace the
-    /// latest state of that cluster, and later prune all of its states.
-    fn refuse_other_cluster(&self, old: u64, new: u64) -> Result<()> {
-        if old != new && self.new_cluster != Some(new) && !self.status.has_started() {
-            bail!(UsageError::new(format!(
-                "the archive belongs to the cluster {old:x}, but the source is the cluster {new:x}: \
-                 check --endpoints and the URL, or add --new-cluster-id {new:x} if the source \
-                 replaces that cluster"
-            )));
-        }
-        Ok(())
-    }
-
-    /// Returns the newest base, or fails with the [`Cause`] for a new timeline.
-    async fn base_to_resume(&self, catalog: &Catalog, source: &Upstream<'_>) -> Result<Base> {
-        let period = match catalog.periods.last() {
-            Some(period) if period.lost_end.is_none() => period,
-            None if catalog.last_segment == 0 && !self.status.has_started() => bail!(Cause::First),
-            _ => bail!(Cause::DataLoss),
+        let step = match candidate.first_step(&catalog) {
+            Step::Record(base) if !self.archive.has_all_from(&base, last.number).await? => {
+                Step::StartTimeline(Cause::DataLoss)
+            }
+            step => step,
         };
-        let (timeline, base) = (&period.end.timeline, period.newest_base());
-        if timeline.cluster != source.cluster {
-            bail!(Cause::OtherCluster);
-        }
-        if timeline.recipients != self.recipients.id {
-            bail!(Cause::OtherKeys);
-        }
-        match self.archive.has_all_from(base, period.end.number).await? {
-            true => Ok(base.clone()),
-            false => bail!(Cause::DataLoss),
-        }
+        last.number = catalog.last_segment;
+        Ok((step, last))
     }
 
     /// Stores a base and the first segment of a timeline, which then replaces `last`.
@@ -200,13 +200,11 @@ impl Backup {
         source: &mut Upstream<'a>,
         last: &mut Header,
         cause: Cause,
-    ) -> Result<Base> {
-        let is_other = matches!(
-            cause,
-            Cause::OtherCluster | Cause::OtherHistory | Cause::OtherKeys
-        );
-        if is_other && !last.is_final && !self.status.has_started() {
-            self.check_abandoned(last).await?;
+    ) -> Result<Step> {
+        let candidate = self.candidate(source.cluster);
+        let wait = candidate.takeover_wait(cause, last, Time::now());
+        if !self.is_abandoned(last, wait).await? {
+            return Ok(Step::End(End::Overtaken));
         }
         let number = last.timeline.number.max(self.status.newest().timeline) + 1;
         if cause != Cause::First {
@@ -216,7 +214,7 @@ impl Backup {
         *source = Upstream::connect(&self.dialer).await?;
         source.check_log().await?;
         let revision = source.revision().await?;
-        let (base, contents) = snapshots::store(self, source, revision, last).await?;
+        let (base, fingerprint) = snapshots::store(self, source, revision, last).await?;
         let mut header = Header {
             number: base.first_segment,
             previous: base.previous.clone(),
@@ -229,8 +227,8 @@ impl Backup {
             },
             revision: base.revision,
             time: base.time,
-            fingerprint: contents.fingerprint,
-            auth: contents.auth,
+            fingerprint,
+            auth: base.auth.unwrap_or_default(),
             raft_index: source.seen.raft_index,
             logged_bytes: base.logged_bytes,
             base: Some(base.clone()),
@@ -240,40 +238,33 @@ impl Backup {
         if !self.archive.append(&header, segment).await?
             || self.archive.is_merged_up_to(header.number).await?
         {
-            bail!(Overtaken);
+            return Ok(Step::End(End::Overtaken));
         }
         self.status.record(&header, Some(&base));
         *last = header;
         source.reconnect().await?;
-        Ok(base)
+        Ok(Step::Record(base))
     }
 
     /// Completes `header` and returns its segment.
-    async fn encode(&self, header: &mut Header, records: Vec<u8>) -> Result<PutPayload> {
+    async fn encode(&self, header: &mut Header, records: Vec<u8>) -> anyhow::Result<PutPayload> {
         let recipients = self.recipients.clone();
         // Encryption makes incompressible records a little longer.
         let mut encoded = Vec::with_capacity(records.len() + records.len() / 16);
         let encode = move || {
-            (
-                recipients.encode(&records[..], &mut encoded),
-                encoded,
-                records,
-            )
+            let result = recipients.encode(&records[..], &mut encoded);
+            result.map(|()| (encoded, records))
         };
-        let (result, encoded, _records) = tokio::task::spawn_blocking(encode).await?;
-        result?;
+        let (encoded, _records) = tokio::task::spawn_blocking(encode).await??;
         let lines = Bytes::from(header.seal(&encoded)?);
         Ok(PutPayload::from_iter([lines, encoded.into()]))
     }
 }
 
 /// Fails now if the user could watch the keys, but not download the next base.
-async fn check_root_role(source: &mut Upstream<'_>) -> Result<()> {
+async fn check_root_role(source: &mut Upstream<'_>) -> anyhow::Result<()> {
     let request = source.client.request(AuthUserListRequest {});
-    match source.client.auth.user_list(request).await {
-        Err(status) if status.code() == Code::PermissionDenied => {
-            Err(status).context("the user of a backup needs the root role")
-        }
-        _ => Ok(()),
-    }
+    let refusal = source.client.auth.user_list(request).await.err();
+    let denial = refusal.filter(|status| status.code() == Code::PermissionDenied);
+    (denial.map_or(Ok(()), Err)).context("the user of a backup needs the root role")
 }

@@ -1,13 +1,15 @@
 //! Reads the source, and sends what it finds to the writer.
 
-use super::changes::Changes;
 use super::writer::{Link, Update};
 use super::{Backup, SNAPSHOT_PAUSE, unversioned};
 use crate::backup::Time;
+use crate::backup::error::{BackupError, Kind, Result};
 use crate::backup::segment::Record;
-use crate::upstream::continuity::{HEALTH_INTERVAL, Mismatch};
+use crate::client::kine;
+use crate::upstream::changes::Changes;
+use crate::upstream::continuity::HEALTH_INTERVAL;
 use crate::upstream::{Upstream, logged_in};
-use anyhow::{Result, bail, ensure};
+use anyhow::anyhow;
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
@@ -44,17 +46,19 @@ impl Reader<'_> {
         // Leases are looked up again from time to time, because a client can reuse an ID.
         let (mut leases, mut cleared_at) = (HashSet::new(), Instant::now());
         loop {
-            let changes = watch.next().await?;
+            let mut changes = watch.next().await?;
+            changes.retain(|kv| !source.is_kine() || kv.key != kine::COMPACTION_KEY);
+            if changes.is_empty() {
+                continue;
+            }
             if cleared_at.elapsed() > UNVERSIONED_POLL {
                 (leases, cleared_at) = (HashSet::new(), Instant::now());
             }
             let ids = changes.iter().map(|kv| kv.lease);
             let ids = Vec::from_iter(ids.filter(|id| *id != 0 && leases.insert(*id)));
-            let record = Record {
-                changes,
-                ttls: unversioned::ttls(&source.live_leases(&ids).await?),
-                ..Record::default()
-            };
+            let ttls = unversioned::ttls(&source.live_leases(&ids).await?);
+            let mut record = Record::default();
+            (record.changes, record.ttls) = (changes, ttls);
             self.link.send(Update::Record(record)).await;
         }
     }
@@ -68,10 +72,9 @@ impl Reader<'_> {
             let (has, is_stopping) = (progress.borrow().revision, self.backup.stop.initialized());
             let mut revision = logged_in(&mut source, async |it| it.revision().await).await?;
             let time = Time::now();
-            ensure!(
-                revision >= has || source.is_kine(),
-                "the revision of the source went back"
-            );
+            if revision < has && !source.is_kine() {
+                Err(anyhow!("the revision of the source went back"))?;
+            }
             if has != had || revision <= has || progress.borrow().is_full {
                 (had, heard_at) = (has, Instant::now());
             }
@@ -85,7 +88,10 @@ impl Reader<'_> {
                 // none.
                 revision = has;
             } else if heard_at.elapsed() > SILENCE_MAX {
-                bail!("the source is at revision {revision}, but sends no events after {has}");
+                let text = format!(
+                    "the source is at revision {revision}, but sends no events after {has}"
+                );
+                return Err(anyhow!(text).into());
             }
             self.link.send(Update::Mark(revision, time)).await;
             if is_done {
@@ -117,16 +123,15 @@ impl Reader<'_> {
         // kine supports neither lease lists nor auth, and logs an error for each such request.
         while !self.source.is_kine() {
             let (started, is_last) = (Instant::now(), self.backup.stop.initialized());
-            let result = read()
-                .await
-                .map_err(|error| error.context(format!("cannot read the {what}")));
+            let failed = |error: BackupError| error.context(format!("cannot read the {what}"));
+            let result = read().await.map_err(failed);
             let mut pause = started.elapsed().max(UNVERSIONED_POLL);
             match result {
                 Ok(Some(record)) => self.link.send(Update::Record(record)).await,
                 Ok(None) => {}
-                Err(error) if is_last || Mismatch::of(&error).is_some() => return Err(error),
+                Err(error) if is_last || matches!(error.kind, Kind::Break(_)) => Err(error)?,
                 Err(error) => {
-                    self.backup.status.report(&error);
+                    self.backup.status.report(error);
                     pause = SNAPSHOT_PAUSE;
                 }
             }
@@ -142,9 +147,8 @@ impl Reader<'_> {
     async fn check_source(&self) -> Result<()> {
         let mut source = self.source.clone();
         loop {
-            self.link
-                .send(Update::RaftIndex(source.seen.raft_index))
-                .await;
+            let index = source.seen.raft_index;
+            self.link.send(Update::RaftIndex(index)).await;
             sleep(HEALTH_INTERVAL).await;
             let revision = self.link.progress.borrow().revision;
             source.check_health(revision).await?;

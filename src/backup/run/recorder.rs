@@ -1,15 +1,16 @@
 //! Continues a timeline with three tasks. The reader and the upkeep send updates to the writer, and
 //! the writer publishes its progress to both.
 
-use super::Backup;
-use super::changes::{Changes, as_cause};
 use super::reader::Reader;
-use super::upkeep::Upkeep;
-use super::writer::{Progress, Writer};
+use super::writer::Writer;
+use super::{Backup, End, Step, changes, snapshots, upkeep};
+use crate::backup::error::Result;
 use crate::backup::segment::{Base, Header};
+use crate::mvcc::keyspace::AuthState;
 use crate::output::progress;
 use crate::upstream::Upstream;
-use anyhow::Result;
+use crate::upstream::changes::Changes;
+use std::pin::pin;
 
 /// Runs until the backup is stopped or the source fails, and then stores all that it has read.
 /// Afterwards `last` is the last segment in the archive.
@@ -18,44 +19,53 @@ pub(super) async fn record(
     mut source: Upstream<'_>,
     last: &mut Header,
     base: Base,
-) -> Result<()> {
+) -> Result<Step> {
     source.seen.raft_index = last.raft_index;
-    let changes = Changes::after(last, &mut source, &backup.recipients).await?;
-    source.check_health(last.revision).await.map_err(as_cause)?;
+    let (enabled, revision) = last.auth;
+    let auth = AuthState { enabled, revision };
+    let mut watch = Changes::after(&mut source, last.revision, auth, 0).await?;
+    if let Some(cause) = changes::find_break(last, watch.repeated(), &backup.recipients).await? {
+        return Ok(Step::StartTimeline(cause));
+    }
+    source.check_health(last.revision).await?;
     backup.status.record(last, Some(&base));
     backup.status.set_active(true);
+    let (from, to) = (source.client.url(), &backup.archive.url);
     progress::note(format_args!(
-        "backing up {} to {}, from revision {} of timeline {}",
-        source.client.url(),
-        backup.archive.url,
-        last.revision,
-        last.timeline.number
+        "backing up {from} to {to}, from revision {} of timeline {}",
+        last.revision, last.timeline.number
     ));
-    let (writer, link) = Writer::new(backup, Progress::after(last.clone(), base));
+    let source = &source;
+    let take_base = async |last: &Header| {
+        let mut source = source.clone();
+        source.reconnect().await?;
+        source.revision().await?;
+        let (base, _) = snapshots::store(backup, &source, last.revision, last).await?;
+        Ok(base)
+    };
+    let (writer, link) = Writer::new(backup, last.clone(), base);
     let progress = link.progress.clone();
     // The writer ends when this future has dropped the link.
     let produce = async move {
-        let (source, link) = (&source, &link);
-        let (reader, upkeep) = (
-            Reader {
-                backup,
-                source,
-                link,
-            },
-            Upkeep {
-                backup,
-                source,
-                link,
-                storing: Default::default(),
-            },
-        );
-        let result = tokio::select! {
-            result = reader.run(changes) => result,
-            error = upkeep.run() => Err(error),
+        let link = &link;
+        let reader = Reader {
+            backup,
+            source,
+            link,
         };
-        Ok(result.map_err(as_cause))
+        tokio::select! {
+            read = reader.run(watch) => read.map(|()| Step::End(End::Stopped)),
+            cause = upkeep::run(backup, link, take_base) => cause.map(Step::StartTimeline),
+        }
     };
-    let result = tokio::try_join!(produce, writer.run());
+    let mut writing = pin!(writer.run());
+    let step = tokio::select! {
+        end = &mut writing => end.map(Step::End),
+        step = produce => match writing.await {
+            Ok(End::Stopped) => step,
+            end => end.map(Step::End),
+        },
+    };
     last.clone_from(&progress.borrow().last);
-    result?.0
+    step
 }

@@ -1,8 +1,9 @@
 //! The status that a running backup reports to its operator.
 
 use crate::api::metrics::text::Page;
+use crate::backup::Time;
+use crate::backup::error::BackupError;
 use crate::backup::segment::{Base, Header};
-use crate::backup::{ArchiveError, Time};
 use crate::client::errors::error_message;
 use crate::output::progress;
 use parking_lot::Mutex;
@@ -57,10 +58,9 @@ impl Status {
             if part.is_active {
                 base_time = base_time.min(part.base_time);
             }
-            problems = part
-                .problems
-                .map(|it| it + problems.unwrap_or(0))
-                .or(problems);
+            if let Some(count) = part.problems {
+                *problems.get_or_insert(0) += count;
+            }
         }
         let mut state = self.0.lock();
         (state.newest.time, state.base_time, state.problems) = (time, base_time, problems);
@@ -107,66 +107,47 @@ impl Status {
     }
 
     /// Counts and logs an error after which the backup tries again.
-    pub(super) fn report(&self, error: &anyhow::Error) {
-        if error.downcast_ref().is_some_and(ArchiveError::is_data_loss) {
+    pub(super) fn report(&self, error: impl Into<BackupError>) {
+        let error = error.into();
+        if error.data_loss().is_some() {
             let mut state = self.0.lock();
             state.damaged_at = Some(Instant::now());
             state.problems = state.problems.max(Some(1));
         }
         let mut state = self.1.as_deref().unwrap_or(self).0.lock();
         state.errors += 1;
-        if state
-            .warned_at
-            .is_none_or(|at| at.elapsed() >= WARNING_INTERVAL)
-        {
+        let is_old = |at: Instant| at.elapsed() >= WARNING_INTERVAL;
+        if state.warned_at.is_none_or(is_old) {
             state.warned_at = Some(Instant::now());
             drop(state);
-            progress::warn(format_args!("{}; trying again", error_message(error)));
+            progress::warn(error_message(&error.report) + "; trying again");
         }
     }
 
     /// Returns the metrics in Prometheus' text format.
     pub(crate) fn page(&self) -> String {
         let (mut page, state) = (Page::default(), self.0.lock());
-        let Newest {
-            timeline,
-            revision,
-            time,
-        } = state.newest;
+        let (newest, age) = (state.newest, |time: Time| time.age().as_secs_f64());
         let mut gauge =
             |name, help, value: f64| page.gauge(&format!("kvtool_backup_{name}"), help, value);
-        gauge(
-            "age_seconds",
-            "Age of the newest restorable point.",
-            time.age().as_secs_f64(),
-        );
-        gauge(
-            "base_age_seconds",
-            "Age of the newest base.",
-            state.base_time.age().as_secs_f64(),
-        );
-        gauge(
-            "active",
-            "Whether this process records the source.",
-            state.is_active.into(),
-        );
+        let help = "Age of the newest restorable point.";
+        gauge("age_seconds", help, age(newest.time));
+        let help = "Age of the newest base.";
+        gauge("base_age_seconds", help, age(state.base_time));
+        let help = "Whether this process records the source.";
+        gauge("active", help, state.is_active.into());
         if let Some(problems) = state.problems {
             let help = "Missing or corrupt parts of the archive.";
             gauge("problems", help, problems as f64);
         }
-        if timeline > 0 {
-            gauge("revision", "Newest restorable revision.", revision as f64);
-            gauge(
-                "timeline",
-                "Number of the newest timeline.",
-                timeline as f64,
-            );
+        if newest.timeline > 0 {
+            let help = "Newest restorable revision.";
+            gauge("revision", help, newest.revision as f64);
+            let help = "Number of the newest timeline.";
+            gauge("timeline", help, newest.timeline as f64);
         }
-        page.counter(
-            "kvtool_backup_errors_total",
-            "Failed attempts.",
-            state.errors,
-        );
+        let help = "Failed attempts.";
+        page.counter("kvtool_backup_errors_total", help, state.errors);
         page.into_text()
     }
 }

@@ -3,12 +3,13 @@
 
 use super::{Backup, Status};
 use crate::backup::Time;
+use crate::backup::error::{Kind, Result};
 use crate::backup::tenants::Idle;
-use crate::error::UsageError;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::ListTenantsResponse;
+use crate::upstream::SourceError;
 use crate::upstream::tenants::{self, Manifest, Recorded, some_of};
-use anyhow::{Result, bail};
+use anyhow::bail;
 use futures_util::StreamExt;
 use futures_util::future::{AbortHandle, Abortable, abortable};
 use futures_util::stream::FuturesUnordered;
@@ -36,6 +37,7 @@ struct Listing {
 }
 
 /// The backup of one instance.
+#[derive(Default)]
 struct Part {
     status: Arc<Status>,
     /// The last listed version, and the one that the archive is known to have.
@@ -46,6 +48,8 @@ struct Part {
     failed_at: Option<Instant>,
     run: Option<Run>,
 }
+
+type Parts = BTreeMap<String, Part>;
 
 struct Run {
     backup: Arc<Backup>,
@@ -76,15 +80,15 @@ impl Backup {
                     recorded_at = Instant::now();
                     let idle = idle.borrow().clone();
                     if let Err(error) = self.archive.put_idle(&idle).await {
-                        self.status.report(&error);
+                        self.status.report(error);
                     }
                 }
                 let pause = self.interval.saturating_mul(INTERVALS_PER_LIST);
                 let is_last = timeout(pause, self.stop.wait()).await.is_ok();
                 match self.list(&mut manifest, is_last).await {
                     Ok(listing) => drop(listings.send_replace(listing)),
-                    Err(error) if is_last || error.is::<UsageError>() => return error,
-                    Err(error) => self.status.report(&error),
+                    Err(error) if is_last || matches!(error.kind, Kind::Usage) => return error,
+                    Err(error) => self.status.report(error),
                 }
                 if is_last {
                     return std::future::pending().await;
@@ -104,10 +108,11 @@ impl Backup {
     async fn list(&self, manifest: &mut Option<Manifest>, is_last: bool) -> Result<Listing> {
         self.status.set_active(false);
         let time = Time::now();
-        let listed = tenants::list(&self.dialer.connect().await?).await?;
+        let listing = async { tenants::list(&self.dialer.connect().await?).await };
+        let listed = listing.await.map_err(SourceError::from)?;
         let mut new = Manifest::of(&listed);
         if let Some(old) = manifest {
-            self.refuse_other_cluster(old.cluster, new.cluster)?;
+            self.candidate(new.cluster).check_cluster(old.cluster)?;
             // The archive of a deleted instance stays, and so do its limits.
             for (name, recorded) in &old.tenants {
                 let mut deleted: Recorded = *recorded;
@@ -132,11 +137,11 @@ impl Backup {
         &self,
         mut listings: watch::Receiver<Listing>,
         idle: &watch::Sender<Idle>,
-    ) -> Result<usize> {
+    ) -> anyhow::Result<usize> {
         let (mut parts, mut running) = (BTreeMap::new(), FuturesUnordered::new());
         let (mut ticks, mut failed) = (interval(SCHEDULE_INTERVAL), Vec::new());
         let (mut is_last, mut time) = (false, Time::default());
-        let report_idle = |parts: &BTreeMap<String, Part>, time| {
+        let report_idle = |parts: &Parts, time| {
             let archived = parts.iter().filter(|(_, part)| part.is_archived());
             let tenants = archived.map(|(name, _)| name.clone()).collect();
             idle.send_replace(Idle { time, tenants });
@@ -155,11 +160,8 @@ impl Backup {
                 }
             }
             self.status.summarize(parts.values().map(|it| &*it.status));
-            if is_last
-                && parts
-                    .iter()
-                    .all(|(name, it)| it.is_archived() || failed.contains(name))
-            {
+            let has_ended = |(name, it): (_, &Part)| it.is_archived() || failed.contains(name);
+            if is_last && parts.iter().all(has_ended) {
                 report_idle(&parts, time);
                 match failed.is_empty() {
                     true => return Ok(parts.len()),
@@ -170,21 +172,17 @@ impl Backup {
                 _ = ticks.tick() => continue,
                 Some(Ok(ended)) = running.next() => ended,
             };
-            let Some(part) = parts.get_mut(&name) else {
-                continue;
-            };
-            part.status.set_active(false);
-            part.archived = part
-                .run
-                .take()
-                .and_then(|run| run.stopped_at)
-                .filter(|_| is_stored);
-            part.failed_at = (!is_stored).then(Instant::now);
-            failed.extend((is_last && !is_stored).then_some(name));
+            if let Some(part) = parts.get_mut(&name) {
+                part.status.set_active(false);
+                let stopped_at = part.run.take().and_then(|run| run.stopped_at);
+                part.archived = stopped_at.filter(|_| is_stored);
+                part.failed_at = (!is_stored).then(Instant::now);
+                failed.extend((is_last && !is_stored).then_some(name));
+            }
         }
     }
 
-    fn update(&self, parts: &mut BTreeMap<String, Part>, listing: &Listing) {
+    fn update(&self, parts: &mut Parts, listing: &Listing) {
         let tenants = &listing.listed.tenants;
         let names: HashSet<_> = tenants.iter().map(|it| it.name()).collect();
         parts.retain(|name, part| {
@@ -192,24 +190,18 @@ impl Backup {
                 return true;
             }
             part.run.iter().for_each(|run| run.abort.abort());
-            progress::note(format_args!(
-                "{} was deleted, but its archive stays",
-                some_of(&[name])
-            ));
+            progress::note(some_of(&[name]) + " was deleted, but its archive stays");
             false
         });
         for tenant in tenants {
             let is_open = tenant.instance.as_ref().is_some_and(|it| it.open);
-            let part = parts
-                .entry(tenant.name().to_owned())
-                .or_insert_with(|| Part {
-                    status: Arc::new(Status::part_of(&self.status)),
-                    version: tenant.version.clone(),
-                    archived: None,
-                    changed_at: is_open.then(Instant::now),
-                    failed_at: None,
-                    run: None,
-                });
+            let new = || Part {
+                status: Arc::new(Status::part_of(&self.status)),
+                version: tenant.version.clone(),
+                changed_at: is_open.then(Instant::now),
+                ..Part::default()
+            };
+            let part = parts.entry(tenant.name().to_owned()).or_insert_with(new);
             if part.version != tenant.version {
                 (part.version, part.changed_at) = (tenant.version.clone(), Some(Instant::now()));
             }
@@ -220,22 +212,14 @@ impl Backup {
     }
 
     /// Asks the backups of idle instances to stop. Returns the instances whose backups are to start.
-    fn stop_idle_and_choose(
-        &self,
-        parts: &mut BTreeMap<String, Part>,
-        is_last: bool,
-    ) -> Vec<String> {
+    fn stop_idle_and_choose(&self, parts: &mut Parts, is_last: bool) -> Vec<String> {
         let has_passed =
             |since: Instant, count| since.elapsed() >= self.interval.saturating_mul(count);
         let (mut due, mut starting) = (Vec::new(), 0);
         for (name, part) in parts {
-            let is_idle = is_last
-                || part
-                    .changed_at
-                    .is_none_or(|at| has_passed(at, IDLE_INTERVALS));
-            let may_retry = part
-                .failed_at
-                .is_none_or(|at| has_passed(at, INTERVALS_PER_LIST));
+            let is_quiet = |at| has_passed(at, IDLE_INTERVALS);
+            let is_idle = is_last || part.changed_at.is_none_or(is_quiet);
+            let may_retry = (part.failed_at).is_none_or(|at| has_passed(at, INTERVALS_PER_LIST));
             let is_due = may_retry && !part.is_archived();
             match &mut part.run {
                 Some(run) if !part.status.is_active() => {
@@ -245,9 +229,7 @@ impl Backup {
                 Some(run) if is_idle && run.backup.stop.set(()).is_ok() => {
                     run.stopped_at = Some(part.version.clone());
                 }
-                None if is_due => {
-                    due.push((part.failed_at, part.changed_at.is_none(), name));
-                }
+                None if is_due => due.push((part.failed_at, part.changed_at.is_none(), name)),
                 _ => {}
             }
         }
@@ -272,8 +254,8 @@ impl Backup {
         });
         let shared = backup.clone();
         let (running, abort) = abortable(async move {
-            let report = |error: &_| shared.status.report(error);
-            let running = async { Box::pin(shared.run()).await.inspect_err(report).is_ok() };
+            let report = |error| shared.status.report(error);
+            let running = async { Box::pin(shared.run()).await.map_err(report).is_ok() };
             let is_stored = progress::about(&name, running).await;
             (name, is_stored)
         });
@@ -284,5 +266,56 @@ impl Backup {
             abort,
         });
         running
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backup::run::tests::{backup, seconds};
+
+    /// Returns open instances that the archive lacks.
+    fn changed(count: usize) -> Parts {
+        let part = || Part {
+            changed_at: Some(Instant::now()),
+            ..Part::default()
+        };
+        (0..count).map(|it| (format!("{it:02}"), part())).collect()
+    }
+
+    /// Marks the due backups as started, without running them, and returns their number.
+    fn start_due(backup: &Backup, parts: &mut Parts) -> usize {
+        let due = backup.stop_idle_and_choose(parts, false);
+        for name in &due {
+            drop(backup.start(name.clone(), parts.get_mut(name).unwrap()));
+        }
+        due.len()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn few_backups_start_at_once_but_stuck_ones_do_not_count() {
+        let (backup, mut parts) = (backup().0, changed(20));
+        assert_eq!(start_due(&backup, &mut parts), 8);
+        assert_eq!(start_due(&backup, &mut parts), 0);
+        parts["00"].status.set_active(true);
+        assert_eq!(start_due(&backup, &mut parts), 1);
+        seconds(60.0).await;
+        assert_eq!(start_due(&backup, &mut parts), 8);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn failed_backup_starts_again_after_a_pause_and_stops_when_idle() {
+        let (backup, mut parts) = (backup().0, changed(1));
+        parts.get_mut("00").unwrap().failed_at = Some(Instant::now());
+        assert_eq!(start_due(&backup, &mut parts), 0);
+        seconds(5.0).await;
+        assert_eq!(start_due(&backup, &mut parts), 1);
+        parts["00"].status.set_active(true);
+        for (pause, is_stopped) in [(54.0, false), (1.0, true)] {
+            seconds(pause).await;
+            start_due(&backup, &mut parts);
+            let run = parts["00"].run.as_ref().unwrap();
+            assert_eq!(run.backup.stop.initialized(), is_stopped);
+        }
     }
 }

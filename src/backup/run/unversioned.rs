@@ -1,13 +1,13 @@
 //! Turns changes of the source's leases, users and roles into records.
 
 use crate::backup::Time;
+use crate::backup::error::Result;
 use crate::backup::segment::Record;
 use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::Lease;
 use crate::mvcc::snapshot::extension::Auth;
 use crate::upstream::unversioned::{LeaseChanges, Users};
 use crate::upstream::{Upstream, logged_in};
-use anyhow::Result;
 use std::collections::{BTreeMap, HashMap};
 
 /// Returns the granted TTLs of leases.
@@ -21,9 +21,8 @@ pub(super) async fn lease_changes(
     known: &mut Option<HashMap<i64, i64>>,
 ) -> Result<Option<Record>> {
     let (has_all_leases, none) = (known.is_none(), HashMap::new());
-    let changes = source
-        .lease_changes(known.as_ref().unwrap_or(&none))
-        .await?;
+    let old = known.as_ref().unwrap_or(&none);
+    let changes = source.lease_changes(old).await?;
     let is_news = |it: &LeaseChanges| has_all_leases || it.granted.len() + it.ended.len() > 0;
     let Some(LeaseChanges { granted, ended }) = changes.filter(is_news) else {
         return Ok(None);
@@ -50,18 +49,14 @@ pub(super) async fn auth_changes(
 ) -> Result<Option<Record>> {
     let (enabled, revision) = *known;
     let state = Some(AuthState { enabled, revision });
-    let Users::Changed(database) = source
-        .users(state, &super::snapshots::roomiest_directory())
-        .await?
-    else {
+    let directory = super::snapshots::roomiest_directory();
+    let Users::Changed(database) = source.users(state, &directory).await? else {
         return Ok(None);
     };
-    let (auth, observation) = (Auth::read(&database)?, observation(source).await?);
+    let (auth, mut record) = (Auth::read(&database)?, observation(source).await?);
     *known = (auth.enabled, auth.revision);
-    Ok(Some(Record {
-        auth: Some(auth),
-        ..observation
-    }))
+    record.auth = Some(auth);
+    Ok(Some(record))
 }
 
 async fn observation(source: &mut Upstream<'_>) -> Result<Record> {

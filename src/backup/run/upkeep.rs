@@ -1,15 +1,17 @@
 //! Stores bases, keeps the archive small, and notices lost objects.
 
+use super::decisions::{Tidied, base_delay};
 use super::writer::{Link, Progress, Update};
-use super::{Backup, SNAPSHOT_PAUSE, snapshots};
+use super::{Backup, SNAPSHOT_PAUSE};
 use crate::backup::catalog::Catalog;
-use crate::backup::segment::{Base, Cause};
-use crate::backup::{ArchiveError, base, merge, prune};
+use crate::backup::error::{BackupError, Result};
+use crate::backup::segment::{Base, Cause, Header};
+use crate::backup::{Time, base, merge, prune};
 use crate::output::progress;
-use crate::upstream::Upstream;
-use anyhow::{Context, Error, Result, anyhow};
+use anyhow::anyhow;
 use futures_util::TryStreamExt;
 use std::collections::HashMap;
+use std::ops::ControlFlow;
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
@@ -17,87 +19,88 @@ use tokio::time::{sleep, timeout};
 /// The latest state is searched for missing and altered objects once in this many intervals.
 const INTERVALS_PER_CHECK: u32 = 60;
 
-pub(super) struct Upkeep<'a> {
-    pub(super) backup: &'a Backup,
-    pub(super) source: &'a Upstream<'a>,
-    pub(super) link: &'a Link,
+/// Runs until the latest state can no longer be restored. `take_base` uploads a base for the
+/// segments after a header.
+pub(super) async fn run(
+    backup: &Backup,
+    link: &Link,
+    take_base: impl AsyncFn(&Header) -> Result<Base>,
+) -> Result<Cause> {
+    let upkeep = Upkeep {
+        backup,
+        link,
+        storing: Mutex::default(),
+    };
+    tokio::select! {
+        never = upkeep.store_bases(take_base) => never,
+        lost = upkeep.check_latest() => lost,
+        cause = upkeep.tidy() => Ok(cause),
+    }
+}
+
+struct Upkeep<'a> {
+    backup: &'a Backup,
+    link: &'a Link,
     /// Held while a base is stored, because a merge must know where that base begins.
-    pub(super) storing: Mutex<()>,
+    storing: Mutex<()>,
 }
 
 impl Upkeep<'_> {
-    /// Runs until the latest state can no longer be restored.
-    pub(super) async fn run(&self) -> Error {
-        tokio::select! {
-            never = self.store_bases() => never,
-            error = self.check_latest() => error,
-            cause = self.tidy() => cause.into(),
-        }
-    }
-
     /// Returns the newest base and the number of the last segment.
     fn newest(&self) -> (Base, u64) {
         let progress = self.link.progress.borrow();
         (progress.base.clone(), progress.last.number)
     }
 
-    fn report(&self, result: Result<()>) {
-        if let Err(error) = result {
-            self.backup.status.report(&error);
-        }
+    fn report(&self, context: &str, error: impl Into<BackupError>) {
+        self.backup.status.report(error.into().context(context));
     }
 
-    async fn store_bases(&self) -> ! {
+    async fn store_bases(&self, take_base: impl AsyncFn(&Header) -> Result<Base>) -> ! {
+        let delay =
+            |progress: &Progress| base_delay(progress, self.backup.base_interval, Time::now());
         loop {
-            let (base, _) = self.newest();
-            let limit = base.logged_bytes.saturating_add(base.log_bytes_max());
-            let is_long = self.link.wait_for(|it| it.last.logged_bytes > limit);
-            let left = self.backup.base_interval.saturating_sub(base.time.age());
-            let _ = timeout(left, is_long).await;
-            while let Err(error) = self.store_base().await {
-                self.report(Err(error.context("cannot store a base")));
+            let left = delay(&self.link.progress.borrow());
+            let _ = timeout(left, self.link.wait_for(|it| delay(it).is_zero())).await;
+            while let Err(error) = self.store_base(&take_base).await {
+                self.report("cannot store a base", error);
                 sleep(SNAPSHOT_PAUSE).await;
             }
         }
     }
 
-    async fn store_base(&self) -> Result<()> {
+    async fn store_base(&self, take_base: impl AsyncFn(&Header) -> Result<Base>) -> Result<()> {
         // The source should not send snapshots that cannot be stored.
         self.backup.archive.check_writable().await?;
         let _storing = self.storing.lock().await;
-        let (mut source, last) = (
-            self.source.clone(),
-            self.link.progress.borrow().last.clone(),
-        );
-        source.reconnect().await?;
-        source.revision().await?;
-        let (base, _) = snapshots::store(self.backup, &source, last.revision, &last).await?;
+        let last = self.link.progress.borrow().last.clone();
+        let base = take_base(&last).await?;
         self.link.send(Update::Base(base.clone())).await;
         self.link.wait_for(|it| it.base.object == base.object).await;
         progress::note(format_args!("stored a base at revision {}", base.revision));
         Ok(())
     }
 
-    async fn check_latest(&self) -> Error {
+    async fn check_latest(&self) -> Result<Cause> {
         let mut stamps = HashMap::new();
         loop {
             sleep(self.backup.interval.saturating_mul(INTERVALS_PER_CHECK)).await;
             let (base, last) = self.newest();
             match self.backup.archive.has_all_from(&base, last).await {
                 Ok(false) if self.newest().0.object == base.object => {
-                    return anyhow!("objects have disappeared from the archive");
+                    return Err(anyhow!("objects have disappeared from the archive").into());
                 }
                 Ok(_) => {}
-                Err(error) => self.report(Err(error.into())),
+                Err(error) => self.backup.status.report(error),
             }
-            if let Err(error) = self.verify_altered(&base, last, &mut stamps).await {
-                let is_lost = error.downcast_ref().is_some_and(ArchiveError::is_data_loss);
-                // A base that has a successor may have been pruned.
-                if self.newest().0.object == base.object {
-                    self.report(Err(error.context("cannot verify the latest state")));
-                    if is_lost {
-                        return Cause::DataLoss.into();
-                    }
+            // A base that has a successor may have been pruned.
+            if let Err(error) = self.verify_altered(&base, last, &mut stamps).await
+                && self.newest().0.object == base.object
+            {
+                let is_lost = error.data_loss().is_some();
+                self.report("cannot verify the latest state", error);
+                if is_lost {
+                    return Ok(Cause::DataLoss);
                 }
             }
         }
@@ -113,18 +116,15 @@ impl Upkeep<'_> {
     ) -> Result<()> {
         let archive = &self.backup.archive;
         let stamps = archive.stamps(base.first_segment).await?;
-        let is_altered = stamps
-            .iter()
-            .any(|(it, new)| known.get(it).is_some_and(|old| old != new));
+        let differs = |(it, new): (&String, _)| known.get(it).is_some_and(|old| old != new);
+        let is_altered = stamps.iter().any(differs);
         if is_altered || !known.contains_key(&base.object) {
             let (archive, base) = (archive.clone(), base.clone());
             tokio::task::spawn_blocking(move || base::check(&archive, &base)).await??;
         }
         if is_altered {
-            archive
-                .segments(base.first_segment..=last)
-                .try_for_each(async |_| Ok(()))
-                .await?;
+            let segments = archive.segments(base.first_segment..=last);
+            segments.try_for_each(async |_| Ok(())).await?;
         }
         *known = stamps;
         Ok(())
@@ -135,48 +135,41 @@ impl Upkeep<'_> {
         let Some(keep) = self.backup.keep else {
             return std::future::pending().await;
         };
-        let (mut tidied, mut first) = (String::new(), 0);
+        let (mut tidied, mut first) = (Tidied::default(), 0);
         loop {
+            self.link.wait_for(|it| tidied.needs_merging(it)).await;
+            let needs_pruning = tidied.needs_pruning(&self.link.progress.borrow());
             let (base, last) = self.newest();
-            if tidied != base.object {
-                let pruned = prune::delete_unneeded(&self.backup.archive, keep, false).await;
-                self.report(pruned.map(drop).context("cannot prune the archive"));
-                self.report(
-                    self.check_all(keep)
-                        .await
-                        .context("cannot check the archive"),
-                );
-                tidied = base.object;
+            (tidied.base, tidied.segment) = (base.object, last);
+            if needs_pruning && let Err(error) = self.prune_and_check(keep).await {
+                self.report("cannot check the archive", error);
             }
-            match self.merge(first).await.map_err(Error::downcast) {
-                Ok(next) => first = next,
-                Err(Ok(cause)) => return cause,
-                Err(Err(error)) => self.report(Err(error.context("cannot merge segments"))),
+            match self.merge(first).await {
+                Ok(ControlFlow::Continue(next)) => first = next,
+                Ok(ControlFlow::Break(cause)) => return cause,
+                Err(error) => self.report("cannot merge segments", error),
             }
-            let due = last + merge::SEGMENTS_MAX / 4;
-            let has_work = |it: &Progress| it.base.object != tidied || it.last.number >= due;
-            self.link.wait_for(has_work).await;
         }
     }
 
-    /// Counts the losses in the whole archive, which a new base cannot make up for.
-    async fn check_all(&self, keep: Duration) -> Result<()> {
-        let mut catalog = Catalog::read(&self.backup.archive).await?;
-        catalog.find_missing(&self.backup.archive).await?;
-        self.backup
-            .status
-            .set_problems(catalog.problems.len(), keep);
+    /// Prunes, and then counts the losses in the whole archive, which a new base cannot make up for.
+    async fn prune_and_check(&self, keep: Duration) -> Result<()> {
+        let (archive, status) = (&self.backup.archive, &self.backup.status);
+        if let Err(error) = prune::delete_unneeded(archive, keep, false).await {
+            self.report("cannot prune the archive", error);
+        }
+        let mut catalog = Catalog::read(archive).await?;
+        catalog.find_missing(archive).await?;
+        status.set_problems(catalog.problems.len(), keep);
         if let Some(problem) = catalog.problems.last() {
-            progress::warn(format_args!(
-                "{problem}; `kvtool backup list` shows all problems"
-            ));
+            progress::warn(problem.to_string() + "; `kvtool backup list` shows all problems");
         }
         Ok(())
     }
 
-    /// Merges the segments from `first` on, and returns where to go on. Fails with a [`Cause`] if
-    /// the latest state needs a corrupt one.
-    async fn merge(&self, first: u64) -> Result<u64> {
+    /// Merges the segments from `first` on, and returns where to go on. The timeline breaks if the
+    /// latest state needs a corrupt one.
+    async fn merge(&self, first: u64) -> Result<ControlFlow<Cause, u64>> {
         let storing = self.storing.lock().await;
         let (merges, next) = merge::plan(&self.backup.archive, first).await?;
         drop(storing);
@@ -184,14 +177,14 @@ impl Upkeep<'_> {
             self.link.wait_for(|progress| !progress.is_late).await;
             match merge.run(&self.backup.archive).await {
                 Err(error) if error.is_data_loss() => {
-                    self.report(Err(Error::new(error).context("cannot merge segments")));
+                    self.report("cannot merge segments", error);
                     if merge.span.last >= self.newest().0.first_segment {
-                        return Err(Cause::DataLoss.into());
+                        return Ok(ControlFlow::Break(Cause::DataLoss));
                     }
                 }
                 result => result?,
             }
         }
-        Ok(next)
+        Ok(ControlFlow::Continue(next))
     }
 }

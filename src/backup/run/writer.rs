@@ -1,14 +1,15 @@
 //! Collects updates, and appends them to the log as segments.
 
 use super::changes::fingerprint;
+use super::decisions::segment_delay;
 use super::pending::Pending;
-use super::{Backup, IDLE_INTERVAL, Overtaken};
+use super::{Backup, End};
 use crate::backup::archive::{LOG, path};
+use crate::backup::error::Result;
 use crate::backup::segment::{Base, Header, Record};
 use crate::backup::{ArchiveError, Time};
 use crate::output::progress;
 use crate::retry::Backoff;
-use anyhow::{Result, bail};
 use std::pin::pin;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -27,6 +28,7 @@ pub(super) enum Update {
 }
 
 /// How far the writer has come.
+#[derive(Default)]
 pub(super) struct Progress {
     /// The last revision that it has received, and whether it has room for more.
     pub(super) revision: i64,
@@ -36,18 +38,6 @@ pub(super) struct Progress {
     pub(super) base: Base,
     /// Whether the last segment was so slow to upload that no bandwidth is left for other work.
     pub(super) is_late: bool,
-}
-
-impl Progress {
-    pub(super) fn after(last: Header, base: Base) -> Self {
-        Self {
-            revision: last.revision,
-            is_full: false,
-            last,
-            base,
-            is_late: false,
-        }
-    }
 }
 
 /// The channels through which the reader and the upkeep reach the writer. Those tasks never outlive
@@ -80,39 +70,39 @@ pub(super) struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    pub(super) fn new(backup: &'a Backup, start: Progress) -> (Self, Link) {
-        let pending = Pending::after(&start.last);
-        let ((sender, updates), (progress, receiver)) = (mpsc::channel(1), watch::channel(start));
+    pub(super) fn new(backup: &'a Backup, last: Header, base: Base) -> (Self, Link) {
+        let (pending, mut start) = (Pending::after(&last), Progress::default());
+        (start.revision, start.last, start.base) = (last.revision, last, base);
+        let (updates, received) = mpsc::channel(1);
+        let (published, progress) = watch::channel(start);
         let writer = Self {
             backup,
-            updates,
+            updates: received,
             is_open: true,
             pending,
-            progress,
+            progress: published,
         };
-        let link = Link {
-            updates: sender,
-            progress: receiver,
-        };
-        (writer, link)
+        (writer, Link { updates, progress })
     }
 
     /// Writes segments until the link is dropped, and then a final one.
-    pub(super) async fn run(mut self) -> Result<()> {
+    pub(super) async fn run(mut self) -> Result<End> {
         let (mut started, mut had_news, mut stored_at) = (Instant::now(), false, None);
         loop {
             self.collect(started, had_news).await;
-            let (header, records) = self.pending.take(&self.progress.borrow().last);
+            let is_final = !self.is_open;
+            let (header, records) = self.pending.take(&self.progress.borrow().last, is_final);
             self.publish();
             (started, had_news) = (Instant::now(), !records.is_empty());
-            let is_final = !self.is_open;
-            let header = Header { is_final, ..header };
             let mut storing = pin!(store(self.backup, header, records, &mut stored_at));
-            let header = loop {
+            let stored = loop {
                 tokio::select! {
                     stored = &mut storing => break stored?,
                     () = self.receive(), if self.is_open => {}
                 }
+            };
+            let Some(header) = stored else {
+                return Ok(End::Overtaken);
             };
             self.backup.status.record(&header, header.base.as_ref());
             self.progress.send_modify(|progress| {
@@ -123,23 +113,19 @@ impl<'a> Writer<'a> {
                 progress.last = header;
             });
             if is_final {
-                return Ok(());
+                return Ok(End::Stopped);
             }
         }
     }
 
-    /// Receives updates until the next segment is due. `started` is when the previous one was
-    /// begun.
+    /// Receives updates until the next segment is due. The previous one began at `started`.
     async fn collect(&mut self, started: Instant, had_news: bool) {
-        while self.is_open && !self.pending.fills_segment() {
-            // One more segment follows the last change, because its time may be unknown yet.
-            let interval = match self.pending.has_news() || had_news {
-                true => self.backup.interval,
-                false => self.backup.interval.max(IDLE_INTERVAL),
-            };
-            let Some(left) = interval.checked_sub(started.elapsed()) else {
+        while self.is_open {
+            let delay = segment_delay(&self.pending, had_news, self.backup.interval);
+            let left = delay.saturating_sub(started.elapsed());
+            if left.is_zero() {
                 return;
-            };
+            }
             tokio::select! {
                 () = sleep(left) => return,
                 () = self.receive() => {}
@@ -148,46 +134,45 @@ impl<'a> Writer<'a> {
     }
 
     async fn receive(&mut self) {
-        let pending = &mut self.pending;
+        let next = &mut self.pending.next;
         match self.updates.recv().await {
             None => self.is_open = false,
             Some(Update::Record(record)) => {
-                record.write(&mut pending.records);
+                record.write(&mut self.pending.records);
                 if let Some(last) = record.changes.last() {
-                    pending.revision = last.mod_revision;
-                    pending.fingerprint = fingerprint(&self.backup.recipients, &record.changes);
+                    next.revision = last.mod_revision;
+                    next.fingerprint = fingerprint(&self.backup.recipients, &record.changes);
                 }
                 if let Some(auth) = &record.auth {
-                    pending.auth = (auth.enabled, auth.revision);
+                    next.auth = (auth.enabled, auth.revision);
                 }
                 self.publish();
             }
             Some(Update::Mark(revision, time)) => {
-                pending.mark(revision, time);
+                self.pending.mark(revision, time);
                 if revision == self.progress.borrow().last.revision {
                     self.backup.status.confirm(time);
                 }
             }
-            Some(Update::RaftIndex(index)) => pending.raft_index = index,
-            Some(Update::Base(base)) => pending.base = Some(base),
+            Some(Update::RaftIndex(index)) => next.raft_index = index,
+            Some(Update::Base(base)) => self.pending.base = Some(base),
         }
     }
 
     fn publish(&self) {
-        self.progress.send_modify(|progress| {
-            (progress.revision, progress.is_full) = (self.pending.revision, self.pending.is_full());
-        });
+        let state = (self.pending.next.revision, self.pending.is_full());
+        (self.progress).send_modify(|it| (it.revision, it.is_full) = state);
     }
 }
 
 /// Stores a segment, and retries for as long as the store is unavailable. `stored_at` is the time of
-/// the last success.
+/// the last success. Returns `None` if another backup has taken the segment's number.
 async fn store(
     backup: &Backup,
     mut header: Header,
     records: Vec<u8>,
     stored_at: &mut Option<Instant>,
-) -> Result<Header> {
+) -> Result<Option<Header>> {
     let (archive, number) = (&backup.archive, header.number);
     let segment = backup.encode(&mut header, records).await?;
     let append = async || {
@@ -203,9 +188,9 @@ async fn store(
     loop {
         match append().await {
             Ok(true) => break,
-            Ok(false) => bail!(Overtaken),
-            Err(error) if error.is_data_loss() || error.needs_restart() => bail!(error),
-            Err(error) => backup.status.report(&error.into()),
+            Ok(false) => return Ok(None),
+            Err(error) if error.is_data_loss() || error.needs_restart() => Err(error)?,
+            Err(error) => backup.status.report(error),
         }
         has_failed = true;
         backoff.pause().await;
@@ -214,5 +199,5 @@ async fn store(
         progress::note("the store accepts segments again");
     }
     *stored_at = Some(Instant::now());
-    Ok(header)
+    Ok(Some(header))
 }

@@ -3,12 +3,12 @@
 use super::confirm::confirm;
 use super::standby_members::Members;
 use crate::client::endpoint::ClientArgs;
-use crate::client::errors::error_message;
 use crate::client::{ConnectError, Dialer};
 use crate::error::Error;
 use crate::output::{OutputArgs, progress};
 use crate::pb::kvtool::admin::v1::{ResyncRequest, ResyncResponse};
 use crate::retry::Backoff;
+use crate::upstream::SourceError;
 use anyhow::{Result, ensure};
 use clap::Args;
 use serde::Serialize;
@@ -107,7 +107,7 @@ async fn await_new_copy(dialer: &Dialer, args: &ClientArgs) -> Result<()> {
     let mut backoff = Backoff::for_command(OPEN_TIMEOUT);
     loop {
         backoff.pause().await;
-        let problem = match Members::find(dialer, args).await {
+        let problem = match Members::find(dialer, args).await.map_err(SourceError::from) {
             Ok(members) => {
                 let mut statuses = members.reached.into_iter().map(|it| it.status);
                 statuses.find_map(|status| match status.record {
@@ -116,8 +116,8 @@ async fn await_new_copy(dialer: &Dialer, args: &ClientArgs) -> Result<()> {
                 })
             }
             // The new copy has the source's users, who may differ from those of the old keyspace.
-            Err(error) if error.downcast_ref().is_some_and(is_refused_login) => None,
-            Err(error) => Some(error_message(&error)),
+            Err(error) if error.status().is_some_and(is_refused_login) => None,
+            Err(error) => Some(error.message()),
         };
         let Some(problem) = problem else {
             return Ok(());

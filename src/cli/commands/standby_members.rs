@@ -1,12 +1,12 @@
 //! Finds the members of a standby, whose leader serves `kvtool promote` and `kvtool resync`.
 
 use crate::client::endpoint::{ClientArgs, Endpoint};
-use crate::client::errors::error_message;
 use crate::client::{Client, ConnectError, Dialer};
 use crate::error::Error;
 use crate::pb::etcdserverpb::{MemberListRequest, StatusRequest};
 use crate::pb::kvtool::admin::v1::{StandbyRecord, StandbyStatus};
-use crate::retry::{Backoff, may_succeed_later};
+use crate::retry::Backoff;
+use crate::upstream::SourceError;
 use anyhow::{Result, ensure};
 use futures_util::future::join_all;
 use std::time::Duration;
@@ -35,7 +35,7 @@ pub(super) fn record_of(status: &StandbyStatus) -> StandbyRecord {
 }
 
 impl Member {
-    async fn ask(dialer: &Dialer, endpoint: &Endpoint) -> Result<Self> {
+    async fn ask(dialer: &Dialer, endpoint: &Endpoint) -> Result<Self, SourceError> {
         let mut client = dialer.connect_to(endpoint).await?;
         let request = client.request(StatusRequest {});
         let own = client.maintenance.status(request).await?.into_inner();
@@ -59,13 +59,8 @@ impl Members {
         for (member, endpoint) in join_all(asked).await.into_iter().zip(dialer.endpoints()) {
             match member {
                 Ok(member) => reached.push(member),
-                Err(error)
-                    if error.is::<ConnectError>()
-                        || error.downcast_ref().is_some_and(may_succeed_later) =>
-                {
-                    failures.push(error_message(&error));
-                }
-                Err(error) => return Err(error.context(endpoint.url().to_owned())),
+                Err(error) if error.is_transient() => failures.push(error.message()),
+                Err(error) => return Err(error.context(endpoint.url()).into()),
             }
         }
         let first = reached
@@ -79,18 +74,9 @@ impl Members {
         );
         let request = client.request(MemberListRequest::default());
         let mut problems = Vec::new();
-        for listed in client
-            .cluster
-            .member_list(request)
-            .await?
-            .into_inner()
-            .members
-        {
-            for endpoint in listed
-                .client_ur_ls
-                .iter()
-                .flat_map(|url| args.endpoint(url))
-            {
+        let list = client.cluster.member_list(request).await?.into_inner();
+        for listed in list.members {
+            for endpoint in listed.client_ur_ls.iter().flat_map(|it| args.endpoint(it)) {
                 if reached.iter().all(|it| it.id != listed.id) {
                     let member = Member::ask(dialer, &endpoint).await.ok();
                     reached.extend(member.filter(|it| (it.cluster, it.id) == (cluster, listed.id)));
@@ -130,9 +116,14 @@ impl Members {
     ) -> Result<T> {
         let mut backoff = Backoff::for_command(ELECTION_TIMEOUT);
         loop {
-            match request(self).await {
-                Err(error) if may_pass(&error) && backoff.may_retry() => backoff.pause().await,
-                response => return response,
+            match request(self).await.map_err(SourceError::from) {
+                Err(error)
+                    if (error.is_transient() || has_role_changed(&error))
+                        && backoff.may_retry() =>
+                {
+                    backoff.pause().await
+                }
+                response => return Ok(response?),
             }
             *self = Self::find(dialer, args).await?;
         }
@@ -140,9 +131,9 @@ impl Members {
 }
 
 /// Returns whether the leader has changed, or another command has just promoted the standby.
-fn may_pass(error: &anyhow::Error) -> bool {
-    error.downcast_ref().is_some_and(|status: &Status| {
+fn has_role_changed(error: &SourceError) -> bool {
+    error.status().is_some_and(|status| {
         let error = Error::relayed(status.code(), status.message());
-        may_succeed_later(status) || matches!(error, Error::NotLeader | Error::NotStandby)
+        matches!(error, Error::NotLeader | Error::NotStandby)
     })
 }

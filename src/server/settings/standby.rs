@@ -43,7 +43,7 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
         let password = password::read(Path::new(&file.text));
         args.password = Some(password.map_err(|error| file.refuse(error))?);
     }
-    let mut dialer = Dialer::new(&args).map_err(|error| follow.refuse(describe(&error)))?;
+    let mut dialer = Dialer::new(&args).map_err(|error| follow.refuse(describe(&error.into())))?;
     dialer.password_file = path("follow-password-file");
     Ok(Some(Options {
         dialer: dialer.without_silent_reconnects(),

@@ -106,7 +106,8 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     let (archive, identities) = (args.archive.open()?, args.identities.load()?);
     let (file, path) = create_output(&args.file)?;
     let restoring = restore(archive, identities, args.timeline, target, file.reopen()?);
-    let restored = restoring.await.context("nothing was restored")?;
+    let restored = restoring.await.map_err(anyhow::Error::from);
+    let restored = restored.context("nothing was restored")?;
     let failed = || format!("cannot write {shown}");
     tokio::fs::File::from_std(file.reopen()?)
         .sync_all()

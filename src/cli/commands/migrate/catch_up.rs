@@ -4,11 +4,10 @@ use crate::cli::commands::restore_target::Target;
 use crate::client::errors::error_message;
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
-use crate::upstream::Upstream;
-use crate::upstream::changes::HistoryGone;
-use crate::upstream::continuity::{Fenced, Mismatch};
+use crate::upstream::continuity::Mismatch;
 use crate::upstream::feed::Feed;
-use anyhow::{Result, anyhow};
+use crate::upstream::{Result, SourceError, Upstream};
+use anyhow::anyhow;
 
 /// Copies all changes up to the source's current revision, and shows a progress bar.
 pub async fn catch_up(
@@ -46,19 +45,19 @@ pub async fn advance(
 
 /// Adds the remedy to an error after which the copy cannot be continued.
 pub fn with_remedy(error: anyhow::Error) -> anyhow::Error {
-    if error.is::<HistoryGone>() {
-        anyhow!(
-            "{error}: rerun with --anew, and with --follow to stay ahead of the next compaction"
-        )
-    } else if error.is::<Fenced>() {
-        anyhow!("{error}: to complete this copy anyway, run the command without --follow")
-    } else if let Some(mismatch) = Mismatch::of(&error) {
-        let remedy = match mismatch {
-            Mismatch::Cluster => "check the endpoints",
-            _ => "start again with a new data directory or another --instance",
-        };
-        anyhow!("{}: {remedy}", error_message(&error))
-    } else {
-        error
-    }
+    let Some(cause) = error.downcast_ref::<SourceError>() else {
+        return error;
+    };
+    let remedy = match (cause.root(), cause.mismatch()) {
+        (SourceError::HistoryGone(_), _) => {
+            "rerun with --anew, and with --follow to stay ahead of the next compaction"
+        }
+        (SourceError::Fenced(_), _) => {
+            "to complete this copy anyway, run the command without --follow"
+        }
+        (_, Some(Mismatch::Cluster)) => "check the endpoints",
+        (_, Some(_)) => "start again with a new data directory or another --instance",
+        (_, None) => return error,
+    };
+    anyhow!("{}: {remedy}", error_message(&error))
 }

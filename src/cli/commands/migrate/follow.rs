@@ -3,18 +3,14 @@
 use super::catch_up::advance;
 use super::unversioned::{copy_leases, copy_users};
 use crate::cli::commands::restore_target::Target;
-use crate::client::ConnectError;
-use crate::client::errors::error_message;
 use crate::error::Interrupted;
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
-use crate::retry::{Backoff, may_succeed_later};
+use crate::retry::Backoff;
 use crate::server::signals::{Signals, hangup};
-use crate::upstream::Upstream;
-use crate::upstream::changes::WatchFailed;
 use crate::upstream::continuity::{HEALTH_INTERVAL, check_not_ahead};
 use crate::upstream::feed::Feed;
-use anyhow::Result;
+use crate::upstream::{Result, Upstream};
 use futures_util::future::OptionFuture;
 use indicatif::ProgressBar;
 use std::cell::Cell;
@@ -53,7 +49,7 @@ impl CutOver {
 
     /// Waits for a signal. SIGINT and SIGTERM request the cut-over while the copy is following the
     /// source. Otherwise the signal is an interruption.
-    pub async fn listen(&self) -> Result<()> {
+    pub async fn listen(&self) -> anyhow::Result<()> {
         let mut hangup = hangup()?;
         let mut signals = Signals::listen()?;
         let is_cut_over = tokio::select! {
@@ -91,10 +87,10 @@ pub async fn follow(
     let mut reported = String::new();
     let mut backoff = Backoff::endless();
     while let Err(error) = &result
-        && may_pass(error)
+        && error.is_transient()
         && !cut_over.is_signalled()
     {
-        let message = error_message(error);
+        let message = error.message();
         lag.line.set_message("reconnecting");
         lag.logged_at = None;
         if message != reported {
@@ -158,13 +154,6 @@ async fn stay_caught_up(
         sleep(POLL).await;
     }
     Ok(())
-}
-
-/// Returns whether an error may go away after a reconnect.
-fn may_pass(error: &anyhow::Error) -> bool {
-    error.is::<ConnectError>()
-        || error.is::<WatchFailed>()
-        || error.downcast_ref().is_some_and(may_succeed_later)
 }
 
 /// Shows the lag on a terminal's status line, or else in periodic log lines.

@@ -25,9 +25,8 @@ use crate::mvcc::tenant::restore::Settings;
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::Backend;
 use crate::server::takeover::check_space_in;
-use crate::upstream::changes::HistoryGone;
 use crate::upstream::tenants::warn_of_others;
-use crate::upstream::{Snapshot, Upstream};
+use crate::upstream::{Snapshot, SourceError, Upstream};
 use anyhow::{Context, Result, bail};
 use catch_up::{catch_up, with_remedy};
 use clap::Args;
@@ -260,16 +259,16 @@ impl Migration<'_> {
     async fn complete(&mut self, mut restored: Option<usize>) -> Result<Report> {
         for _ in 0..RESTARTS_MAX {
             match self.copy_changes(restored).await {
-                Err(error) if self.anew && error.is::<HistoryGone>() => {
+                Err(SourceError::HistoryGone(_)) if self.anew => {
                     if self.cut_over.is_some() {
                         progress::note("the needed history was compacted; starting over");
                     }
                     restored = Some(self.start_over().await?);
                 }
-                copied => return copied,
+                copied => return Ok(copied?),
             }
         }
-        self.copy_changes(restored).await
+        Ok(self.copy_changes(restored).await?)
     }
 
     /// Replaces a copy that no server has opened with a new snapshot.
@@ -294,7 +293,7 @@ impl Migration<'_> {
         Ok(restored.changes)
     }
 
-    async fn copy_changes(&mut self, restored: Option<usize>) -> Result<Report> {
+    async fn copy_changes(&mut self, restored: Option<usize>) -> Result<Report, SourceError> {
         self.source.reconnect().await?;
         let (target, layout) = (self.target, layout_of(self.target).await?);
         let mut mirror = Mirror::open(&target.store, &layout, self.source.cluster).await?;
@@ -322,7 +321,11 @@ impl Migration<'_> {
     }
 
     /// Copies everything that the copy lacks, and compares both sides.
-    async fn finish(&mut self, mirror: &mut Mirror<'_>, restored: Option<usize>) -> Result<Report> {
+    async fn finish(
+        &mut self,
+        mirror: &mut Mirror<'_>,
+        restored: Option<usize>,
+    ) -> Result<Report, SourceError> {
         let (source, target) = (&mut self.source, self.target);
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;

@@ -7,9 +7,8 @@ use crate::pb::etcdserverpb::StatusRequest;
 use crate::server::settings::Backend;
 use crate::store::disk::{check_room, spare_bytes};
 use crate::store::local::FORMAT;
-use crate::upstream::Upstream;
-use crate::upstream::changes::HistoryGone;
 use crate::upstream::continuity::check_not_ahead;
+use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result};
 use rustix::fs::statvfs;
 use serde::Serialize;
@@ -57,7 +56,7 @@ pub async fn make(
             match source.has_compacted(has).await? {
                 false => Method::Changes,
                 true if anew => first_method,
-                true => return Err(HistoryGone(has).into()),
+                true => return Err(SourceError::HistoryGone(has).into()),
             }
         }
     };

@@ -2,10 +2,9 @@
 
 use crate::cli::commands::restore_target::Target;
 use crate::mvcc::snapshot::Mirror;
-use crate::upstream::Upstream;
 use crate::upstream::continuity::check_not_fenced;
 use crate::upstream::unversioned::Users;
-use anyhow::Result;
+use crate::upstream::{Result, Upstream};
 use std::collections::HashMap;
 
 /// The number of leases in the copy.

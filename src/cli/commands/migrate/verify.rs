@@ -6,8 +6,7 @@ use crate::output::progress;
 use crate::pb::etcdserverpb::HashKvRequest;
 use crate::upstream::snapshot::corrupt;
 use crate::upstream::verify::first_difference;
-use crate::upstream::{Upstream, is_unsupported};
-use anyhow::Result;
+use crate::upstream::{Result, Upstream, is_unsupported};
 use serde::Serialize;
 
 /// What was found to be equal on both sides.
@@ -31,7 +30,7 @@ pub async fn compare(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Optio
         None => match first_difference(source, mirror, mirror.revision()).await {
             Ok(None) => return Ok(Some(Comparison::Keys)),
             Ok(Some(difference)) => difference,
-            Err(error) if error.downcast_ref().is_some_and(is_compacted) => return Ok(None),
+            Err(error) if error.status().is_some_and(is_compacted) => return Ok(None),
             Err(error) => return Err(error),
         },
     };

@@ -1,0 +1,132 @@
+//! What the tasks of one member share: its keyspace, and the way to the source.
+
+use super::Options;
+use super::link::{Command, Link};
+use super::task::Task;
+use crate::client::Client;
+use crate::mvcc::Instance;
+use crate::mvcc::keyspace::standby::{Mismatch, Phase, StandbyRecord};
+use crate::upstream::continuity::Checkpoint;
+use crate::upstream::{Result, Upstream};
+use bytes::Bytes;
+use std::cell::{Cell, RefCell};
+use std::sync::Arc;
+use tokio::sync::{mpsc, watch};
+
+/// One member of a standby.
+pub(super) struct Standby<'a> {
+    pub(super) options: &'a Options,
+    pub(super) instance: Instance,
+    pub(super) link: Arc<Link>,
+    record: watch::Receiver<StandbyRecord>,
+    /// The newest checkpoint of the source that this member has read.
+    seen: Cell<Checkpoint>,
+    /// The stored list of the source's members, as the dialer knows it.
+    members: RefCell<Bytes>,
+}
+
+impl<'a> Standby<'a> {
+    /// Connects `instance` to a new link, and returns the receiver of the operator's commands too.
+    pub(super) fn new(
+        options: &'a Options,
+        instance: &Instance,
+    ) -> (Self, mpsc::Receiver<Command>) {
+        // A keyspace that has never been a standby copies nothing, so it is treated as promoted.
+        let mut own_data = StandbyRecord::default();
+        own_data.set_phase(Phase::Promoted);
+        let record = instance.standby_record();
+        let (link, commands) = Link::new(options.is_proxy);
+        instance.follow(link.clone());
+        options.dialer.discover(Vec::new());
+        let standby = Self {
+            options,
+            instance: instance.clone(),
+            link,
+            record: record.unwrap_or_else(|| watch::channel(own_data).1),
+            seen: Cell::default(),
+            members: RefCell::default(),
+        };
+        (standby, commands)
+    }
+
+    pub(super) fn record(&self) -> StandbyRecord {
+        *self.record.borrow()
+    }
+
+    pub(super) async fn wait_for(
+        &self,
+        condition: impl FnMut(&StandbyRecord) -> bool,
+    ) -> StandbyRecord {
+        // The sender of a record that can change lives as long as the instance.
+        let _ = self.record.clone().wait_for(condition).await;
+        self.record()
+    }
+
+    /// Returns how far the source is known to have come.
+    pub(super) fn checkpoint(&self) -> Checkpoint {
+        let record = self.record();
+        self.seen.get().max(Checkpoint {
+            raft_index: record.raft_index,
+            revision: record.raft_revision,
+        })
+    }
+
+    pub(super) fn advance_checkpoint(&self, seen: Checkpoint) {
+        self.seen.set(self.seen.get().max(seen));
+    }
+
+    /// Connects to the first usable endpoint after that of `last`, which it replaces.
+    pub(super) async fn connect_after(&self, last: &mut Option<Client>) -> Result<Upstream<'a>> {
+        self.load_members().await;
+        let dialer = &self.options.dialer;
+        let client = match last {
+            Some(last) => dialer.connect_behind(last).await?,
+            None => dialer.connect().await?,
+        };
+        let mut source = Upstream::over(dialer, last.insert(client).clone()).await?;
+        self.check_identity(&source.client, source.cluster).await?;
+        source.seen = self.checkpoint();
+        Ok(source)
+    }
+
+    /// Passes the stored URLs to the dialer. It keeps the previous ones while the store is
+    /// unavailable.
+    pub(super) async fn load_members(&self) {
+        if let Ok(urls) = self.instance.source_members().await
+            && urls != *self.members.borrow()
+        {
+            let text = String::from_utf8_lossy(&urls);
+            let endpoints = text.lines().flat_map(|url| self.options.args.endpoint(url));
+            self.options.dialer.discover(endpoints.collect());
+            self.members.replace(urls);
+        }
+    }
+
+    /// Fails unless `client`, whose server reports `cluster`, is connected to the source.
+    pub(super) async fn check_identity(&self, client: &Client, cluster: u64) -> Result<()> {
+        let record = self.record();
+        // Clusters with default settings share an ID, and the source's address may have been given
+        // to the standby.
+        let is_itself = |theirs: StandbyRecord| record.owns(theirs.fence);
+        if cluster != record.source
+            || (cluster == self.instance.cluster_id()
+                && client.standby_record().await?.is_some_and(is_itself))
+        {
+            return Err(Mismatch::Cluster.because(client.url()));
+        }
+        Ok(())
+    }
+
+    /// Waits until the copy's history has been compared with the source's, and makes sure that
+    /// `source` has not been restored since then.
+    pub(super) async fn await_check(&self, task: Task, source: &mut Upstream<'a>) -> Result<()> {
+        if self.link.client().is_none() {
+            // The task that reconnects reports the error, so this task's own error is cleared.
+            self.link.errors.lock().remove(&task);
+            self.link.connected().await;
+            *source = self.connect_after(&mut None).await?;
+        }
+        let state = self.instance.state();
+        source.check_continues(state.revision, state.auth).await
+    }
+}

@@ -1,0 +1,174 @@
+//! Names the tasks of a standby, restarts them after a failure, and reports their errors.
+
+use super::context::Standby;
+use super::problem::{Problem, describe};
+use crate::mvcc::instance::standby::Update;
+use crate::mvcc::keyspace::standby::{Mismatch, StandbyRecord};
+use crate::retry::{Backoff, needs_reauthentication};
+use crate::upstream::{Result, SourceError, Upstream};
+use futures_util::future::LocalBoxFuture;
+use std::convert::Infallible;
+use std::fmt;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// A task that has run for this long starts again with a short pause.
+const HEALTHY_RUN: Duration = Duration::from_secs(1);
+const POLL: Duration = Duration::from_millis(500);
+/// The pause after a slow poll of the leases is this many times its duration, up to [`POLL_MAX`].
+const IDLE_FACTOR: u32 = 10;
+const POLL_MAX: Duration = Duration::from_secs(10);
+
+/// A task that can fail. The status lists the errors of the tasks in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Task {
+    Comparison,
+    Revisions,
+    Compactions,
+    Leases,
+    Users,
+    FormerSource,
+    Lag,
+    Members,
+    Switch,
+}
+
+/// Completes a message that begins with "cannot".
+impl fmt::Display for Task {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Comparison => "compare the copy with the source",
+            Self::Revisions => "copy the source's changes",
+            Self::Compactions => "copy the source's compactions",
+            Self::Leases => "copy the source's leases",
+            Self::Users => "copy the source's users and roles",
+            Self::FormerSource => "fence the former source, which may accept writes",
+            Self::Lag => "follow the source",
+            Self::Members => "list the source's members",
+            Self::Switch => "make or undo the switch",
+        })
+    }
+}
+
+impl Task {
+    /// Runs `work` on its own connection, and again on the next endpoint after each failure. The
+    /// failure is reported until `work` calls [`succeeded`](super::link::Link::succeeded).
+    pub(super) fn repeat<'a, F: Future<Output = Result<Infallible>> + 'a>(
+        self,
+        standby: &'a Standby<'a>,
+        work: impl Fn(Upstream<'a>) -> F + 'a,
+    ) -> LocalBoxFuture<'a, Infallible> {
+        Box::pin(async move {
+            let stopped = || standby.wait_for(|it| it.mismatch() != Mismatch::None);
+            let freezing_of = async |url: String| {
+                let mut frozen = standby.link.frozen.subscribe();
+                while frozen.changed().await.is_ok() && *frozen.borrow() != url {}
+            };
+            let (mut failed, mut backoff) = (None, Backoff::for_standby());
+            loop {
+                let begun = Instant::now();
+                let Err(error) = match standby.connect_after(&mut failed).await {
+                    Ok(source) => {
+                        let url = source.client.url().to_owned();
+                        tokio::select! {
+                            biased;
+                            // A fence must be removed even from a source that is not copied.
+                            record = stopped(), if self != Self::Switch => {
+                                Err(record.mismatch().into())
+                            }
+                            failed = work(source) => failed,
+                            () = freezing_of(url) => continue,
+                        }
+                    }
+                    Err(error) => Err(error),
+                };
+                if self == Self::Lag {
+                    standby.link.disconnect();
+                }
+                if begun.elapsed() > HEALTHY_RUN {
+                    backoff = Backoff::for_standby();
+                }
+                self.report(standby, &error).await;
+                backoff.pause().await;
+            }
+        })
+    }
+
+    /// Like [`repeat`](Self::repeat), for a `step` that runs regularly once the source has been
+    /// checked.
+    pub(super) fn poll<'a>(
+        self,
+        standby: &'a Standby<'a>,
+        step: impl AsyncFn(&mut Upstream<'a>) -> Result<()> + Copy + 'a,
+    ) -> LocalBoxFuture<'a, Infallible> {
+        self.repeat(standby, move |mut source| async move {
+            standby.await_check(self, &mut source).await?;
+            loop {
+                let begun = Instant::now();
+                step(&mut source).await?;
+                standby.link.succeeded(self);
+                let longest = if self == Self::Leases { POLL_MAX } else { POLL };
+                sleep((IDLE_FACTOR * begun.elapsed()).clamp(POLL, longest)).await;
+            }
+        })
+    }
+
+    /// Shows the error of this task. If the source does not continue the copy, it also stops the
+    /// copying for good, because a later check could miss the difference.
+    pub(super) async fn report(self, standby: &Standby<'_>, error: &SourceError) {
+        if error.status().is_some_and(needs_reauthentication) {
+            return;
+        }
+        if let Some(mismatch) = final_mismatch(error, &standby.record()) {
+            let instance = &standby.instance;
+            // A member can see new writes just before it learns of the promotion.
+            let newest = instance.read_standby_record().await;
+            if newest.is_ok_and(|it| it.is_promoted()) {
+                return;
+            }
+            if instance.leadership().borrow().leads() {
+                tracing::error!(error = describe(error), "the standby stops copying");
+                // If this fails, the next attempt of the task finds the mismatch again.
+                let _ = instance.update(vec![Update::Mismatch(mismatch)]).await;
+            }
+        }
+        let problem = Problem::of(error);
+        let (message, reason) = (problem.message.clone(), problem.reason);
+        let previous = standby.link.errors.lock().insert(self, problem);
+        if previous.is_none_or(|it| it.reason != reason) {
+            tracing::warn!(error = message, "cannot {self}; retrying");
+        }
+    }
+}
+
+/// Returns the mismatch that must stop the copying, unless `record` shows that it has stopped.
+fn final_mismatch(error: &SourceError, record: &StandbyRecord) -> Option<Mismatch> {
+    error.mismatch().filter(|mismatch| match mismatch {
+        _ if record.mismatch() != Mismatch::None => false,
+        // The operator may only have mistyped an endpoint.
+        Mismatch::Cluster => false,
+        // A kine can send an event before it reports that revision.
+        Mismatch::Restored => record.can_fence(),
+        _ => true,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::error::Error;
+
+    #[test]
+    fn only_a_certain_mismatch_stops_the_copying() {
+        let (mut etcd, kine) = (StandbyRecord::new(1, 0), StandbyRecord::new(0, 0));
+        let stops = |kind: Mismatch, record| final_mismatch(&kind.into(), &record).is_some();
+        assert!(stops(Mismatch::Restored, etcd) && !stops(Mismatch::Restored, kine));
+        assert!(stops(Mismatch::Users, etcd) && stops(Mismatch::History, kine));
+        assert!(!stops(Mismatch::Cluster, etcd));
+        let diverged = SourceError::from(Error::Diverged).context("the new copy has failed");
+        assert_eq!(final_mismatch(&diverged, &etcd), Some(Mismatch::History));
+        assert_eq!(final_mismatch(&SourceError::HistoryGone(1), &etcd), None);
+        etcd.set_mismatch(Mismatch::Users);
+        assert!(!stops(Mismatch::History, etcd));
+    }
+}
