@@ -38,7 +38,7 @@ complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "inspect-keyspace" -d 
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "instance" -d 'List, create, limit, suspend, restore and delete instances'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "member" -d 'List and change the members of the cluster'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "move-leader" -d 'Transfer leadership to another member'
-complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "force-new-cluster" -d 'Turn a surviving member into a single-member cluster'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
@@ -101,6 +101,7 @@ existing\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l initial-cluster-token -d 'Unique token for a new cluster [default: etcd-cluster]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cluster-size -d 'Let the cluster manage its membership, with this many members' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-from -d 'Backup archive to restore if all servers are empty' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-at -d 'Restore this time or revision, or `latest`, as a copy' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-identity -d 'File with the age secret keys of an encrypted --restore-from' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-instance-credentials -d 'Let --restore-from use the cloud\'s metadata service [default: false]' -r -f -a "true\t''
 false\t''"
@@ -821,11 +822,15 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l etcdctl-en
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l data-dir -d 'Data directory of the surviving member' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l keep -d 'Which history to continue with [default: newest]' -r -f -a "newest\t'The newest of the survivors and the archive, if that is certain'
+own\t'This server\'s; all other servers that respond give up theirs'
+archive\t'That of --restore-from'
+cluster\t'That of the cluster that runs on other servers; this server joins it'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l dry-run -d 'Show the result without changing anything'
-complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l online -d 'Borrow the directory from a running server that has --cluster-size'
+complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l online -d 'Let the running server do it, which needs --cluster-size'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -906,6 +911,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_su
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l base-interval -d 'Longest time between two bases' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l keep -d 'Keep this much time, and prune and merge as `backup prune` does [default: delete nothing]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l new-cluster-id -d 'Let the cluster with this hexadecimal ID continue the archive of another one' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l take-over -d 'Let the generation with this hexadecimal ID continue the archive of another one' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l listen-metrics -d 'Serve /metrics over HTTP at this address' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -2203,7 +2209,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "instance" -d 'List, create, limit, suspend, restore and delete instances'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "member" -d 'List and change the members of the cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "move-leader" -d 'Transfer leadership to another member'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "force-new-cluster" -d 'Turn a surviving member into a single-member cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'

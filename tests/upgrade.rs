@@ -20,6 +20,7 @@ use std::process::Command;
 const FIRST_RELEASE: &str = "6bc1a0a";
 const SECOND_RELEASE: &str = "6b4aa21";
 const THIRD_RELEASE: &str = "6e229727";
+const FOURTH_RELEASE: &str = "6e578f9e";
 const SERVERS: usize = 3;
 const INSTANCE: &str = "upgraded";
 
@@ -91,26 +92,31 @@ impl Upgradable for Members {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_members_are_upgraded_from_the_first_release() {
-    upgrade_members(FIRST_RELEASE).await;
+    upgrade_members(FIRST_RELEASE, &[]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_members_are_upgraded_from_the_second_release() {
-    upgrade_members(SECOND_RELEASE).await;
+    upgrade_members(SECOND_RELEASE, &[]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_members_are_upgraded_from_the_third_release() {
-    upgrade_members(THIRD_RELEASE).await;
+    upgrade_members(THIRD_RELEASE, &[]).await;
 }
 
-async fn upgrade_members(release: &str) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn managed_members_are_upgraded_from_the_fourth_release() {
+    upgrade_members(FOURTH_RELEASE, &["--cluster-size=3"]).await;
+}
+
+async fn upgrade_members(release: &str, flags: &[&str]) {
     const TEST: &str = "rolling upgrade of three members";
     let Some(released) = &released(TEST, release) else {
         return;
     };
     let start = async {
-        let mut members = Members(RaftCluster::new(SERVERS, &[]));
+        let mut members = Members(RaftCluster::new(SERVERS, flags));
         (0..SERVERS).for_each(|number| members.start(number, released));
         Some(members)
     };

@@ -115,3 +115,15 @@ tests:
         eval_time: 65m
         exp_samples:
           - {labels: '{alertname="KvtoolClusterSize"}', value: 1}
+
+  - name: An archive that would not restore the cluster raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'kvtool_cluster_incomplete', values: 0+0x20}
+      - {series: 'kvtool_restore_from_failing', values: 1+0x20}
+      - {series: 'kvtool_replaced_stores', values: 0+0x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="KvtoolNeedsOperator"}', value: 1}

@@ -12,6 +12,7 @@ use crate::mvcc::snapshot::extension::Extension;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::mvcc::snapshot::{BUMP_MARGIN, UNKNOWN_LEASE_SECONDS};
 use crate::output::progress;
+use crate::upstream::origin::Origin;
 use crate::upstream::snapshot::hash_of;
 use anyhow::Context;
 use futures_util::StreamExt;
@@ -32,9 +33,6 @@ pub(crate) struct Restored {
     time: Time,
     /// What to add to the revision, so that it exceeds every one that a client can have seen.
     pub(crate) bump_revision: i64,
-    /// The source's cluster ID.
-    #[serde(skip)]
-    pub(crate) cluster: u64,
 }
 
 impl fmt::Display for Restored {
@@ -55,15 +53,50 @@ pub(crate) struct Needed {
     pub(crate) bytes: u64,
 }
 
-/// Returns the time of the latest state, or `None` if no backup has ever written to the archive.
-pub(crate) async fn latest_time(archive: &Archive) -> Result<Option<Time>> {
+/// The end of an archive.
+pub(crate) struct Latest {
+    pub(crate) cluster: u64,
+    pub(crate) origin: Option<Origin>,
+    pub(crate) revision: i64,
+    pub(crate) time: Time,
+    segment: u64,
+}
+
+impl Latest {
+    /// Fails unless `identities` can decrypt the last segment.
+    pub(crate) async fn check_keys(
+        &self,
+        archive: &Archive,
+        identities: &Identities,
+    ) -> Result<()> {
+        let mut segments = pin!(archive.segments(self.segment..=self.segment));
+        while let Some(segment) = segments.next().await {
+            let segment = segment?;
+            let is_encrypted = segment.header.timeline.recipients.is_some();
+            identities.decode(&segment.records[..], is_encrypted)?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns the end of the latest state, or `None` if no backup has ever written to the archive.
+pub(crate) async fn latest(archive: &Archive) -> Result<Option<Latest>> {
     let catalog = Catalog::read(archive).await?;
     let has_no_log = catalog.last_segment == 0 && catalog.problems.is_empty();
     if has_no_log && archive.numbers(BASES, 0).await?.is_empty() {
         return Ok(None);
     }
-    let periods = Catalog::read_existing(archive).await?.periods;
-    Ok(periods.last().map(|period| period.end.time))
+    let mut periods = match catalog.periods.is_empty() {
+        true => Catalog::read_existing(archive).await?.periods,
+        false => catalog.periods,
+    };
+    Ok(periods.pop().map(|it| it.end).map(|end| Latest {
+        cluster: end.timeline.cluster,
+        origin: end.origin,
+        revision: end.revision,
+        time: end.time,
+        segment: end.number,
+    }))
 }
 
 /// Returns the state at `target` and the objects that hold it, without reading their contents.
@@ -112,7 +145,6 @@ async fn find(
         revision: point.revision,
         time: point.time,
         bump_revision: highest.unwrap_or_default() - point.revision + BUMP_MARGIN,
-        cluster: point.timeline.cluster,
     };
     Ok((restored, point))
 }

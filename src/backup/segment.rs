@@ -5,6 +5,7 @@
 use super::{ArchiveError, Time};
 use crate::mvcc::snapshot::extension::Auth;
 use crate::pb::mvccpb::KeyValue;
+use crate::upstream::origin::Origin;
 use aws_lc_rs::digest::{SHA256, digest};
 use bytes::Bytes;
 use prost::Message;
@@ -44,6 +45,8 @@ pub(crate) struct Header {
     /// An index that the source's Raft log has reached, or 0. It goes back if the source is restored.
     #[serde(default)]
     pub(super) raft_index: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) origin: Option<Origin>,
     /// The size of the log's records so far, before compression.
     pub(super) logged_bytes: u64,
     /// Whether the backup had stopped or had lost its source.

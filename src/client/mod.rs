@@ -40,12 +40,13 @@ use crate::pb::etcdserverpb::maintenance_client::MaintenanceClient;
 use crate::pb::etcdserverpb::watch_client::WatchClient;
 use crate::pb::etcdserverpb::{
     AuthenticateRequest, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest,
-    ResponseHeader, StatusRequest,
+    ResponseHeader, StatusRequest, StatusResponse,
 };
 use crate::pb::kvtool::admin::v1::clients_client::ClientsClient;
 use crate::pb::kvtool::admin::v1::standby_client::StandbyClient;
 use crate::pb::kvtool::admin::v1::{GetStandbyRequest, StandbyRecord, StandbyStatus};
 use crate::retry::is_transient;
+use crate::store::raft::Summary;
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use endpoint::{ClientArgs, Endpoint};
@@ -166,6 +167,17 @@ impl Client {
     /// Returns the record of a server that is or was a standby.
     pub(crate) async fn standby_record(&self) -> Result<Option<StandbyRecord>, Status> {
         Ok(self.standby_status().await?.and_then(|it| it.record))
+    }
+
+    /// Returns the server's status, and the summary of a Raft member of kvtool.
+    pub(crate) async fn status(&self) -> Result<(StatusResponse, Option<Summary>), Status> {
+        let mut request = self.request(StatusRequest {});
+        let wanted = tonic::metadata::MetadataValue::from_bytes(&[1]);
+        request.metadata_mut().insert_bin(Summary::HEADER, wanted);
+        let response = self.maintenance.clone().status(request).await?;
+        let header = response.metadata().get_bin(Summary::HEADER);
+        let summary = header.and_then(|it| prost::Message::decode(it.to_bytes().ok()?).ok());
+        Ok((response.into_inner(), summary))
     }
 
     /// Returns the TTLs of a lease, and its keys if `keys` is set. A lease that does not exist has

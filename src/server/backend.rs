@@ -2,7 +2,7 @@
 
 use super::discovery::Discovery;
 use super::listeners::advertised;
-use super::manager::Manager;
+use super::manager::{Manager, check_sole_voter};
 use super::member;
 use super::settings::{ClusterConfig, Settings};
 use super::storage::open_store;
@@ -116,6 +116,7 @@ impl Opener<'_> {
             .directory()
             .context("a member needs a data directory")?
             .to_owned();
+        check_sole_voter(&path, name, cluster, &dialer).await?;
         let cluster = match (restore_id(&path)?, self.discovery) {
             (Some(id), _) => &member::restored(&path, name, cluster, id, &dialer).await?,
             (None, Some(discovery)) => &discovery.complete(&path, name, cluster).await?,

@@ -9,7 +9,9 @@ use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
 use crate::error::{Error, UsageError};
 use crate::store::local::BlockCache;
-use crate::store::raft::{Member, Members, Options, Raft, already_started, cluster_id, member_id};
+use crate::store::raft::{
+    Management, Member, Members, Options, Raft, already_started, cluster_id, member_id,
+};
 use anyhow::{Context, Result, bail};
 use futures_util::future::{join_all, select_ok};
 use std::collections::BTreeMap;
@@ -46,6 +48,7 @@ pub(super) async fn open(
         own,
         peer_view,
         initial_members,
+        management: None,
     };
     let (raft, port) = start(
         path, identity, config, dialer, listeners, blocks, may_repair,
@@ -69,6 +72,8 @@ pub(super) struct Identity {
     pub(super) peer_view: Members,
     /// Empty for a member that joins an existing cluster.
     pub(super) initial_members: Vec<Member>,
+    /// The state of a server with `--cluster-size`, which must be in place before the first vote.
+    pub(super) management: Option<Arc<Management>>,
 }
 
 /// Like [`open`], for a member whose identity has been determined.
@@ -78,6 +83,7 @@ pub(super) async fn start(
         own,
         peer_view,
         initial_members,
+        management,
     }: Identity,
     config: &ClusterConfig,
     dialer: Dialer,
@@ -105,6 +111,9 @@ pub(super) async fn start(
     let raft = opened
         .await
         .context("the task opening the data directory failed")??;
+    management
+        .into_iter()
+        .for_each(|it| raft.set_management(it));
     tracing::debug!(
         member = format!("{:x}", raft.id()),
         cluster = format!("{:x}", raft.members().borrow().cluster_id),

@@ -34,7 +34,7 @@ mod library_log;
 mod listeners;
 pub(crate) mod log_file;
 pub(crate) mod logging;
-mod manager;
+pub(crate) mod manager;
 pub(super) mod member;
 mod memory_balance;
 mod memory_group;
@@ -207,6 +207,7 @@ async fn serve_store(
     let closed = store.close().await.map_err(Error::from);
     if let Some(raft) = store.member()
         && let Some(reason) = raft.fork()
+        && !manager.is_some_and(|it| it.restarts_itself())
     {
         drop(serving);
         out_of_service::refuse_until(signal, settings, raft).await;
@@ -214,7 +215,7 @@ async fn serve_store(
     }
     if let (Some(manager), Some(raft), Some(port)) = (manager, store.member(), serving.peer_port) {
         port.close().await;
-        manager.stopped(raft)?;
+        manager.stopped(raft);
     }
     match store.member() {
         // A removed member has already logged the reason, and exits successfully, as in etcd.

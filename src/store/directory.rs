@@ -33,6 +33,10 @@ pub const APPENDED_KEY_BYTES: usize = 12;
 /// writes.
 pub const STATE_KEY: &[u8] = b"mrevision";
 
+/// The key of the least revision that an instance may serve, without the instance prefix.
+/// `force-new-cluster` writes it, and the next server to open the instance raises the revision.
+pub(crate) const FLOOR_KEY: &[u8] = b"mfloor";
+
 /// The bytes after the instance prefix that mark the records of user keys, their revisions and
 /// their values.
 const BULK_SUBSPACES: [u8; 4] = [b'b', b'c', APPENDED_SUBSPACE, b'k'];
@@ -179,6 +183,31 @@ impl Store {
         let written = view.scan(&[1], &[2], one, Direction::Forward).await?;
         Ok(decode(&last)? == 1 && number.is_some() && written.items.is_empty())
     }
+}
+
+/// Returns the state record of the instance `name` in a store that only `get` can read.
+pub(super) fn state_of(
+    name: &str,
+    get: impl Fn(&[u8]) -> Result<Option<Bytes>, StoreError>,
+) -> Result<Option<Bytes>, StoreError> {
+    match get(&[ENTRY, name.as_bytes()].concat())? {
+        Some(number) => get(&[&encode(decode(&number)?)?, STATE_KEY].concat()),
+        None => Ok(None),
+    }
+}
+
+/// Returns the [`FLOOR_KEY`] of every instance in a store that only `get` can read.
+pub(super) fn floor_keys(
+    get: impl Fn(&[u8]) -> Result<Option<Bytes>, StoreError>,
+) -> Result<Vec<Bytes>, StoreError> {
+    let mut keys = Vec::new();
+    for number in 1..=get(LAST_NUMBER)?.as_ref().map_or(Ok(0), decode)? {
+        let prefix = encode(number)?;
+        if get(&[&prefix, STATE_KEY].concat())?.is_some() {
+            keys.push([&prefix, FLOOR_KEY].concat().into());
+        }
+    }
+    Ok(keys)
 }
 
 /// Removes the instance `name`. Returns `false` if it does not exist.

@@ -3,6 +3,7 @@
 //! - `snapshot` downloads the base of a copy, and `changes` reads the revisions after it.
 //! - `feed` applies those to a `replica`, with the help of `kine`.
 //! - `unversioned` reads leases, users and roles.
+//! - `origin` is the generation of a source.
 //! - `tenants` records the instances of a source, and names those that a command leaves out.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
 //! - `error` has the type of their errors.
@@ -12,6 +13,7 @@ pub(crate) mod continuity;
 mod error;
 pub(crate) mod feed;
 mod kine;
+pub(crate) mod origin;
 pub(crate) mod replica;
 pub(crate) mod snapshot;
 pub(crate) mod tenants;

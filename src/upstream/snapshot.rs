@@ -1,18 +1,19 @@
 //! Downloads snapshot files, and handles the hash at their end.
 
-use crate::bolt::Database;
+use crate::bolt::{Database, open_snapshot};
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::output::progress;
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
 use crate::store::StoreError;
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, anyhow, bail};
 use aws_lc_rs::digest::{self, Digest};
 use futures_util::{Stream, TryStreamExt};
 use rustix::fs::{StatVfs, fstatvfs};
 use std::fs::File;
-use std::io::{self, Write};
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::FileExt;
+use std::path::Path;
 
 /// A database is a whole number of sectors. In a snapshot, its SHA-256 follows.
 const SECTOR_BYTES: u64 = 512;
@@ -74,6 +75,34 @@ async fn receive(
         tokio::task::yield_now().await;
     }
     Ok(())
+}
+
+/// Opens a snapshot and verifies its hash, which may be missing if `optional` is set. Returns the
+/// database, its size and the open file, because the path may be replaced later.
+pub(crate) fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
+    let shown = crate::input::name(path);
+    let file = open_snapshot(path).map_err(|error| {
+        let message = format!("cannot read {shown}: {error}");
+        match error.kind() {
+            ErrorKind::InvalidData => anyhow!(corrupt(&message)),
+            ErrorKind::StorageFull => anyhow!(message),
+            _ => anyhow!(UsageError::new(message)),
+        }
+    })?;
+    match verify_hash(&file).with_context(|| format!("cannot read {shown}"))? {
+        Some(true) => {}
+        Some(false) => bail!(corrupt("the snapshot does not match its hash")),
+        None if optional => {}
+        None => {
+            return Err(UsageError::new(format!(
+                "{shown} has no hash at its end, so it may not be a snapshot. If it is the \
+                 database of a stopped etcd, add --skip-hash-check"
+            ))
+            .into());
+        }
+    }
+    let (database, bytes) = database(&file).with_context(|| format!("cannot read {shown}"))?;
+    Ok((database, bytes, file))
 }
 
 /// Opens the database in a snapshot file, and returns it with its size excluding the hash.

@@ -1,6 +1,7 @@
 //! The instances of a source that has tenants: their record beside snapshots and archives, and the
 //! warning about those that a command leaves out.
 
+use super::origin::Origin;
 use super::snapshot::corrupt;
 use crate::client::tenant::explain;
 use crate::client::{Client, Dialer};
@@ -32,6 +33,8 @@ pub(crate) struct Manifest {
     format: u32,
     /// The cluster ID of the source's own instance.
     pub(crate) cluster: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) origin: Option<Origin>,
     pub(crate) tenants: BTreeMap<String, Recorded>,
 }
 
@@ -79,6 +82,7 @@ impl Manifest {
         Self {
             format: FORMAT,
             cluster: listed.cluster_id,
+            origin: None,
             tenants: listed.tenants.iter().map(record).collect(),
         }
     }

@@ -1,6 +1,6 @@
 //! Starts empty clusters from a backup archive.
 
-use super::site::{Site, eventually};
+use super::site::{Site, copy, eventually, kvtool};
 use crate::backup::{Archive, OTHER_SECRET_KEY, PUBLIC_KEY, SECRET_KEY};
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
@@ -72,4 +72,104 @@ async fn a_server_without_the_setting_bootstraps_no_empty_cluster() {
             .server(0)
             .wait_for_log("--restore-from is different on m1")
     );
+}
+
+/// Starts a cluster with an archive, and stores the key `a` in both.
+async fn backed_up(size: usize) -> (Site, Archive) {
+    let archive = Archive::new();
+    fs::create_dir(&archive.url).unwrap();
+    let mut site = Site::start(size, size, &["--restore-from", &archive.url]);
+    site.settle().await;
+    site.put("a").await;
+    site.wait_for_status(0, "holds no backup").await;
+    back_up(&mut site, &archive);
+    (site, archive)
+}
+
+fn back_up(site: &mut Site, archive: &Archive) {
+    let mut backup = archive.run(site.group.server(0), &[]);
+    assert!(backup.terminate().success(), "{}", backup.log());
+}
+
+#[tokio::test]
+async fn a_volume_that_appears_late_is_served_instead_of_the_archive() {
+    let (mut site, archive) = backed_up(1).await;
+    site.put("b").await;
+    let (directory, volume) = (site.group.directory(0).to_owned(), site.file("volume"));
+    site.group.kill(0);
+    copy(&directory, &volume);
+    site.group.wipe(0);
+    fs::rename(&archive.url, site.file("archive")).unwrap();
+    site.group.start(0);
+    site.wait_for_status(0, "cannot restore").await;
+    fs::rename(volume, directory).unwrap();
+    fs::rename(site.file("archive"), &archive.url).unwrap();
+    assert_eq!(site.keys(0).await, "a b");
+}
+
+#[tokio::test]
+async fn the_command_restores_an_archive_that_is_newer_than_the_survivor() {
+    let (mut site, archive) = backed_up(3).await;
+    site.keys(2).await;
+    site.group.kill(2);
+    site.put("b").await;
+    back_up(&mut site, &archive);
+    (0..2).for_each(|number| site.group.wipe(number));
+    site.group.start_all();
+    site.wait_for_status(2, "force-new-cluster").await;
+    let (is_done, text) = site.force(2, &[]);
+    assert!(
+        is_done && text.contains("writes that the archive has"),
+        "{text}"
+    );
+    site.settle().await;
+    assert_eq!(site.keys(0).await, "a b");
+    back_up(&mut site, &archive);
+}
+
+#[tokio::test]
+async fn a_copy_starts_from_an_archive_a_moment_or_a_snapshot_and_does_not_write_to_it() {
+    let (mut site, archive) = backed_up(1).await;
+    site.put("b").await;
+    back_up(&mut site, &archive);
+    let (snapshot, _) = archive.restore(&[]);
+    for (flags, expected) in [
+        (&["--restore-from", snapshot.to_str().unwrap()][..], "a b"),
+        (&["--restore-from", &archive.url, "--restore-at=2"], "a"),
+        (&["--restore-from", &archive.url], "a b"),
+    ] {
+        let mut copy = Site::start(1, 1, flags);
+        assert_eq!(copy.keys(0).await, expected);
+        let endpoint = copy.group.endpoint(0);
+        let (is_done, text) = kvtool(&["backup", "run", &archive.url, "--endpoints", &endpoint]);
+        assert!(
+            !is_done && text.contains("the archive belongs to"),
+            "{text}"
+        );
+        if flags == ["--restore-from", &archive.url] {
+            let flag = format!("--take-over={}", copy.generation(0));
+            let mut backup = archive.run(copy.group.server(0), &[&flag]);
+            assert!(backup.terminate().success());
+        }
+    }
+    site.group.kill(0);
+    site.group.start(0);
+    site.wait_for_status(0, "holds a backup of a later generation")
+        .await;
+    let page = get(site.group.server(0).port(), "/metrics").await;
+    assert!(page.contains("\nkvtool_restore_from_failing 1\n"), "{page}");
+}
+
+#[tokio::test]
+async fn a_running_server_reports_a_key_that_cannot_read_the_archive() {
+    let (archive, key) = (Archive::new(), tempfile::NamedTempFile::new().unwrap());
+    fs::create_dir(&archive.url).unwrap();
+    fs::write(key.path(), OTHER_SECRET_KEY).unwrap();
+    let identity = format!("--restore-identity={}", key.path().display());
+    let mut site = Site::start(1, 1, &["--restore-from", &archive.url, &identity]);
+    site.put("a").await;
+    let mut backup = archive.run(site.group.server(0), &["--recipient", PUBLIC_KEY]);
+    assert!(backup.terminate().success());
+    site.wait_for_status(0, "no key of --restore-identity can decrypt")
+        .await;
 }

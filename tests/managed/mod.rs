@@ -3,7 +3,10 @@
 
 #[cfg(feature = "backup")]
 mod archive;
+#[cfg(feature = "backup")]
+mod disasters;
 mod drill;
+mod recovery;
 mod site;
 
 use crate::support::ca::CertificateAuthority;
@@ -99,9 +102,19 @@ async fn a_new_size_adds_and_removes_members() {
 
     // The leader alone has a lower size, which does not suffice. It also wants itself removed.
     fs::write(site.file("size"), "\u{feff}3\r\n").unwrap();
-    restart_with_own_size(&mut site, 2, 1);
+    site.restart_with_own_size(2, 1);
     site.move_leader(members[2]).await;
     assert!(site.group.server(2).wait_for_log("are in effect on m0"));
+    assert_eq!(site.settle().await, members);
+
+    // The one server that would stay cannot remove the others by itself either.
+    site.restart_with_own_size(0, 1);
+    site.settle().await;
+    site.group.kill(2);
+    site.group.start(2);
+    site.settle().await;
+    site.move_leader(members[0]).await;
+    assert!(site.group.server(0).wait_for_log("are in effect on m1, m2"));
     assert_eq!(site.settle().await, members);
 
     site.resize(1);
@@ -110,21 +123,10 @@ async fn a_new_size_adds_and_removes_members() {
     assert_eq!(site.keys(0).await, "a");
 }
 
-/// Restarts a server with the file `own` in place of the common size.
-fn restart_with_own_size(site: &mut Site, number: usize, size: usize) {
-    site.group.kill(number);
-    fs::write(site.file("own"), size.to_string()).unwrap();
-    let common = site.group.command(number);
-    let arguments = common.get_args().map(|it| it.to_str().unwrap());
-    let mut command = Command::new(KVTOOL);
-    command.args(arguments.map(|it| it.replace("/size", "/own")));
-    site.group.start_as(number, command);
-}
-
 #[tokio::test]
 async fn server_that_was_removed_before_it_joined_is_added_later() {
     let mut site = Site::start(2, 1, &[]);
-    restart_with_own_size(&mut site, 1, 1);
+    site.restart_with_own_size(1, 1);
     site.settle().await;
     // The second server misses a growth that is soon taken back.
     site.resize(2);

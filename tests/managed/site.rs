@@ -4,7 +4,7 @@ use crate::support::client::Client;
 use crate::support::raft_cluster::RaftCluster;
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 use tempfile::TempDir;
@@ -28,6 +28,18 @@ async fn retry<T>(what: &str, mut attempt: impl AsyncFnMut() -> Option<T>) -> T 
 
 pub async fn eventually(what: &str, mut is_true: impl AsyncFnMut() -> bool) {
     retry(what, async || is_true().await.then_some(())).await;
+}
+
+/// Runs kvtool, and returns whether it has succeeded and what it has printed.
+pub fn kvtool(arguments: &[&str]) -> (bool, String) {
+    let output = Command::new(KVTOOL).args(arguments).output().unwrap();
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    (output.status.success(), text)
+}
+
+pub fn copy(from: &Path, to: &Path) {
+    let copied = Command::new("cp").arg("-a").args([from, to]).status();
+    assert!(copied.unwrap().success());
 }
 
 pub struct Site {
@@ -109,12 +121,16 @@ impl Site {
     }
 
     pub async fn put(&self, key: &'static str) -> ResponseHeader {
+        self.put_through(0, key).await
+    }
+
+    pub async fn put_through(&self, number: usize, key: &'static str) -> ResponseHeader {
         let put = PutRequest {
             key: key.into(),
             ..PutRequest::default()
         };
         retry("a put", async || {
-            self.client(0)
+            self.client(number)
                 .await?
                 .kv
                 .put(put.clone())
@@ -160,17 +176,74 @@ impl Site {
 
     /// Returns what `kvtool status` prints.
     pub fn status(&self, number: usize) -> String {
-        let arguments = [
-            "status",
-            "--command-timeout=30s",
-            "--dial-timeout=30s",
-            "--endpoints",
-        ];
-        let output = Command::new(KVTOOL)
-            .args(arguments)
-            .arg(self.group.endpoint(number))
-            .output()
-            .unwrap();
-        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+        let endpoint = self.group.endpoint(number);
+        let timeouts = ["--command-timeout=30s", "--dial-timeout=30s"];
+        kvtool(&[&["status", "--endpoints", &endpoint], &timeouts[..]].concat()).1
     }
+
+    pub async fn wait_for_status(&self, number: usize, text: &str) {
+        eventually(text, async || self.status(number).contains(text)).await;
+    }
+
+    /// Returns whether `status --check` passes on the desired servers.
+    pub fn is_healthy(&self) -> bool {
+        let endpoints = Vec::from_iter((0..self.size).map(|it| self.group.endpoint(it)));
+        kvtool(&["status", "--check", "--endpoints", &endpoints.join(",")]).0
+    }
+
+    pub fn generation(&self, number: usize) -> String {
+        let (_, text) = kvtool(&[
+            "status",
+            "-o=json",
+            "--endpoints",
+            &self.group.endpoint(number),
+        ]);
+        let rows: serde_json::Value = serde_json::from_str(&text).unwrap();
+        rows[0]["generation"].as_str().unwrap().to_owned()
+    }
+
+    /// Runs `force-new-cluster --online`, and returns whether it has succeeded and its output.
+    pub fn force(&self, number: usize, flags: &[&str]) -> (bool, String) {
+        force(self.group.directory(number), flags)
+    }
+
+    /// Runs that command on all servers at once, and returns those that have agreed.
+    pub fn force_everywhere(&self, flags: &[&str]) -> Vec<usize> {
+        std::thread::scope(|scope| {
+            let directories = (0..self.group.len()).map(|number| self.group.directory(number));
+            let commands = Vec::from_iter(directories.map(|it| scope.spawn(|| force(it, flags).0)));
+            let results = commands.into_iter().map(|it| it.join().unwrap());
+            Vec::from_iter(results.enumerate().filter(|it| it.1).map(|it| it.0))
+        })
+    }
+
+    /// Returns the dumps of the stores that a server has set aside.
+    pub fn replaced(&self, number: usize) -> String {
+        let entries = fs::read_dir(self.group.directory(number)).unwrap();
+        let paths = entries.map(|it| it.unwrap().path().to_str().unwrap().to_owned());
+        let stores = paths.filter(|it| it.contains("/replaced"));
+        String::from_iter(stores.map(|it| kvtool(&["dump", "--data-dir", &it]).1))
+    }
+
+    /// Restarts a server with the file `own` in place of the common size.
+    pub fn restart_with_own_size(&mut self, number: usize, size: usize) {
+        self.group.kill(number);
+        fs::write(self.file("own"), size.to_string()).unwrap();
+        let common = self.group.command(number);
+        let arguments = common.get_args().map(|it| it.to_str().unwrap());
+        let mut command = Command::new(KVTOOL);
+        command.args(arguments.map(|it| it.replace("/size", "/own")));
+        self.group.start_as(number, command);
+    }
+}
+
+fn force(directory: &Path, flags: &[&str]) -> (bool, String) {
+    let directory = directory.to_str().unwrap();
+    kvtool(
+        &[
+            &["force-new-cluster", "--online", "--data-dir", directory],
+            flags,
+        ]
+        .concat(),
+    )
 }

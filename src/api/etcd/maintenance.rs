@@ -6,14 +6,17 @@ use crate::error::Error;
 use crate::mvcc::snapshot::Part;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
+use crate::store::raft::Summary;
 use crate::store::{Store, StoreError};
 use aws_lc_rs::digest;
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
+use prost::Message as _;
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::codegen::BoxStream;
+use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, async_trait};
 
 /// How long `Status` waits for the store. It reports an unavailable FoundationDB before a command's
@@ -133,7 +136,8 @@ impl maintenance_server::Maintenance for Maintenance {
         let no_leader = (leader == 0).then(|| Error::NoLeader.to_string());
         let management = instance.store().member().and_then(|it| it.management());
         let problem = management.and_then(|it| it.problem.lock().clone());
-        Ok(Response::new(StatusResponse {
+        let shortfall = management.and_then(|it| it.shortfall.lock().clone());
+        let mut response = Response::new(StatusResponse {
             version: self.version.to_string(),
             storage_version: self.version.cluster_during(&status.downgrade).to_string(),
             db_size: bytes(status.usage.allocated_bytes),
@@ -145,7 +149,8 @@ impl maintenance_server::Maintenance for Maintenance {
             raft_term: status.header.raft_term,
             errors: no_leader
                 .into_iter()
-                .chain(problem.filter(|_| leader == 0))
+                .chain(problem.filter(|_| leader == 0 || status.progress.is_learner))
+                .chain(shortfall.filter(|_| !instance.is_tenant()))
                 .chain(status.alarms.iter().map(alarm_text))
                 .chain(instance.store().corruption())
                 .chain(instance.standby_quota_error(&status))
@@ -153,7 +158,15 @@ impl maintenance_server::Maintenance for Maintenance {
             is_learner: status.progress.is_learner,
             downgrade_info: Some(status.downgrade),
             header: Some(status.header),
-        }))
+        });
+        if request.metadata().contains_key(Summary::HEADER)
+            && let Some(mut summary) = instance.store().member().and_then(|it| it.summary())
+        {
+            summary.warnings.retain(|_| !instance.is_tenant());
+            let header = MetadataValue::from_bytes(&summary.encode_to_vec());
+            response.metadata_mut().insert_bin(Summary::HEADER, header);
+        }
+        Ok(response)
     }
 
     async fn defragment(

@@ -92,4 +92,19 @@ pub(super) fn write_management(page: &mut Page, raft: &Raft) {
         "Number of times that this server has started a cluster from --restore-from.",
         management.restores.get(),
     );
+    page.gauge(
+        "kvtool_cluster_incomplete",
+        "Whether a voter has been missing for longer than a join takes, or a server has another history.",
+        u8::from(management.shortfall.lock().is_some()),
+    );
+    page.gauge(
+        "kvtool_restore_from_failing",
+        "Whether --restore-from holds no backup of this cluster, or cannot be read.",
+        u8::from(management.archive.lock().is_some()),
+    );
+    page.gauge(
+        "kvtool_replaced_stores",
+        "Number of earlier stores in the data directory that may have writes which the cluster lacks.",
+        management.replaced.lock().len(),
+    );
 }

@@ -11,7 +11,7 @@
 //! - `fork_report`: has the CORRUPT alarm raised for a member whose history has forked.
 //! - `listener`: serves all of the above, and forwarded writes, on the peer ports.
 //! - `report`: what a server reports to the peers that manage the membership.
-//! - `waiting`: the peer ports of a server that waits to become a member.
+//! - `waiting`: the peer ports of a server that runs no member.
 //!
 //! Each stream names the cluster, the sender and the recipient, and any other recipient rejects it
 //! with the reason. It also carries the sender's URLs, which a member that was offline may not

@@ -4,10 +4,10 @@
 use super::{FROM, wire};
 use crate::api::transport::dialer::{Dialer, failure};
 use crate::pb::kvtool::raft::v1::{DescribeRequest, Description, raft_client::RaftClient};
-use crate::store::raft::{Member, Members, Raft};
+use crate::store::raft::{Facts, History, Management, Member, Members, Raft};
 use prost::Message as _;
+use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response};
 
@@ -15,7 +15,7 @@ const REPORT: &str = "kvtool-report-bin";
 /// The cluster ID in the description of a server that waits to become a member.
 const NO_CLUSTER: u64 = 0;
 
-/// All fields have their defaults if the server has an earlier release.
+/// A field has its default if the server has an earlier release. 0.3.0 sends the first eight.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct Report {
     /// A hash of the servers that this one desires, or 0 if it does not manage its membership.
@@ -37,6 +37,39 @@ pub(crate) struct Report {
     pub(crate) last_index: u64,
     #[prost(string, tag = "8")]
     pub(crate) data_dir: String,
+    /// The sender's peer URLs. An outdated DNS name can lead to another server than the one meant.
+    #[prost(string, repeated, tag = "9")]
+    pub(crate) urls: Vec<String>,
+    /// The next four fields are those of [`Facts`].
+    #[prost(uint64, tag = "10")]
+    pub(crate) id: u64,
+    #[prost(message, optional, tag = "11")]
+    pub(crate) history: Option<History>,
+    #[prost(bool, tag = "12")]
+    pub(crate) is_forked: bool,
+    #[prost(bool, tag = "13")]
+    pub(crate) is_outdated: bool,
+    /// Whether a waiting server keeps the store of an earlier member.
+    #[prost(bool, tag = "14")]
+    pub(crate) has_replaced: bool,
+    /// [`Management::no_space`].
+    #[prost(string, optional, tag = "15")]
+    pub(crate) no_space: Option<String>,
+    /// The member votes for no log that ends before this entry.
+    #[prost(uint64, tag = "16")]
+    pub(crate) least_term: u64,
+    #[prost(uint64, tag = "17")]
+    pub(crate) least_index: u64,
+}
+
+impl Report {
+    /// Adds what the server knows apart from its member.
+    pub(crate) fn complete(&mut self, management: &Management) {
+        self.desired = management.desired_hash();
+        self.urls.clone_from(&management.urls);
+        self.no_space.clone_from(&management.no_space.lock());
+        (self.least_term, self.least_index) = *management.committed_elsewhere.lock();
+    }
 }
 
 /// The response of a server.
@@ -47,23 +80,37 @@ pub(crate) struct Described {
 }
 
 impl Described {
-    /// Describes a running member to the member `caller`. Fails if it has stopped.
-    pub(crate) async fn of(raft: &Raft, caller: u64) -> Result<Self, Arc<str>> {
-        let (last_term, last_index) = raft.last_entry().await?;
-        let cluster = raft.members().borrow().clone();
+    /// Describes a running member. Fails if it has stopped.
+    pub(crate) async fn of(raft: &Raft) -> Result<Self, Arc<str>> {
+        let mut described = Self::of_member(raft.facts().await?, raft.path());
+        described.report.has_leader = raft.has_current_leader();
+        described.report.applied = Some(raft.progress().applied);
+        if let Some(management) = raft.management() {
+            described.report.complete(management);
+        }
+        Ok(described)
+    }
+
+    /// Describes a member that has no leader.
+    pub(crate) fn of_member(facts: Facts, path: &Path) -> Self {
+        let own = facts.members.members.get(&facts.id);
         let report = Report {
-            desired: raft
-                .management()
-                .map_or(0, |it| it.desired.load(Ordering::Relaxed)),
-            has_data: false,
-            is_caller_removed: cluster.was_removed(caller),
-            has_leader: raft.has_current_leader(),
-            applied: Some(raft.progress().applied),
-            last_term,
-            last_index,
-            data_dir: raft.path().display().to_string(),
+            urls: own.map(|it| it.peer_urls.clone()).unwrap_or_default(),
+            id: facts.id,
+            applied: Some(facts.history.as_ref().map_or(0, |it| it.committed)),
+            history: facts.history,
+            last_term: facts.last.0,
+            last_index: facts.last.1,
+            is_forked: facts.is_forked,
+            is_outdated: facts.is_outdated,
+            // An operator may run the advised command in any directory.
+            data_dir: (std::path::absolute(path).as_deref().unwrap_or(path))
+                .display()
+                .to_string(),
+            ..Report::default()
         };
-        Ok(Self { cluster, report })
+        let cluster = facts.members;
+        Self { cluster, report }
     }
 
     /// Describes a server that waits to become the member `own`.
@@ -94,7 +141,9 @@ impl Described {
         })
     }
 
-    pub(super) fn response(&self, is_full: bool) -> Response<Description> {
+    /// Returns the response to the member `caller`.
+    pub(super) fn response(mut self, caller: u64, is_full: bool) -> Response<Description> {
+        self.report.is_caller_removed = self.cluster.was_removed(caller);
         let mut response = Response::new(wire::description(&self.cluster, is_full));
         let report = MetadataValue::from_bytes(&self.report.encode_to_vec());
         response.metadata_mut().insert_bin(REPORT, report);

@@ -182,9 +182,9 @@ impl raft_server::Raft for Service {
         request: Request<DescribeRequest>,
     ) -> Result<Response<Description>, Status> {
         if let Some(caller) = report::caller(&request) {
-            let described = Described::of(&self.raft, caller).await;
+            let described = Described::of(&self.raft).await;
             let described = described.map_err(|reason| Status::unavailable(&*reason))?;
-            return Ok(described.response(self.raft.is_disk_full()));
+            return Ok(described.response(caller, self.raft.is_disk_full()));
         }
         let members = self.raft.members();
         let description = wire::description(&members.borrow(), self.raft.is_disk_full());

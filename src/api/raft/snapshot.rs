@@ -171,6 +171,10 @@ pub(super) async fn receive(
         let from = format!("{:x}", route.from);
         tracing::warn!(from, error = status.message(), "failed to receive snapshot");
     }
+    if let Some(management) = raft.management() {
+        let no_space = (taken.as_ref().err()).filter(|it| it.code() == Code::ResourceExhausted);
+        *management.no_space.lock() = no_space.map(|it| it.message().to_owned());
+    }
     let done = taken.map(|()| Wanted {
         after: Bytes::new(),
         is_done: true,

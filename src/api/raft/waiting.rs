@@ -1,35 +1,33 @@
-//! The peer ports of a server that has a member ID, but belongs to no cluster yet. It describes
-//! itself as the only member of cluster 0, and rejects all other calls.
+//! The peer ports of a server that runs no member. It describes its stopped member, or else itself as
+//! the only member of cluster 0, and rejects all other calls.
 
 use super::listener::LIMITS;
-use super::report::{Described, Report};
+use super::report::{Described, caller};
 use crate::api::transport::Transport;
 use crate::api::transport::listener::{Listener, connections};
 use crate::pb::kvtool::raft::v1::raft_server::{self, RaftServer};
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted,
 };
-use crate::store::raft::{Management, Member};
+use crate::store::raft::Management;
 use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use tokio::sync::watch;
 use tonic::codegen::BoxStream;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-/// Announces `own` on the peer ports until the future is dropped.
+/// Announces `described` on the peer ports until the future is dropped.
 pub(crate) async fn serve_waiting(
     listeners: &[Listener],
-    own: Member,
-    has_data: bool,
+    described: watch::Receiver<Described>,
     management: Arc<Management>,
 ) -> Infallible {
     let listeners = listeners.iter().filter_map(Listener::again).collect();
     let connections = connections(listeners, LIMITS.max_connections);
     let service = Waiting {
-        own,
-        has_data,
+        described,
         management,
     };
     let routes = Routes::new(RaftServer::new(service));
@@ -40,8 +38,7 @@ pub(crate) async fn serve_waiting(
 }
 
 struct Waiting {
-    own: Member,
-    has_data: bool,
+    described: watch::Receiver<Described>,
     management: Arc<Management>,
 }
 
@@ -73,12 +70,12 @@ impl raft_server::Raft for Waiting {
         Err(not_a_member())
     }
 
-    async fn describe(&self, _: Request<DescribeRequest>) -> Result<Response<Description>, Status> {
-        let report = Report {
-            desired: self.management.desired.load(Ordering::Relaxed),
-            has_data: self.has_data,
-            ..Report::default()
-        };
-        Ok(Described::of_waiting(&self.own, report).response(false))
+    async fn describe(
+        &self,
+        request: Request<DescribeRequest>,
+    ) -> Result<Response<Description>, Status> {
+        let mut described = self.described.borrow().clone();
+        described.report.complete(&self.management);
+        Ok(described.response(caller(&request).unwrap_or_default(), false))
     }
 }

@@ -34,19 +34,19 @@ use super::encryption::Recipients;
 use super::error::{Kind, Result};
 use super::segment::{Base, Cause, Header, Timeline};
 use super::{Archive, Time};
-use crate::client::Dialer;
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
+use crate::client::{Client, Dialer};
 use crate::error::Interrupted;
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
 use crate::retry::Backoff;
 use crate::upstream::tenants::warn_of_others;
-use crate::upstream::{Upstream, logged_in};
+use crate::upstream::{SourceError, Upstream, is_unsupported, logged_in};
 use anyhow::{Context, anyhow};
 use bytes::Bytes;
 use object_store::PutPayload;
-use ownership::Candidate;
+use ownership::{Candidate, Source};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::SetOnce;
@@ -68,6 +68,8 @@ pub(crate) struct Backup {
     pub(crate) keep: Option<Duration>,
     /// The ID of a cluster that may take over the archive of another one.
     pub(crate) new_cluster: Option<u64>,
+    /// The ID of a generation that may take over the archive of another one.
+    pub(crate) take_over: Option<u64>,
     pub(crate) status: Arc<Status>,
     /// Asks the backup to store the source's current revision and to return.
     pub(crate) stop: SetOnce<()>,
@@ -113,9 +115,10 @@ impl Backup {
         }
     }
 
-    fn candidate(&self, cluster: u64) -> Candidate<'_> {
+    fn candidate<'a>(&'a self, source: &'a Source) -> Candidate<'a> {
         Candidate {
-            cluster,
+            source,
+            take_over: self.take_over,
             recipients: &self.recipients.id,
             new_cluster: self.new_cluster,
             has_started: self.status.has_started(),
@@ -141,11 +144,11 @@ impl Backup {
         if !self.status.has_started() && source.range == KeyRange::prefix(b"/") {
             progress::warn(ONLY_SLASH_KEYS);
         }
+        let identity = identify(&source.client, source.cluster).await?;
         if is_overtaken {
             let waiting = async {
-                let cluster = source.cluster;
                 let revision = async || Ok(logged_in(&mut source, Upstream::revision).await?);
-                self.wait_for_other(cluster, revision).await?;
+                self.wait_for_other(&identity, revision).await?;
                 Result::<()>::Ok(source.reconnect().await?)
             };
             tokio::select! {
@@ -153,7 +156,7 @@ impl Backup {
                 _ = self.stop.wait() => return Ok(End::Stopped),
             }
         }
-        let (mut step, mut last) = self.inspect_archive(source.cluster).await?;
+        let (mut step, mut last) = self.inspect_archive(&identity).await?;
         loop {
             step = match step {
                 Step::Record(base) => {
@@ -172,9 +175,9 @@ impl Backup {
         }
     }
 
-    /// Returns the first step of a backup of `cluster`, and the header that it must follow.
-    async fn inspect_archive(&self, cluster: u64) -> Result<(Step, Header)> {
-        let (catalog, candidate) = (Catalog::read(&self.archive).await?, self.candidate(cluster));
+    /// Returns the first step of a backup of `source`, and the header that it must follow.
+    async fn inspect_archive(&self, source: &Source) -> Result<(Step, Header)> {
+        let (catalog, candidate) = (Catalog::read(&self.archive).await?, self.candidate(source));
         let is_encrypted = |it: object_store::ObjectMeta| it.location.extension() == Some("age");
         let bases = self.archive.list(BASES, 0, is_encrypted).await?;
         candidate.check_keys(bases.iter().any(|(_, is_encrypted)| *is_encrypted))?;
@@ -184,6 +187,7 @@ impl Backup {
             candidate.check_cluster(period.end.timeline.cluster)?;
         }
         let mut last = period.map(|it| it.end.clone()).unwrap_or_default();
+        candidate.check_generation(last.timeline.cluster, last.origin.as_ref(), last.time)?;
         let step = match candidate.first_step(&catalog) {
             Step::Record(base) if !self.archive.has_all_from(&base, last.number).await? => {
                 Step::StartTimeline(Cause::DataLoss)
@@ -191,6 +195,9 @@ impl Backup {
             step => step,
         };
         last.number = catalog.last_segment;
+        if matches!(step, Step::Record(_)) {
+            last.origin = source.origin().or(last.origin);
+        }
         Ok((step, last))
     }
 
@@ -201,8 +208,7 @@ impl Backup {
         last: &mut Header,
         cause: Cause,
     ) -> Result<Step> {
-        let candidate = self.candidate(source.cluster);
-        let wait = candidate.takeover_wait(cause, last, Time::now());
+        let wait = (self.candidate(&Source::default())).takeover_wait(cause, last, Time::now());
         if !self.is_abandoned(last, wait).await? {
             return Ok(Step::End(End::Overtaken));
         }
@@ -212,6 +218,9 @@ impl Backup {
         }
         // The server behind the endpoint may have been replaced since the connection was made.
         *source = Upstream::connect(&self.dialer).await?;
+        let identity = identify(&source.client, source.cluster).await?;
+        let (owner, origin) = (last.timeline.cluster, last.origin.as_ref());
+        (self.candidate(&identity)).check_generation(owner, origin, last.time)?;
         source.check_log().await?;
         let revision = source.revision().await?;
         let (base, fingerprint) = snapshots::store(self, source, revision, last).await?;
@@ -230,6 +239,7 @@ impl Backup {
             fingerprint,
             auth: base.auth.unwrap_or_default(),
             raft_index: source.seen.raft_index,
+            origin: identity.origin(),
             logged_bytes: base.logged_bytes,
             base: Some(base.clone()),
             ..Header::default()
@@ -259,6 +269,15 @@ impl Backup {
         let lines = Bytes::from(header.seal(&encoded)?);
         Ok(PutPayload::from_iter([lines, encoded.into()]))
     }
+}
+
+/// Asks the server of the cluster with the ID `cluster` for its generation.
+async fn identify(client: &Client, cluster: u64) -> Result<Source> {
+    let summary = match client.status().await {
+        Err(status) if is_unsupported(&status) => None,
+        status => status.map_err(SourceError::from)?.1,
+    };
+    Ok(Source { cluster, summary })
 }
 
 /// Fails now if the user could watch the keys, but not download the next base.

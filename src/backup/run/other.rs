@@ -1,6 +1,6 @@
 //! Waits for another backup that writes to the same archive.
 
-use super::ownership::TAKEOVER_DELAY;
+use super::ownership::{Source, TAKEOVER_DELAY};
 use super::{Backup, IDLE_INTERVAL};
 use crate::backup::catalog::Catalog;
 use crate::backup::error::Result;
@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 pub(super) const OVERTAKEN: &str =
     "another backup is writing to the archive, so this one waits until that one stops";
-const IN_USE: &str = "a backup with another source or other keys is writing to the archive: check \
+pub(super) const IN_USE: &str = "a backup with another source or other keys is writing to the archive: check \
                       --endpoints, stop that backup, or use another URL";
 /// How often a waiting backup reads the archive.
 const WAITING_POLL: Duration = Duration::from_secs(1);
@@ -41,17 +41,16 @@ impl Backup {
     }
 
     /// Returns when the other backup no longer keeps the archive up to date with the source, which
-    /// has the ID `cluster` and the current `revision`.
+    /// has the current `revision`.
     pub(super) async fn wait_for_other(
         &self,
-        cluster: u64,
+        source: &Source,
         mut revision: impl AsyncFnMut() -> Result<i64>,
     ) -> Result<()> {
         let Some(period) = Catalog::read(&self.archive).await?.periods.pop() else {
             return Ok(());
         };
-        let timeline = &period.end.timeline;
-        if self.candidate(cluster).difference(timeline).is_some() {
+        if self.candidate(source).difference(&period.end).is_some() {
             return Err(UsageError::new(IN_USE).into());
         }
         self.status.record(&period.end, Some(period.newest_base()));

@@ -3,20 +3,38 @@
 use super::{IDLE_INTERVAL, Step};
 use crate::backup::Time;
 use crate::backup::catalog::Catalog;
-use crate::backup::segment::{Cause, Header, Timeline};
+use crate::backup::segment::{Cause, Header};
 use crate::error::UsageError;
+use crate::store::raft::Summary;
+use crate::upstream::origin::Origin;
 use std::time::Duration;
 
 /// How late the other backup's next segment may be before a waiting backup takes over.
 pub(super) const TAKEOVER_DELAY: Duration = Duration::from_secs(4);
 
+/// The identity of the source.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Source {
+    pub(super) cluster: u64,
+    /// `None` unless the source is a Raft member of kvtool.
+    pub(super) summary: Option<Summary>,
+}
+
+impl Source {
+    pub(super) fn origin(&self) -> Option<Origin> {
+        self.summary.as_ref().map(Origin::of)
+    }
+}
+
 /// A backup that wants to write to an archive.
 pub(super) struct Candidate<'a> {
-    /// The IDs of the source's cluster and of the public keys.
-    pub(super) cluster: u64,
+    pub(super) source: &'a Source,
+    /// The ID of the public keys.
     pub(super) recipients: &'a Option<String>,
     /// The ID of a cluster that may take over the archive of another one.
     pub(super) new_cluster: Option<u64>,
+    /// The ID of a generation that may take over the archive of another one.
+    pub(super) take_over: Option<u64>,
     /// Whether this process has written to the archive, or has waited for another backup of it.
     pub(super) has_started: bool,
 }
@@ -34,7 +52,7 @@ impl Candidate<'_> {
     /// Fails if the candidate starts with another cluster than the archive's. It would replace the
     /// latest state of that cluster, and later prune all of its states.
     pub(super) fn check_cluster(&self, old: u64) -> Result<(), UsageError> {
-        let new = self.cluster;
+        let new = self.source.cluster;
         if old != new && self.new_cluster != Some(new) && !self.has_started {
             return Err(UsageError::new(format!(
                 "the archive belongs to the cluster {old:x}, but the source is the cluster {new:x}: \
@@ -45,10 +63,46 @@ impl Candidate<'_> {
         Ok(())
     }
 
-    /// Returns why the candidate cannot continue `timeline`, if its source or its keys differ.
-    pub(super) fn difference(&self, timeline: &Timeline) -> Option<Cause> {
-        if timeline.cluster != self.cluster {
+    /// Fails unless the source's generation is the one that has written the archive at `time`, or its
+    /// heir. A restored copy has the cluster's ID, but must not replace the cluster's states.
+    pub(super) fn check_generation(
+        &self,
+        cluster: u64,
+        origin: Option<&Origin>,
+        time: Time,
+    ) -> Result<(), UsageError> {
+        let summary = self.source.summary.as_ref();
+        let Some(Summary { generation, .. }) = summary.filter(|_| cluster == self.source.cluster)
+        else {
+            return Ok(());
+        };
+        // An earlier release may have written the states of this very generation.
+        let (owner, time_ms) = origin.map_or((cluster, 0), |it| (it.generation, time.millis()));
+        let id = generation.id;
+        if generation.may_continue(owner, time_ms) || self.take_over == Some(id) {
+            return Ok(());
+        }
+        Err(UsageError::new(format!(
+            "the archive belongs to the generation {owner:x} of the cluster, but the source is the \
+             generation {id:x}, which is a copy or has forked from it: use another URL, or add \
+             --take-over {id:x} if the source replaces that generation"
+        )))
+    }
+
+    /// Returns whether the source has another generation than an archive of its cluster.
+    pub(super) fn has_other_generation(&self, origin: Option<&Origin>) -> bool {
+        let owner = origin.map_or(self.source.cluster, |it| it.generation);
+        (self.source.summary.as_ref()).is_some_and(|it| it.generation.id != owner)
+    }
+
+    /// Returns why the candidate cannot continue after `last`, if its source or its keys differ.
+    pub(super) fn difference(&self, last: &Header) -> Option<Cause> {
+        let timeline = &last.timeline;
+        if timeline.cluster != self.source.cluster {
             return Some(Cause::OtherCluster);
+        }
+        if self.has_other_generation(last.origin.as_ref()) {
+            return Some(Cause::OtherHistory);
         }
         (timeline.recipients != *self.recipients).then_some(Cause::OtherKeys)
     }
@@ -57,12 +111,10 @@ impl Candidate<'_> {
     pub(super) fn first_step(&self, catalog: &Catalog) -> Step {
         let is_first = catalog.last_segment == 0 && !self.has_started;
         match catalog.periods.last() {
-            Some(period) if period.lost_end.is_none() => {
-                match self.difference(&period.end.timeline) {
-                    Some(cause) => Step::StartTimeline(cause),
-                    None => Step::Record(period.newest_base().clone()),
-                }
-            }
+            Some(period) if period.lost_end.is_none() => match self.difference(&period.end) {
+                Some(cause) => Step::StartTimeline(cause),
+                None => Step::Record(period.newest_base().clone()),
+            },
             None if is_first => Step::StartTimeline(Cause::First),
             _ => Step::StartTimeline(Cause::DataLoss),
         }

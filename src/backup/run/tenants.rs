@@ -1,10 +1,13 @@
 //! Runs a backup for each instance of the source, but only while that instance changes. An idle
 //! instance can thus close.
 
-use super::{Backup, Status};
+use super::other::IN_USE;
+use super::ownership::Source;
+use super::{Backup, Status, identify};
 use crate::backup::Time;
 use crate::backup::error::{Kind, Result};
 use crate::backup::tenants::Idle;
+use crate::error::UsageError;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::ListTenantsResponse;
 use crate::upstream::SourceError;
@@ -17,7 +20,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{Instant, interval, timeout};
+use tokio::time::{Instant, interval, sleep, timeout};
 
 /// The instances are listed, and a failed backup is started again, after this many intervals.
 const INTERVALS_PER_LIST: u32 = 5;
@@ -31,6 +34,7 @@ const SCHEDULE_INTERVAL: Duration = Duration::from_millis(100);
 /// The instances of the source at one time.
 struct Listing {
     listed: ListTenantsResponse,
+    generation: Option<u64>,
     time: Time,
     /// Whether the backup ends when it has reached these versions.
     is_last: bool,
@@ -40,6 +44,8 @@ struct Listing {
 #[derive(Default)]
 struct Part {
     status: Arc<Status>,
+    /// The generation that owns the whole archive, and so may take over this part of it.
+    generation: Option<u64>,
     /// The last listed version, and the one that the archive is known to have.
     version: String,
     archived: Option<String>,
@@ -108,11 +114,16 @@ impl Backup {
     async fn list(&self, manifest: &mut Option<Manifest>, is_last: bool) -> Result<Listing> {
         self.status.set_active(false);
         let time = Time::now();
-        let listing = async { tenants::list(&self.dialer.connect().await?).await };
-        let listed = listing.await.map_err(SourceError::from)?;
+        let client = self.dialer.connect().await.map_err(SourceError::from)?;
+        let listed = tenants::list(&client).await.map_err(SourceError::from)?;
+        let source = identify(&client, listed.cluster_id).await?;
         let mut new = Manifest::of(&listed);
+        new.origin = source.origin();
         if let Some(old) = manifest {
-            self.candidate(new.cluster).check_cluster(old.cluster)?;
+            self.check_owner(&source, old).await?;
+            if new.cluster == old.cluster {
+                new.origin = new.origin.or(old.origin.clone());
+            }
             // The archive of a deleted instance stays, and so do its limits.
             for (name, recorded) in &old.tenants {
                 let mut deleted: Recorded = *recorded;
@@ -127,9 +138,36 @@ impl Backup {
         self.status.set_active(true);
         Ok(Listing {
             listed,
+            generation: source.summary.map(|it| it.generation.id),
             time,
             is_last,
         })
+    }
+
+    /// Fails unless `source` may replace the manifest `old`.
+    async fn check_owner(&self, source: &Source, old: &Manifest) -> Result<()> {
+        let (candidate, origin) = (self.candidate(source), old.origin.as_ref());
+        candidate.check_cluster(old.cluster)?;
+        if old.cluster != source.cluster || !candidate.has_other_generation(origin) {
+            return Ok(());
+        }
+        let written = self.archive.idle().await?.time;
+        candidate.check_generation(old.cluster, origin, written)?;
+        // A backup that still runs records the idle instances within this time.
+        let period = self
+            .interval
+            .saturating_mul(IDLE_INTERVALS + 2 * INTERVALS_PER_LIST);
+        let wait = period.saturating_sub(Time::now().since(written));
+        if !candidate.has_started && !wait.is_zero() {
+            progress::note(
+                "the archive has another generation; waiting to see whether its backup still runs",
+            );
+            sleep(wait).await;
+            if self.archive.idle().await?.time > written {
+                return Err(UsageError::new(IN_USE).into());
+            }
+        }
+        Ok(())
     }
 
     /// Starts and stops the backups of the instances in `listings`, and reports the `idle` ones.
@@ -202,6 +240,7 @@ impl Backup {
                 ..Part::default()
             };
             let part = parts.entry(tenant.name().to_owned()).or_insert_with(new);
+            part.generation = listing.generation;
             if part.version != tenant.version {
                 (part.version, part.changed_at) = (tenant.version.clone(), Some(Instant::now()));
             }
@@ -249,6 +288,7 @@ impl Backup {
             dialer: self.dialer.for_tenant(Some(&name)),
             recipients: self.recipients.clone(),
             status: part.status.clone(),
+            take_over: part.generation,
             stop: Default::default(),
             ..*self
         });

@@ -112,6 +112,7 @@ pub(super) fn backup() -> (Backup, Arc<Store>) {
         base_interval: Duration::from_secs(3600),
         keep: None,
         new_cluster: None,
+        take_over: None,
         status: Arc::default(),
         stop: SetOnce::new(),
     };

@@ -1,9 +1,13 @@
-//! `kvtool force-new-cluster`: turns a surviving member into a single-member cluster.
+//! `kvtool force-new-cluster`: recovers a cluster that has lost its quorum.
 
 use crate::error::{Error, UsageError};
-use crate::output::OutputArgs;
-use crate::store::local::{LOCK, aside};
-use crate::store::raft::{ForcedCluster, Raft, force_new_cluster};
+use crate::mvcc::keyspace::clock::revision_floor;
+use crate::output::{OutputArgs, progress, table};
+use crate::server::manager::request::{self, Pending, Recovered, Request, Response, is_locked};
+use crate::server::manager::{Choice, Keep};
+use crate::store::local::LOCK;
+use crate::store::raft::Raft;
+use crate::store::raft::force_new_cluster::{Force, force_with};
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use rustix::process::geteuid;
@@ -11,36 +15,45 @@ use serde::Serialize;
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// How long a running server may take to finish its requests and close its directory.
+/// How long a server of 0.3.0 may take to finish its requests and close its directory.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Turn a surviving member into a single-member cluster
+/// Recover a cluster that has lost its quorum
 ///
-/// Use this when a cluster has permanently lost its quorum. The other members' disks are not
-/// needed. Stop the server first. Afterwards, start it as before and add new members. A server with
-/// --cluster-size can keep running: with --online, it continues and adds the others by itself.
+/// The surviving member becomes a single-member cluster. Its revision is raised and marked as
+/// compacted, so that no client sees a revision twice and Kubernetes reads everything again.
+///
+/// With --cluster-size, leave the servers running and add --online. The server then compares all
+/// survivors and the archive of --restore-from, and agrees only if it has the newest log. You can run
+/// the command on all servers, and repeat it. The others join by themselves.
+///
+/// Without --cluster-size, stop the server first. Afterwards, start it as before and add new members.
+/// If several members survive, run with --dry-run on each, and choose the one with the highest
+/// last_term. Break ties by the highest last_index.
 ///
 /// Writes that the other members acknowledged but this member never received are lost. Entries that
 /// this member has but did not know to be committed are kept, whether or not they were
 /// acknowledged.
-///
-/// If several members survive, run with --dry-run on each, and choose the one with the highest
-/// last_term. Break ties by the highest last_index.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kvtool force-new-cluster --data-dir /var/lib/kvtool --dry-run
-  kvtool force-new-cluster --data-dir /var/lib/kvtool
+  kvtool force-new-cluster --data-dir /var/lib/kvtool --online --dry-run
   kvtool force-new-cluster --data-dir /var/lib/kvtool --online
+  kvtool force-new-cluster --data-dir /var/lib/kvtool
 
-Never restart the other members with their old data directories: a quorum of them would continue as
-the old cluster. Empty their directories and add them again with `kvtool member add`.
+Without --cluster-size, never restart the other members with their old data directories: a quorum of
+them would continue as the old cluster. Empty their directories and add them again with `kvtool member
+add`.
 
 JSON and YAML fields:
-  dry_run, cluster_id, member_id, name, removed (IDs), last_term, last_index, uncertain (kept
-  entries that were not known to be committed); IDs are hexadecimal strings")]
+  dry_run, kept (own, archive or cluster), cluster_id, member_id, name, removed (IDs), last_term,
+  last_index, uncertain (kept entries that were not known to be committed); IDs are hexadecimal
+  strings
+  choices (empty without --online), each with source (a server or the archive), has and loses")]
 pub struct ForceArgs {
     /// Data directory of the surviving member
     #[arg(long, value_name = "DIR", env = "KVTOOL_DATA_DIR")]
@@ -48,11 +61,14 @@ pub struct ForceArgs {
     /// Show the result without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Borrow the directory from a running server that has --cluster-size
-    ///
-    /// The server agrees only if it has no quorum, and no member that responds has a newer log.
-    #[arg(long, conflicts_with = "dry_run")]
+    /// Let the running server do it, which needs --cluster-size
+    #[arg(long)]
     online: bool,
+    /// Which history to continue with [default: newest]
+    ///
+    /// A server that gives up its data keeps it in the directory `replaced`.
+    #[arg(long, value_name = "HISTORY", requires = "online")]
+    keep: Option<Keep>,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -60,17 +76,39 @@ pub struct ForceArgs {
 #[derive(Debug, Serialize)]
 struct Report {
     dry_run: bool,
-    cluster_id: String,
-    member_id: String,
-    name: String,
-    removed: Vec<String>,
-    last_term: u64,
-    last_index: u64,
-    uncertain: u64,
+    #[serde(flatten)]
+    recovered: Recovered,
+    choices: Vec<Choice>,
 }
 
-/// Keeps the server out of its directory until the returned file is closed.
-fn borrow(path: &Path) -> Result<File> {
+pub(crate) fn run(args: &ForceArgs) -> Result<()> {
+    let (path, dry_run) = (&args.data_dir, args.dry_run);
+    if args.online {
+        check_access(path)?;
+    }
+    let (recovered, choices) = match args.online && is_locked(path) {
+        true => {
+            let keep = args.keep.unwrap_or_default();
+            let Response { outcome, choices } = ask(path, Request { keep, dry_run })?;
+            match outcome {
+                Ok(recovered) => (recovered, choices),
+                Err(reason) => {
+                    progress::note(draw_choices(&choices).trim_end());
+                    bail!("the server has refused, and nothing was changed: {reason}");
+                }
+            }
+        }
+        false => (force_stopped(args)?, Vec::new()),
+    };
+    let report = Report {
+        dry_run,
+        recovered,
+        choices,
+    };
+    args.output.print(&report, draw)
+}
+
+fn check_access(path: &Path) -> Result<()> {
     let shown = path.display();
     ensure!(
         Raft::is_member(path),
@@ -85,63 +123,119 @@ fn borrow(path: &Path) -> Result<File> {
             "{shown} belongs to another user: run the command as that user"
         ))
     );
-    let request = aside::request_release(path).map_err(Error::from)?;
+    Ok(())
+}
+
+/// Waits for the server's response, which takes as long as a restore of the archive.
+fn ask(path: &Path, request: Request) -> Result<Response> {
+    let pending = Pending::send(path, request).context("cannot ask the server")?;
+    let bar = progress::counted("waiting for the server", "seconds");
+    let started = Instant::now();
+    loop {
+        let is_running = is_locked(path);
+        if let Some(response) = pending.response()? {
+            return Ok(response);
+        }
+        ensure!(
+            is_running,
+            "the server has exited without a response: see its log"
+        );
+        bar.set_position(started.elapsed().as_secs());
+        sleep(POLL_INTERVAL);
+    }
+}
+
+fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
+    ensure!(
+        !args.online || args.keep.is_none() && !args.dry_run,
+        UsageError::new(
+            "--keep, and --dry-run with --online, need a running server of this release that has \
+             --cluster-size"
+        )
+    );
+    let _borrowed = args.online.then(|| borrow(&args.data_dir)).transpose()?;
+    let options = Force {
+        dry_run: args.dry_run,
+        revision_floor: Some(revision_floor()),
+        ..Force::default()
+    };
+    let forced = force_with(&args.data_dir, options).map_err(Error::from);
+    let forced = forced.context("no new cluster was created")?;
+    let alone = "this member has no other members to remove: nothing was changed";
+    Ok(forced.context(alone)?.into())
+}
+
+/// Keeps a server of 0.3.0 out of its directory until the returned file is closed.
+fn borrow(path: &Path) -> Result<File> {
+    let borrowed = request::borrow(path).context("cannot ask the server")?;
     let deadline = Instant::now() + RELEASE_TIMEOUT;
-    while aside::is_in_use(path) {
-        if let Some(reason) = aside::release_refusal(path) {
+    while is_locked(&path.join(LOCK)) {
+        if let Some(reason) = request::refusal(path) {
             bail!("the server has refused, and nothing was changed: {reason}");
         }
         ensure!(
             Instant::now() < deadline,
-            "the server has not released {shown}, because it lacks --cluster-size or hangs: \
-             nothing was changed"
+            "the server has not released {}, because it lacks --cluster-size or hangs: nothing was \
+             changed",
+            path.display()
         );
-        std::thread::sleep(Duration::from_millis(100));
+        sleep(POLL_INTERVAL);
     }
-    Ok(request)
+    Ok(borrowed)
 }
 
-pub(crate) fn run(args: &ForceArgs) -> Result<()> {
-    let _request = args.online.then(|| borrow(&args.data_dir)).transpose()?;
-    let forced = force_new_cluster(&args.data_dir, args.dry_run).map_err(Error::from);
-    let forced = forced.context("no new cluster was created")?;
-    let forced =
-        forced.context("this member has no other members to remove: nothing was changed")?;
-    args.output.print(&Report::of(forced, args.dry_run), draw)
-}
-
-impl Report {
-    fn of(forced: ForcedCluster, dry_run: bool) -> Self {
-        let removed = forced.removed.iter();
-        Self {
-            dry_run,
-            cluster_id: format!("{:x}", forced.cluster_id),
-            member_id: format!("{:x}", forced.member.id),
-            removed: removed.map(|member| format!("{:x}", member.id)).collect(),
-            name: forced.member.name,
-            last_term: forced.last_term,
-            last_index: forced.last_index,
-            uncertain: forced.uncertain,
-        }
+fn draw_choices(choices: &[Choice]) -> String {
+    let mut table = table(&["CHOICE", "HAS", "LOSES"], &[]);
+    for Choice { source, has, loses } in choices {
+        table.add_row([source, has, loses].map(String::clone));
+    }
+    match choices.is_empty() {
+        true => String::new(),
+        false => format!("{}\n\n", table.draw().trim_end()),
     }
 }
 
 fn draw(report: &Report) -> String {
-    let is = match report.dry_run {
-        true => "would be",
-        false => "is now",
+    let Recovered {
+        name, cluster_id, ..
+    } = &report.recovered;
+    let (is, has) = match report.dry_run {
+        true => ("would be", "would have"),
+        false => ("is now", "now has"),
     };
-    format!(
-        "{} ({}) {is} the only member of the cluster {}.\n\
-        Removed: {}. Never restart them with their old data.\n\
-        Kept: all entries up to index {} of term {}; the last {} were not known to be committed.\n\
-        Lost: any later writes that the other members acknowledged.",
-        report.member_id,
-        report.name,
-        report.cluster_id,
-        report.removed.join(", "),
-        report.last_index,
-        report.last_term,
-        report.uncertain,
-    )
+    let (it, aside) = (
+        &report.recovered,
+        "Its former data is kept in the directory `replaced`.",
+    );
+    let bump = "The revision is bumped and marked as compacted, so that clients read again.";
+    let result = match it.kept {
+        Keep::Cluster => format!("{name} {is} joining the running cluster. {aside}"),
+        Keep::Archive => format!(
+            "{name} {has} the archive's latest state, as the only member of the cluster \
+             {cluster_id}. {aside}\n\
+             Lost: any writes after that state.\n{bump}"
+        ),
+        Keep::Own | Keep::Newest => format!(
+            "{} ({name}) {is} the only member of the cluster {cluster_id}.\n\
+             Removed: {}.{}\n\
+             Kept: all entries up to index {} of term {}; the last {} were not known to be \
+             committed.\n\
+             Lost: any later writes that the other members acknowledged.\n{bump}",
+            it.member_id,
+            if it.removed.is_empty() {
+                "no member".into()
+            } else {
+                it.removed.join(", ")
+            },
+            if report.choices.is_empty() {
+                " Never restart them with their old data."
+            } else {
+                ""
+            },
+            it.last_index,
+            it.last_term,
+            it.uncertain,
+        ),
+    };
+    draw_choices(&report.choices) + &result
 }

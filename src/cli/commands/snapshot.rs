@@ -2,12 +2,11 @@
 
 use super::all_tenants::{self, AllTenantsArgs};
 use super::restore_target::{Target, TargetArgs};
-use crate::bolt::{BoltError, Database, open_snapshot};
+use crate::bolt::BoltError;
 use crate::cli::{interrupted, interruptible};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::{Error, UsageError};
-use crate::input;
 use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
 use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy};
 use crate::output::OutputArgs;
@@ -16,16 +15,16 @@ use crate::server::member;
 use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
 use crate::store::raft::bootstrap_with_state;
-use crate::upstream::snapshot::{corrupt, database, download, verify_hash};
+use crate::upstream::snapshot::{download, open};
 use crate::upstream::tenants::{MANIFEST, path_of, warn_of_others};
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail};
 use aws_lc_rs::digest;
 use clap::{Args, Subcommand};
 use prost::Message;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::fs::{DirBuilder, File};
-use std::io::{ErrorKind, Read, Seek, Write};
+use std::io::{Read, Seek, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -403,34 +402,6 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
         Ok(first.fold(0, |number, byte| number << 8 | u64::from(*byte)))
     });
     reading.await?
-}
-
-/// Opens a snapshot and verifies its hash, which may be missing if `optional` is set. Returns the
-/// database, its size and the open file, because the path may be replaced later.
-pub(super) fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
-    let shown = input::name(path);
-    let file = open_snapshot(path).map_err(|error| {
-        let message = format!("cannot read {shown}: {error}");
-        match error.kind() {
-            ErrorKind::InvalidData => anyhow!(corrupt(&message)),
-            ErrorKind::StorageFull => anyhow!(message),
-            _ => anyhow!(UsageError::new(message)),
-        }
-    })?;
-    match verify_hash(&file).with_context(|| format!("cannot read {shown}"))? {
-        Some(true) => {}
-        Some(false) => bail!(corrupt("the snapshot does not match its hash")),
-        None if optional => {}
-        None => {
-            return Err(UsageError::new(format!(
-                "{shown} has no hash at its end, so it may not be a snapshot. If it is the \
-                 database of a stopped etcd, add --skip-hash-check"
-            ))
-            .into());
-        }
-    }
-    let (database, bytes) = database(&file).with_context(|| format!("cannot read {shown}"))?;
-    Ok((database, bytes, file))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::status_message;
 use crate::client::{Client, ConnectError, Dialer, kine};
 use crate::output::{OutputArgs, bytes, or_dash, round, table};
-use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest, StatusRequest};
+use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest};
 use crate::pb::kvtool::admin::v1::GetFoundationDbRequest;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use anyhow::{Context, Result};
@@ -32,6 +32,7 @@ JSON and YAML fields:
   endpoint, error (null on success), and on success: member_id and
   cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
   learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
+  Only for a Raft member of kvtool: generation (a hexadecimal string) and warnings
   Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped
   (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)
   Only on FoundationDB, for administrators: foundationdb, with available, fault_tolerance,
@@ -39,7 +40,9 @@ JSON and YAML fields:
 pub struct StatusArgs {
     /// Exit with code 3 if an endpoint is unhealthy
     ///
-    /// An endpoint is unhealthy if it reports an error, such as an alarm or a missing leader.
+    /// An endpoint is unhealthy if it reports an error, such as an alarm, a missing leader, or
+    /// fewer voters than --cluster-size for longer than a join takes. The check also fails if the
+    /// endpoints of one cluster have two leaders or two generations.
     #[arg(long)]
     check: bool,
     /// Query every member of the cluster
@@ -77,10 +80,21 @@ struct EndpointStatus {
     alarms: Vec<String>,
     errors: Vec<String>,
     latency_ms: f64,
+    #[serde(flatten)]
+    member: Option<RaftMember>,
     #[serde(skip_serializing_if = "Option::is_none")]
     standby: Option<Standby>,
     #[serde(skip_serializing_if = "Option::is_none")]
     foundationdb: Option<FoundationDb>,
+}
+
+#[derive(Debug, Serialize)]
+struct RaftMember {
+    generation: String,
+    warnings: Vec<String>,
+    /// Equal for the servers that have --cluster-size and the same first server.
+    #[serde(skip)]
+    site: u64,
 }
 
 #[derive(Debug, Serialize)]
@@ -147,7 +161,16 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         true => cluster_endpoints(&dialer, &args.client).await?,
         false => dialer.endpoints().to_vec(),
     };
-    let rows = join_all(endpoints.iter().map(|it| query_row(&dialer, it))).await;
+    let query = || join_all(endpoints.iter().map(|it| query_row(&dialer, it)));
+    let mut rows = query().await;
+    // The responses may come from before and after a change of leader.
+    if rows.iter().any(|row| contradiction(row, &rows).is_some()) {
+        rows = query().await;
+    }
+    let contradictions = Vec::from_iter(rows.iter().map(|row| contradiction(row, &rows)));
+    for (row, error) in rows.iter_mut().zip(contradictions) {
+        (row.status.iter_mut()).for_each(|it| it.errors.extend(error.clone()));
+    }
     args.output.print(&rows, |rows| draw(rows))?;
     let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
     if unreachable > 0 {
@@ -166,6 +189,30 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         );
     }
     Ok(())
+}
+
+/// Describes another endpoint of the same cluster that has another history than `row`.
+fn contradiction(row: &Row, rows: &[Row]) -> Option<String> {
+    let own = row.status.as_ref()?;
+    rows.iter().find_map(|other| {
+        let (theirs, endpoint) = (other.status.as_ref()?, &other.endpoint);
+        let members = own.member.as_ref().zip(theirs.member.as_ref());
+        let is_same_site =
+            members.is_some_and(|(own, theirs)| own.site != 0 && own.site == theirs.site);
+        if own.cluster_id != theirs.cluster_id && !is_same_site {
+            return None;
+        }
+        let problem = if members.is_some_and(|(own, theirs)| own.generation != theirs.generation) {
+            "belongs to another generation of the cluster"
+        } else if own.leader && theirs.leader && own.member_id != theirs.member_id {
+            "is a leader too"
+        } else {
+            return None;
+        };
+        Some(format!(
+            "{endpoint} {problem}, so clients see two histories: stop one side"
+        ))
+    })
 }
 
 /// Returns the client URLs of all members, with the connection settings of `args`.
@@ -208,9 +255,8 @@ async fn query_row(dialer: &Dialer, endpoint: &Endpoint) -> Row {
 
 async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointStatus> {
     let mut client = dialer.connect_to(endpoint).await?;
-    let request = client.request(StatusRequest {});
     let started = Instant::now();
-    let mut status = client.maintenance.status(request).await?.into_inner();
+    let (mut status, summary) = client.status().await?;
     let latency = started.elapsed();
     kine::correct_status(&mut client, &mut status).await?;
     let header = status.header.unwrap_or_default();
@@ -251,6 +297,11 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
         })
     });
     Ok(EndpointStatus {
+        member: summary.map(|it| RaftMember {
+            generation: format!("{:x}", it.generation.id),
+            warnings: it.warnings,
+            site: it.site,
+        }),
         standby,
         foundationdb,
         member_id: format!("{:x}", header.member_id),
@@ -326,6 +377,10 @@ fn draw(rows: &[Row]) -> String {
         }
         if let Some(store) = row.status.as_ref().and_then(|it| it.foundationdb.as_ref()) {
             notes += &format!("\n{}: {}", row.endpoint, store.text());
+        }
+        let member = row.status.as_ref().and_then(|it| it.member.as_ref());
+        for warning in member.iter().flat_map(|it| &it.warnings) {
+            notes += &format!("\n{}: warning: {warning}", row.endpoint);
         }
         // Error messages are too long for a column, so they follow the table.
         let own = row.status.iter().flat_map(|response| &response.errors);

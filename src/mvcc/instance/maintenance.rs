@@ -3,8 +3,8 @@
 use super::corruption_check::{Comparison, KvHash};
 use super::{Inner, Instance, corruption_check, unexpected_response};
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, lookup};
+use crate::mvcc::keyspace::{clock, identity};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
@@ -16,6 +16,7 @@ use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
+use crate::store::directory::FLOOR_KEY;
 use crate::store::{Consistency, Leadership, Progress, Usage, View};
 use futures_util::{Stream, StreamExt, stream};
 use std::fs::File;
@@ -383,10 +384,40 @@ impl Instance {
         if record.is_some_and(|it| !it.is_promoted()) {
             return Err(Error::Standby);
         }
+        self.skip_revisions(revisions).await
+    }
+
+    /// Raises the revision if `force-new-cluster` has run since the instance was last open. The lost
+    /// members may have acknowledged further revisions. A standby's revisions are its source's.
+    pub(super) async fn pass_revision_floor(&self) -> Result<()> {
+        let inner = &self.inner;
+        let is_copy = (self.standby_record()).is_some_and(|it| !it.borrow().is_promoted());
+        if inner.store.member().is_none() || is_copy {
+            return Ok(());
+        }
+        let view = inner.store.view(Consistency::Serializable).await?;
+        let key = [inner.layout.prefix(), FLOOR_KEY].concat();
+        let Some(record) = view.get(&key).await? else {
+            return Ok(());
+        };
+        let floor = i64::from_be_bytes(identity::fixed(record, "floor")?);
+        if self.state().revision < floor {
+            let revision = self.skip_revisions(floor - self.state().revision).await?;
+            tracing::warn!(revision, "raised the revision after force-new-cluster");
+        }
+        Ok(())
+    }
+
+    async fn skip_revisions(&self, revisions: i64) -> Result<i64> {
         let revisions = revisions.max(clock::revision_floor() - self.state().revision);
         let bump = vec![Update::Bump(revisions)];
         self.inner.sequencer.update(bump).await?;
         Ok(self.newest_state().await?.compacted)
+    }
+
+    /// Returns whether the instance is a tenant's, whose clients learn nothing about the server.
+    pub(crate) fn is_tenant(&self) -> bool {
+        self.inner.options.is_tenant
     }
 
     /// Returns the keyspace's quota in bytes, or `None` if it is unlimited.

@@ -92,6 +92,10 @@ impl Instance {
         may_create: bool,
     ) -> Result<Self> {
         let instance = Self::start(store, name, options, resources, may_create).await?;
+        if let Err(error) = instance.pass_revision_floor().await {
+            instance.close().await;
+            return Err(error);
+        }
         let inner = &instance.inner;
         let job = inner.registration.job.clone();
         inner.spawn(expire_forever(

@@ -1,21 +1,54 @@
-//! Restores the latest state of a backup archive into the empty data directory.
+//! Restores `--restore-from` beside the data directory's own store, and checks that it could.
 
-use super::Manager;
-use crate::backup::restore::{latest_time, restore};
+use super::decide::recovery::{Archived, Backup};
+use super::{Manager, explain_restore};
+use crate::backup::restore::{Latest, latest, restore};
 use crate::backup::{Archive, CredentialArgs, IdentityArgs, Target};
-use crate::error::Error;
-use crate::mvcc::keyspace::clock::revision_floor;
-use crate::mvcc::snapshot::{Bump, restore_with_progress};
+use crate::bolt::Database;
+use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::State;
+use crate::mvcc::keyspace::clock::{now_ms, revision_floor};
+use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, restore_with_progress};
 use crate::mvcc::tenant::restore::Settings as TenantSettings;
 use crate::server::settings::Backend;
 use crate::server::settings::membership::Restore;
 use crate::server::storage::open_store;
 use crate::store::Store;
 use crate::store::local::{BlockCache, aside};
-use crate::upstream::snapshot::database;
-use crate::upstream::tenants::{Manifest, some_of};
-use anyhow::{Context, Result};
+use crate::store::raft::{
+    Abandoned, Facts, Generation, Member, Members, Raft, Stopped, bootstrap_with_state, cluster_id,
+    record_generation,
+};
+use crate::upstream::origin::Origin;
+use crate::upstream::snapshot::{self, database};
+use crate::upstream::tenants::{Recorded, some_of};
+use anyhow::{Context, Result, bail, ensure};
+use std::convert::Infallible;
+use std::future::pending;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// The shortest and the longest pause between two checks. Each check lists the archive.
+const CHECK_PAUSE_MIN: Duration = Duration::from_secs(5);
+const CHECK_PAUSE_MAX: Duration = Duration::from_secs(300);
+
+/// What an archive holds.
+struct Contents {
+    cluster: u64,
+    origin: Option<Origin>,
+    instances: Vec<Part>,
+}
+
+/// The archive of one instance.
+struct Part {
+    name: String,
+    /// `None` unless the archive has tenants.
+    recorded: Option<Recorded>,
+    /// `None` if the instance has no backup yet.
+    backup: Option<(Archive, Latest)>,
+}
 
 fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
     let credentials = CredentialArgs {
@@ -28,140 +61,324 @@ fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
     Ok((Archive::open(&options.url, credentials)?, identities))
 }
 
-/// Warns about settings with which a restore would fail. A server that has its data still starts.
-pub(super) fn check(options: &Restore) {
-    if let Err(error) = open(options) {
-        tracing::warn!("--restore-from would fail: {error:#}");
-    }
+/// Returns the path of `--restore-from`, if it names a snapshot.
+fn snapshot_of(options: &Restore) -> Option<PathBuf> {
+    Some(PathBuf::from(&options.url)).filter(|it| it.is_file())
 }
 
 /// Returns the archive that ends last, unless all are empty.
-async fn newest(archives: Vec<Archive>) -> Result<Option<Archive>> {
+async fn newest(archives: Vec<Archive>) -> Result<Option<(Archive, Latest)>> {
     let mut found = Vec::new();
     for archive in archives {
-        found.extend(latest_time(&archive).await?.map(|time| (time, archive)));
+        found.extend(latest(&archive).await?.map(|end| (archive, end)));
     }
-    Ok(found.into_iter().max_by_key(|it| it.0).map(|it| it.1))
+    Ok(found.into_iter().max_by_key(|it| it.1.time))
 }
 
 impl Manager {
-    /// Returns the archive's cluster ID, or `None` if the archive is empty. The restored data is
-    /// discarded unless the caller keeps it.
-    pub(super) async fn restore(&self) -> Result<Option<u64>> {
-        let (archive, identities) = open(
-            self.membership
-                .restore
-                .as_ref()
-                .context("no archive is set")?,
-        )?;
-        *self.status.problem.lock() = Some(format!(
-            "all servers are empty, so this one restores {}",
-            archive.url
-        ));
-        let manifest = archive.manifest().await?;
-        if manifest.is_none() && latest_time(&archive).await?.is_none() {
-            tracing::warn!(
-                archive = archive.url,
-                "the archive holds no backup, so the cluster starts empty"
-            );
-            return Ok(None);
-        }
-        tracing::warn!(
-            archive = archive.url,
-            "restoring the archive, because all servers are empty"
-        );
-        aside::discard_later(&self.path).map_err(Error::from)?;
-        let store = open_store(Backend::Local(self.path.clone()), BlockCache::default()).await?;
-        let restored = match manifest {
-            Some(manifest) => {
-                self.restore_tenants(&store, &archive, &identities, manifest)
-                    .await
-            }
-            None => {
-                self.restore_instance(&store, archive, &identities, &self.instance)
-                    .await
-            }
+    /// Reads where the archive of each instance that `is_wanted` accepts ends. Returns `None` if no
+    /// backup has ever written to the archive.
+    async fn contents(
+        &self,
+        root: &Archive,
+        is_wanted: impl Fn(&Recorded) -> bool,
+    ) -> Result<Option<Contents>> {
+        let Some(manifest) = root.manifest().await? else {
+            return Ok(latest(root).await?.map(|end| Contents {
+                cluster: end.cluster,
+                origin: end.origin.clone(),
+                instances: vec![Part {
+                    name: self.instance.clone(),
+                    recorded: None,
+                    backup: Some((root.clone(), end)),
+                }],
+            }));
         };
-        let closed = store.close().await.map_err(Error::from);
-        let cluster = restored?;
-        closed?;
-        Ok(Some(cluster))
+        let (mut instances, mut origin) = (Vec::new(), manifest.origin);
+        for (name, recorded) in manifest.tenants {
+            if !is_wanted(&recorded) {
+                continue;
+            }
+            let mut candidates = vec![root.of_tenant(Some(&name))];
+            // While tenants are turned off, the backup writes the server's instance to the root.
+            candidates.extend(recorded.is_own.then(|| root.clone()));
+            let backup = newest(candidates).await;
+            let backup = backup.with_context(|| format!("the instance {}", some_of(&[&name])))?;
+            if let Some((_, end)) = backup.as_ref().filter(|it| it.0.url == root.url) {
+                origin.clone_from(&end.origin);
+            }
+            instances.push(Part {
+                name,
+                recorded: Some(recorded),
+                backup,
+            });
+        }
+        Ok(Some(Contents {
+            cluster: manifest.cluster,
+            origin,
+            instances,
+        }))
     }
 
-    async fn restore_tenants(
-        &self,
-        store: &Store,
-        archive: &Archive,
-        identities: &IdentityArgs,
-        manifest: Manifest,
-    ) -> Result<u64> {
-        for (name, recorded) in manifest
-            .tenants
-            .iter()
-            .filter(|(_, it)| it.deleted_ms.is_none())
-        {
-            let restoring = async {
-                let mut candidates = vec![archive.of_tenant(Some(name))];
-                // While tenants are turned off, the backup writes the server's instance to the root.
-                candidates.extend(recorded.is_own.then(|| archive.clone()));
-                if let Some(archive) = newest(candidates).await? {
-                    self.restore_instance(store, archive, identities, name)
-                        .await?;
-                } else {
-                    tracing::warn!(
-                        instance = name,
-                        "the instance has no backup yet, so it starts empty"
-                    );
-                    store.instance_prefix(name).await.map_err(Error::from)?;
-                }
-                anyhow::Ok(
-                    TenantSettings::from(recorded.settings())
-                        .save(store, name)
-                        .await?,
-                )
+    /// Builds the store of the only member `own` of a new generation, for `aside::finish_restore`.
+    /// Returns `false` if there is nothing to restore.
+    pub(super) async fn restore(&self, own: &Member, abandoned: Vec<Abandoned>) -> Result<bool> {
+        let Some(options) = &self.membership.restore else {
+            return Ok(false);
+        };
+        let mut source = None;
+        if snapshot_of(options).is_none() {
+            let (archive, identities) = open(options)?;
+            let time_ms = match options.at {
+                Some(Target::Time(time)) => time.millis(),
+                _ => i64::MAX,
             };
-            restoring
-                .await
-                .with_context(|| format!("cannot restore the instance {}", some_of(&[name])))?;
+            let has_existed = |it: &Recorded| it.deleted_ms.is_none_or(|at| at > time_ms);
+            let Some(contents) = self.contents(&archive, has_existed).await? else {
+                ensure!(options.at.is_none(), "{} holds no backup", archive.url);
+                return Ok(false);
+            };
+            source = Some((archive, identities, contents));
         }
-        Ok(manifest.cluster)
+        let url = source.as_ref().map_or(&options.url, |it| &it.0.url);
+        *self.status.problem.lock() = Some(format!("this server restores {url}"));
+        tracing::warn!(archive = url, "restoring --restore-from");
+        let path = self.on_disk(aside::begin_restore).await?;
+        let store = open_store(Backend::Local(path.clone()), BlockCache::default()).await?;
+        let restored = match &source {
+            Some((root, keys, contents)) => {
+                load(&store, &path, root, keys, contents, options).await
+            }
+            None => self.load_snapshot(&store, options).await,
+        };
+        restored.and(store.close().await.map_err(|it| Error::from(it).into()))?;
+        // The cluster keeps its ID, so that its backup can continue the archive. A snapshot and the
+        // archive of a kine have none.
+        let (cluster, mut generation) = match source.map(|it| it.2).filter(|it| it.cluster != 0) {
+            Some(Contents {
+                cluster, origin, ..
+            }) => {
+                let origin = origin.unwrap_or(Origin::of_cluster(cluster));
+                (
+                    cluster,
+                    origin.restored(now_ms(), self.status.site, options.at.is_none()),
+                )
+            }
+            None => (
+                cluster_id([own.id]),
+                Generation::first(cluster_id([own.id]), now_ms()),
+            ),
+        };
+        generation.abandoned = abandoned;
+        let (id, members) = (own.id, Members::initial(cluster, std::slice::from_ref(own)));
+        self.on_disk(move |_| {
+            record_generation(&path, generation)?;
+            bootstrap_with_state(&path, id, members)
+        })
+        .await?;
+        Ok(true)
     }
 
-    /// The archive lacks the last changes, so clients must not trust what they have cached.
-    async fn restore_instance(
-        &self,
-        store: &Store,
-        archive: Archive,
-        identities: &IdentityArgs,
-        name: &str,
-    ) -> Result<u64> {
-        let file = tempfile::tempfile_in(&self.path).context("cannot create a temporary file")?;
-        let state = restore(
-            archive,
-            identities.load()?,
-            None,
-            Target::Latest,
-            file.try_clone()?,
-        )
-        .await?;
-        let bump = Bump {
-            by: state.bump_revision,
-            mark_compacted: true,
-        };
-        let loaded = restore_with_progress(
-            store,
-            name,
-            Arc::new(database(&file)?.0),
-            bump,
-            revision_floor(),
-            |_, _| {},
-        )
-        .await?;
-        tracing::warn!(
-            instance = name,
-            revision = loaded.revision,
-            "restored {state}; later writes are lost, so the revision was raised and marked as compacted"
-        );
-        Ok(state.cluster)
+    async fn load_snapshot(&self, store: &Store, options: &Restore) -> Result<()> {
+        let problem = "--restore-at needs an archive, but --restore-from is a snapshot";
+        ensure!(options.at.is_none(), UsageError::new(problem));
+        let path = PathBuf::from(&options.url);
+        let opened = tokio::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
+        load_instance(store, &self.instance, opened.0, BUMP_MARGIN, &options.url).await
     }
+
+    /// Compares the archive with the end of the stopped member's log.
+    pub(super) async fn compare_archive(&self, facts: &Facts) -> Archived {
+        let compare = async |options: &Restore| {
+            let (archive, _) = open(options)?;
+            let contents = self
+                .contents(&archive, |it| it.deleted_ms.is_none())
+                .await?;
+            let Some(contents) = contents.filter(|it| it.cluster == facts.members.cluster_id)
+            else {
+                return anyhow::Ok(Archived::Nothing);
+            };
+            let names = Vec::from_iter(contents.instances.iter().map(|it| it.name.clone()));
+            let states = self.on_disk(move |path| Stopped::open(path)?.states(&names));
+            let mut backup = Backup {
+                generation: contents.origin.map(|it| it.generation),
+                ..Backup::default()
+            };
+            let mut last = None;
+            for (part, state) in contents.instances.iter().zip(states.await?) {
+                let own = state
+                    .map(State::decode)
+                    .transpose()?
+                    .map_or(1, |it| it.revision);
+                let end = part.backup.as_ref().map(|it| &it.1);
+                backup.is_ahead |= end.is_some_and(|it| it.revision > own);
+                backup.is_behind |= end.map_or(1, |it| it.revision) < own;
+                last = last.max(end.map(|it| (it.time, it.revision, own)));
+            }
+            if let Some((time, revision, own)) = last {
+                backup.end = format!("revision {revision} of {time}, where this server has {own}");
+            }
+            Ok(Archived::Found(backup))
+        };
+        match self.own_archive() {
+            Some(options) => (compare(options).await)
+                .unwrap_or_else(|error| Archived::Unreadable(explain_restore(&error))),
+            None => Archived::Nothing,
+        }
+    }
+
+    /// Returns `--restore-from`, unless it only names the data of which this cluster is a copy.
+    fn own_archive(&self) -> Option<&Restore> {
+        let options = self.membership.restore.as_ref();
+        options.filter(|it| it.at.is_none() && snapshot_of(it).is_none())
+    }
+
+    /// Reports, for as long as the member runs, whether `--restore-from` would bring it back.
+    pub(super) async fn check_archive(&self, raft: &Raft) -> Infallible {
+        let Some(options) = self.own_archive() else {
+            return pending().await;
+        };
+        let mut pause = CHECK_PAUSE_MIN;
+        loop {
+            let Some(generation) = raft.generation() else {
+                sleep(CHECK_PAUSE_MIN).await;
+                continue;
+            };
+            let checked = self.check(options, raft.cluster_id(), &generation).await;
+            let problem = checked.err().map(|error| {
+                let cause = explain_restore(&error);
+                format!("--restore-from would not bring this cluster back: {cause}")
+            });
+            let before = std::mem::replace(&mut *self.status.archive.lock(), problem.clone());
+            match (&problem, before) {
+                (Some(problem), None) => tracing::warn!("{problem}"),
+                (None, Some(_)) => tracing::info!("--restore-from holds a backup of this cluster"),
+                _ => {}
+            }
+            // The first backup usually starts soon after its cluster.
+            pause = if problem.is_some() {
+                pause
+            } else {
+                CHECK_PAUSE_MAX
+            };
+            sleep(pause).await;
+            pause = CHECK_PAUSE_MAX.min(pause * 3 / 2);
+        }
+    }
+
+    async fn check(&self, options: &Restore, cluster: u64, generation: &Generation) -> Result<()> {
+        let (root, identities) = open(options)?;
+        let contents = self.contents(&root, |it| it.is_own).await?;
+        let contents = contents.with_context(|| format!("{} holds no backup", root.url))?;
+        if contents.cluster != cluster {
+            bail!(
+                "{} holds a backup of the cluster {:x}",
+                root.url,
+                contents.cluster
+            );
+        }
+        if let Some(origin) = contents.origin.filter(|it| it.generation != generation.id) {
+            let age = match origin.ancestors.contains(&generation.id) {
+                true => "a later generation, whose writes this cluster lacks",
+                false => "another generation",
+            };
+            bail!(
+                "{} holds a backup of {age} ({:x})",
+                root.url,
+                origin.generation
+            );
+        }
+        for (archive, end) in contents.instances.iter().flat_map(|it| &it.backup) {
+            end.check_keys(archive, &identities.load()?).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Restores all instances of an archive into `store`, whose directory is `path`.
+async fn load(
+    store: &Store,
+    path: &Path,
+    root: &Archive,
+    identities: &IdentityArgs,
+    contents: &Contents,
+    options: &Restore,
+) -> Result<()> {
+    let target = options.at.unwrap_or_default();
+    for Part {
+        name,
+        recorded,
+        backup,
+    } in &contents.instances
+    {
+        let loading = async {
+            let target = match (target, recorded, backup) {
+                (Target::Revision(_), Some(_), _) => {
+                    bail!("each tenant has its own revisions: give --restore-at a time")
+                }
+                // The archive of an idle tenant ends soon after its last change.
+                (Target::Time(time), Some(_), Some((_, end)))
+                    if end.time < time && root.idle().await?.covers(name, time) =>
+                {
+                    Target::Latest
+                }
+                _ => target,
+            };
+            if let Some((archive, _)) = backup {
+                let file = tempfile::tempfile_in(path).context("cannot create a temporary file")?;
+                let (keys, output) = (identities.load()?, file.try_clone()?);
+                let state = restore(archive.clone(), keys, None, target, output).await?;
+                let (data, shown) = (database(&file)?.0, state.to_string());
+                load_instance(store, name, data, state.bump_revision, &shown).await?;
+            } else {
+                tracing::warn!(
+                    instance = name,
+                    "the instance has no backup yet, so it starts empty"
+                );
+                store.instance_prefix(name).await.map_err(Error::from)?;
+            }
+            if let Some(recorded) = recorded {
+                TenantSettings::from(recorded.settings())
+                    .save(store, name)
+                    .await?;
+            }
+            Ok(())
+        };
+        let loaded: Result<()> = loading.await;
+        match recorded {
+            Some(_) => loaded
+                .with_context(|| format!("cannot restore the instance {}", some_of(&[name])))?,
+            None => loaded?,
+        }
+    }
+    Ok(())
+}
+
+/// The backup lacks the last changes, so clients must not trust what they have cached.
+async fn load_instance(
+    store: &Store,
+    name: &str,
+    data: Database,
+    by: i64,
+    shown: &str,
+) -> Result<()> {
+    let bump = Bump {
+        by,
+        mark_compacted: true,
+    };
+    let loaded = restore_with_progress(
+        store,
+        name,
+        Arc::new(data),
+        bump,
+        revision_floor(),
+        |_, _| {},
+    );
+    let revision = loaded.await?.revision;
+    tracing::warn!(
+        instance = name,
+        revision,
+        "restored {shown}; later writes are lost, so the revision was raised and marked as compacted"
+    );
+    Ok(())
 }

@@ -3,42 +3,53 @@
 //! A member ID belongs to one data directory. A server with an empty directory picks a random ID,
 //! and announces it on its peer ports until the leader has added it.
 //!
-//! - `survey`: asks the listed servers for their state.
+//! - `decide`: all decisions, without I/O. The other modules gather the facts and act.
 //! - `start`: joins a cluster, or bootstraps one if no server has data.
-//! - `archive`: restores a backup archive for such a bootstrap.
-//! - `leader`: replaces, adds, promotes and removes members.
-//! - `quorum`: finds out why a member has no leader.
+//! - `stopped`: starts a member, sets it aside or recovers the cluster from it.
+//! - `running`: changes the membership, and watches the other servers.
+//! - `archive`: restores `--restore-from`, and checks it.
+//! - `request`: how `force-new-cluster --online` reaches the server.
 
 #[cfg(feature = "backup")]
 mod archive;
-mod leader;
-mod quorum;
+mod decide;
+pub(crate) mod request;
+mod running;
 mod start;
-mod survey;
+mod stopped;
 
+pub(crate) use decide::recovery::{Choice, Keep};
+
+use super::listeners::texts;
 use super::member;
 use super::settings::membership::{Membership, Server, read_size};
 use super::settings::{ClusterConfig, Settings};
 use crate::api::limits::Limits;
 use crate::api::probes::refusing_router;
-use crate::api::raft::{PeerPort, Traffic};
+use crate::api::raft::{Described, PeerPort};
 use crate::api::server::serve_refusals;
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
 use crate::error::{Error, UsageError};
-use crate::store::local::{BlockCache, aside};
+use crate::store::StoreError;
+use crate::store::local::BlockCache;
 use crate::store::raft::{
-    Contents, Management, Members, Policy, Raft, is_rolled_back, member_id, quorum,
+    Contents, Management, Members, Policy, Raft, Stopped, marker, member_id, quorum, replaced,
 };
-use anyhow::Result;
+use anyhow::{Result, ensure};
+use decide::review::{Verdict, review};
+use decide::survey::{Reply, Survey};
+use futures_util::future::join_all;
 use parking_lot::Mutex;
+use std::collections::HashMap;
 use std::convert::Infallible;
+use std::fs::File;
 use std::future::pending;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 /// The pause between two rounds in which a server looks at the others.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -47,9 +58,14 @@ const REPORT_DELAY: Duration = Duration::from_secs(3);
 /// How often the log repeats that.
 const WARNING_INTERVAL: Duration = Duration::from_secs(15);
 
+/// How long a member waits for a reply. Resolving a name can take much longer.
+const SURVEY_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a survivor may be silent because it stops its member for `force-new-cluster`.
+const RESTART_TIME: Duration = Duration::from_secs(10);
+
 /// Manages the successive members of one server.
 pub(super) struct Manager {
-    name: String,
+    server: Server,
     /// The server's own instance.
     #[cfg(feature = "backup")]
     instance: String,
@@ -63,8 +79,13 @@ pub(super) struct Manager {
     /// The last error from the file with the size.
     size_error: Mutex<Option<String>>,
     has_bootstrapped: AtomicBool,
-    /// Whether the member lacks a quorum, and no member that responds has a newer log.
-    is_best_survivor: AtomicBool,
+    /// The lock that shows `force-new-cluster --online` that this server takes requests.
+    directory: Mutex<Option<File>>,
+    /// When each other survivor without a leader last responded.
+    survivors: Mutex<HashMap<String, Instant>>,
+    /// Whether a peer has reported that the last member was removed.
+    was_expelled: AtomicBool,
+    must_stop: AtomicBool,
     /// Whether the server starts a new member once the current one has stopped.
     restarts: AtomicBool,
 }
@@ -83,16 +104,21 @@ impl Manager {
             Some(path) => (path, Membership::of_all(config)),
             None => (settings.home.directory()?.to_owned(), membership?),
         };
-        #[cfg(feature = "backup")]
-        membership.restore.iter().for_each(archive::check);
-        let status = Arc::new(Management::default());
+        let name = settings.options.name.clone();
+        let urls = texts(config.initial.get(&name).unwrap_or(&config.advertised));
+        let first = membership.servers.first().map_or(&urls, |it| &it.urls);
+        let status = Arc::new(Management {
+            site: member_id(first, "", None),
+            urls: urls.clone(),
+            ..Management::default()
+        });
         status.size.store(membership.size, Ordering::Relaxed);
         let policy = Policy {
             is_strict: true,
             learners_max: membership.servers.len(),
         };
         Some(Arc::new(Self {
-            name: settings.options.name.clone(),
+            server: Server { name, urls },
             #[cfg(feature = "backup")]
             instance: settings.instance.clone(),
             path,
@@ -106,7 +132,10 @@ impl Manager {
             status,
             size_error: Mutex::default(),
             has_bootstrapped: AtomicBool::default(),
-            is_best_survivor: AtomicBool::default(),
+            directory: Mutex::default(),
+            survivors: Mutex::default(),
+            was_expelled: AtomicBool::default(),
+            must_stop: AtomicBool::default(),
             restarts: AtomicBool::default(),
         }))
     }
@@ -123,22 +152,26 @@ impl Manager {
         may_repair: bool,
     ) -> Result<(Raft, PeerPort)> {
         self.desired();
-        self.is_best_survivor.store(false, Ordering::Relaxed);
-        while aside::is_release_requested(&self.path) {
-            sleep(POLL_INTERVAL).await;
-        }
-        self.finish_aside().await?;
-        if is_rolled_back(&self.path) {
-            self.keep_aside("the data directory is an outdated copy")?;
-            self.finish_aside().await?;
-        }
-        let identity = match self.on_disk(Contents::of).await? {
-            Contents::Member => member::Identity::default(),
-            contents => {
-                self.find_cluster(&listeners, contents == Contents::Data)
-                    .await?
+        self.status.shortfall.lock().take();
+        self.status.no_space.lock().take();
+        *self.status.committed_elsewhere.lock() = (0, 0);
+        let mut identity = loop {
+            while request::is_borrowed(&self.path) {
+                sleep(POLL_INTERVAL).await;
+            }
+            self.on_disk(replaced::finish).await?;
+            let contents = self.on_disk(Contents::of).await?;
+            self.take_requests();
+            let identity = match contents {
+                Contents::Member if !self.restarts_itself() => Some(member::Identity::default()),
+                Contents::Member => self.review_member(&listeners).await?,
+                _ => (self.find_cluster(&listeners, contents == Contents::Data)).await?,
+            };
+            if let Some(identity) = identity {
+                break identity;
             }
         };
+        identity.management = Some(self.status.clone());
         self.status.problem.lock().take();
         let config = ClusterConfig {
             joins: true,
@@ -155,54 +188,111 @@ impl Manager {
             may_repair,
         )
         .await?;
-        if let Err(error) = self.check_owner(&raft) {
+        let members = raft.members().borrow().clone();
+        if let Err(error) = self.check_owner(&members, raft.id()) {
             raft.close().await.map_err(Error::from)?;
             return Err(error.into());
         }
-        raft.set_management(self.status.clone());
         let (manager, member, traffic) = (self.clone(), raft.clone(), port.traffic());
         tokio::spawn(async move {
             tokio::select! {
                 _ = member.failed() => {}
-                never = manager.manage(&member, &traffic) => match never {},
+                never = manager.lead(&member, &traffic) => match never {},
+                never = manager.watch(&member) => match never {},
+                never = manager.check_archive(&member) => match never {},
             }
         });
         Ok((raft, port))
     }
 
     /// Fails if the directory is that of another server, which may be running with the same member ID.
-    fn check_owner(&self, raft: &Raft) -> Result<(), UsageError> {
-        let own = raft.members().borrow().members.get(&raft.id()).cloned();
+    fn check_owner(&self, cluster: &Members, id: u64) -> Result<(), UsageError> {
+        let own = cluster.members.get(&id);
         let mut servers = self.membership.servers.iter();
-        match servers.find(|it| own.as_ref().is_some_and(|own| it.hosts(own))) {
-            Some(owner) if owner.name != self.name => Err(UsageError::new(format!(
+        match servers.find(|it| own.is_some_and(|own| it.hosts(own))) {
+            Some(owner) if owner.name != self.server.name => Err(UsageError::new(format!(
                 "{} has the data of the server {}, but this is {}: give each server its own data \
                  directory back, or empty this one",
                 self.path.display(),
                 owner.name,
-                self.name
+                self.server.name
             ))),
             _ => Ok(()),
         }
     }
 
-    async fn manage(&self, raft: &Raft, traffic: &Traffic) -> Infallible {
-        let (mut warnings, mut earlier) = (Warnings::default(), raft.progress().applied);
-        loop {
-            let (desired, applied) = (self.desired(), raft.progress().applied);
-            let leadership = *raft.leadership().borrow();
-            let problem = match raft.has_current_leader() {
-                true => None,
-                false => self.find_problem(raft).await,
-            };
-            self.status.problem.lock().clone_from(&problem);
-            warnings.note(match leadership.leads() {
-                true => self.lead(raft, traffic, desired, earlier).await,
-                false => problem,
+    /// Asks the other servers that `is_wanted` accepts, on behalf of the member `caller`.
+    async fn survey(&self, caller: u64, is_wanted: impl Fn(&Server) -> bool) -> Vec<Reply<'_>> {
+        let others = self.others().filter(|it| is_wanted(it));
+        join_all(Vec::from_iter(others.map(|it| self.ask(caller, it)))).await
+    }
+
+    /// Asks all other servers, and counts a slow one as silent.
+    async fn survey_in_time(&self, caller: u64) -> Vec<Reply<'_>> {
+        let mut asking = Vec::new();
+        for server in self.others() {
+            asking.push(async move {
+                let reply = timeout(SURVEY_TIMEOUT, self.ask(caller, server)).await;
+                reply.unwrap_or_else(|_| Reply::new(server, Err("the request timed out".into())))
             });
-            earlier = applied;
-            sleep(POLL_INTERVAL).await;
         }
+        join_all(asking).await
+    }
+
+    fn others(&self) -> impl Iterator<Item = &Server> {
+        (self.membership.servers.iter()).filter(|it| it.name != self.server.name)
+    }
+
+    async fn ask<'a>(&self, caller: u64, server: &'a Server) -> Reply<'a> {
+        let mut reply = Reply::new(server, Err(String::new()));
+        for url in &server.urls {
+            reply = Reply::new(
+                server,
+                Described::fetch(&self.dialer, url, Some(caller)).await,
+            );
+            if reply.is_ok() {
+                break;
+            }
+        }
+        reply
+    }
+
+    /// Returns whether all desired servers have responded.
+    fn is_complete(&self, survey: &Survey<'_>) -> bool {
+        self.desired().iter().all(|it| survey.get(it).is_some())
+    }
+
+    /// Remembers the survivors of `survey`, and returns whether one has just fallen silent. It may be
+    /// carrying out the same command, so it must not be taken for lost.
+    fn may_be_restarting(&self, survey: &Survey<'_>) -> bool {
+        let mut survivors = self.survivors.lock();
+        for peer in survey.others() {
+            match peer.has_state() && !peer.report.has_leader {
+                true => survivors.insert(peer.server.name.clone(), Instant::now()),
+                false => survivors.remove(&peer.server.name),
+            };
+        }
+        let was_heard = |it: &Server| survivors.get(&it.name).map(Instant::elapsed);
+        (survey.silent.iter()).any(|it| was_heard(it.0).is_some_and(|ago| ago < RESTART_TIME))
+    }
+
+    fn note_committed(&self, entry: (u64, u64)) {
+        let mut known = self.status.committed_elsewhere.lock();
+        *known = entry.max(*known);
+    }
+
+    /// Locks the data directory, unless this server has done so. A mounted volume needs a new lock.
+    fn take_requests(&self) {
+        if self.restarts_itself()
+            && let Some(lock) = request::lock_directory(&self.path)
+        {
+            *self.directory.lock() = Some(lock);
+        }
+    }
+
+    /// Returns whether the server outlives its member. Otherwise it exits with it.
+    pub(super) fn restarts_itself(&self) -> bool {
+        !self.is_in_memory && self.config.initial.contains_key(&self.server.name)
     }
 
     /// Returns the servers that should be members, and publishes them to the peers.
@@ -236,11 +326,6 @@ impl Manager {
     /// Waits until the member may serve clients: it votes, and a cluster that it has just
     /// bootstrapped replicates its writes.
     pub(super) async fn ready(&self, raft: &Raft) {
-        if raft.members().borrow().members.len() == 1 && self.membership.servers.len() > 1 {
-            // A directory from the time when the cluster had one member has a quorum by itself, so
-            // the other servers are asked whether it is outdated.
-            self.find_problem(raft).await;
-        }
         let is_ready = |cluster: &Members| {
             let needed = match self.has_bootstrapped.load(Ordering::Relaxed) {
                 true => quorum(self.status.size.load(Ordering::Relaxed)),
@@ -251,7 +336,7 @@ impl Manager {
         let mut members = raft.members();
         // A new size sends no notification, so the loop also polls.
         while !is_ready(&members.borrow_and_update()) {
-            if let Ok(Err(_)) = tokio::time::timeout(POLL_INTERVAL, members.changed()).await {
+            if let Ok(Err(_)) = timeout(POLL_INTERVAL, members.changed()).await {
                 break;
             }
         }
@@ -274,39 +359,29 @@ impl Manager {
         pending().await
     }
 
-    /// Completes when `force-new-cluster --online` wants the directory of the best survivor.
-    pub(super) async fn released(&self) {
-        loop {
-            sleep(POLL_INTERVAL).await;
-            if !aside::is_release_requested(&self.path) {
-                continue;
-            }
-            let problem = self.status.problem.lock().clone();
-            if problem.is_some() && self.is_best_survivor.load(Ordering::Relaxed) {
-                break;
-            }
-            let reason = problem
-                .as_deref()
-                .unwrap_or("the cluster has a quorum, or is electing a leader");
-            aside::refuse_release(&self.path, reason);
+    /// Stops the member, so that the server can decide what becomes of it.
+    async fn stop(&self, raft: &Raft) {
+        match self.restarts_itself() {
+            true => self.must_stop.store(true, Ordering::Relaxed),
+            false => raft.expel().await,
         }
-        tracing::warn!("releasing the data directory for force-new-cluster");
-        self.restarts.store(true, Ordering::Relaxed);
     }
 
-    /// Prepares the next start if the stopped member can never serve again.
-    pub(super) fn stopped(&self, raft: &Raft) -> Result<()> {
-        let is_listed = self.config.initial.contains_key(&self.name);
-        if self.is_in_memory || !is_listed || !(raft.was_removed() || is_rolled_back(&self.path)) {
-            return Ok(());
+    /// Completes when the server must stop its member, and then start again.
+    pub(super) async fn released(&self) {
+        while !self.must_stop.load(Ordering::Relaxed) {
+            sleep(POLL_INTERVAL).await;
         }
-        if raft.members().borrow().members.is_empty() {
-            aside::discard_later(&self.path).map_err(Error::from)?;
-        } else if raft.was_removed() {
-            self.keep_aside("this member was removed from the cluster")?;
-        }
-        self.restarts.store(true, Ordering::Relaxed);
-        Ok(())
+        tracing::warn!("stopping the member, to compare its data with that of the other servers");
+    }
+
+    /// Prepares the next start, if the server goes on without the stopped member.
+    pub(super) fn stopped(&self, raft: &Raft) {
+        let is_marked = marker::is_forked(&self.path) || marker::is_rolled_back(&self.path);
+        let was_stopped = self.must_stop.swap(false, Ordering::Relaxed);
+        let restarts = self.restarts_itself() && (was_stopped || is_marked || raft.was_removed());
+        (self.was_expelled).store(raft.was_removed(), Ordering::Relaxed);
+        self.restarts.store(restarts, Ordering::Relaxed);
     }
 
     /// Returns whether the server should start again.
@@ -314,31 +389,88 @@ impl Manager {
         self.restarts.swap(false, Ordering::Relaxed)
     }
 
-    fn keep_aside(&self, reason: &str) -> Result<()> {
-        let kept = aside::keep_later(&self.path).map_err(Error::from)?;
-        tracing::warn!(
-            kept = %kept.display(),
-            reason,
-            "moving the data aside and starting empty, which needs no command; delete that data when it is no \
-             longer needed"
-        );
-        Ok(())
-    }
-
-    async fn finish_aside(&self) -> Result<()> {
-        self.on_disk(aside::finish).await
-    }
-
     /// Runs blocking work on the data directory.
     async fn on_disk<T: Send + 'static>(
         &self,
-        work: fn(&Path) -> Result<T, crate::store::StoreError>,
+        work: impl FnOnce(&Path) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T> {
         let path = self.path.clone();
         Ok(tokio::task::spawn_blocking(move || work(&path))
             .await?
             .map_err(Error::from)?)
     }
+}
+
+#[cfg(not(feature = "backup"))]
+impl Manager {
+    async fn restore(
+        &self,
+        _: &crate::store::raft::Member,
+        _: Vec<crate::store::raft::Abandoned>,
+    ) -> Result<bool> {
+        Ok(false)
+    }
+
+    async fn compare_archive(&self, _: &crate::store::raft::Facts) -> decide::recovery::Archived {
+        decide::recovery::Archived::Nothing
+    }
+
+    async fn check_archive(&self, _: &Raft) -> Infallible {
+        pending().await
+    }
+}
+
+/// Fails if the member in `path` is the only voter by its own account, but a listed server has gone on
+/// with it as one of several. This applies to a server without `--cluster-size`.
+pub(super) async fn check_sole_voter(
+    path: &Path,
+    name: &str,
+    config: &ClusterConfig,
+    dialer: &Dialer,
+) -> Result<()> {
+    let servers = Membership::of_all(config).servers;
+    let own = servers.iter().find(|it| it.name == name);
+    let Some(own) = own.filter(|_| servers.len() > 1 && Stopped::was_sole_voter(path)) else {
+        return Ok(());
+    };
+    let directory = path.to_owned();
+    // Opening the member reports the error.
+    let Ok(facts) = tokio::task::spawn_blocking(move || Stopped::facts(&directory)).await? else {
+        return Ok(());
+    };
+    let (id, described) = (facts.id, Described::of_member(facts, path));
+    let generation = |it: &Described| it.report.history.as_ref().map(|it| it.generation.id);
+    let mut asking = Vec::new();
+    for server in servers.iter().filter(|it| *it != own) {
+        let described = &described;
+        asking.push(async move {
+            // An ordinary restart must not wait for outdated names in the flags to resolve.
+            let reply = timeout(
+                dialer.timeout(),
+                Described::fetch(dialer, &server.urls[0], Some(id)),
+            );
+            // The operator chooses between generations, with force-new-cluster.
+            let reply = reply.await.ok().and_then(Result::ok);
+            let reply = reply.filter(|it| generation(it) == generation(described));
+            Reply::new(server, reply.ok_or(String::new()))
+        });
+    }
+    let replies = join_all(asking).await;
+    let is_current = review(&Survey::new(own, &described, &replies), false) == Verdict::Run;
+    ensure!(
+        is_current || described.report.is_forked || described.report.is_outdated,
+        UsageError::new(format!(
+            "{} is an outdated copy, because the other servers in --initial-cluster have gone on \
+             without it: remove this member, empty its data directory and add it again",
+            path.display()
+        ))
+    );
+    Ok(())
+}
+
+/// Returns the message of an error from an archive, with the server's flag in place of the command's.
+fn explain_restore(error: &anyhow::Error) -> String {
+    format!("{error:#}").replace(" --identity", " --restore-identity")
 }
 
 /// Logs a problem once it has lasted for a while, and then from time to time.

@@ -46,6 +46,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("initial-cluster-token", "etcd-cluster"),
     ("cluster-size", ""),
     ("restore-from", ""),
+    ("restore-at", ""),
     ("restore-identity", ""),
     ("restore-instance-credentials", "false"),
     ("heartbeat-interval", "100"),

@@ -33,6 +33,9 @@ impl Server {
 #[cfg_attr(not(feature = "backup"), allow(dead_code))]
 pub(crate) struct Restore {
     pub(crate) url: String,
+    /// The moment to restore, which makes the cluster a copy that does not inherit the archive.
+    #[cfg(feature = "backup")]
+    pub(crate) at: Option<crate::backup::Target>,
     pub(crate) identity: Option<PathBuf>,
     pub(crate) instance_credentials: bool,
 }
@@ -102,7 +105,8 @@ fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
         &layers.get("restore-identity").text,
     );
     if url.text.is_empty() {
-        return match layers.find_explicit("restore-i") {
+        let explicit = layers.find_explicit("restore-i");
+        return match explicit.or(layers.find_explicit("restore-at")) {
             Some(setting) => Err(setting.refuse("requires --restore-from")),
             None => Ok(None),
         };
@@ -115,6 +119,10 @@ fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
     }
     Ok(Some(Restore {
         url: url.text.clone(),
+        #[cfg(feature = "backup")]
+        at: parse(layers.get("restore-at"), |text| {
+            (!text.is_empty()).then(|| text.parse()).transpose()
+        })?,
         identity: (!identity.is_empty()).then(|| identity.into()),
         instance_credentials: parse(layers.get("restore-instance-credentials"), str::parse)?,
     }))

@@ -1,108 +1,151 @@
-//! Takes a store out of its data directory, which may be a mount point.
+//! Moves a store out of its data directory or into it. That directory may be a mount point, so a
+//! store is moved entry by entry.
 //!
-//! The intent is recorded first, as the directory `replaced.new` or `discarded`. [`finish`] then moves
-//! the store into that directory, and can be repeated after a crash.
+//! A directory records each intent: `replaced.new` receives the store that leaves, and `restore.done`
+//! holds the one that arrives. Each move can be repeated after a crash, and none overwrites a store.
 
 use super::data_dir::{
-    DISCARDED, LOCK, RELEASE, REPLACED, fatal, is_store_entry, make_directory, remove_tree,
-    try_lock,
+    DISCARDED, FORMAT, LOCK, REMOVING, REPLACED, REPLACED_NEW, RESTORE_DONE, RESTORE_NEW, fatal,
+    file_id, is_store_entry, make_directory, remove_tree, try_lock,
 };
 use super::sync_directory;
 use crate::store::StoreError;
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-const REPLACED_NEW: &str = "replaced.new";
+const MOVING: &str = "moving its data";
 
-/// Records that the store in `path` is to be kept aside, in place of the previous such store.
-/// Returns where it will be.
-pub(crate) fn keep_later(path: &Path) -> Result<PathBuf, StoreError> {
-    record(path, REPLACED_NEW).map(|()| path.join(REPLACED))
+/// Records that the store in `path` is to be moved out.
+pub(in crate::store) fn begin(path: &Path) -> Result<(), StoreError> {
+    make_directory(&path.join(REPLACED_NEW))?;
+    sync_directory(path).map_err(fatal(path, MOVING))
 }
 
-/// Records that the store in `path`, or the one that is created there next, is to be deleted.
-pub(crate) fn discard_later(path: &Path) -> Result<(), StoreError> {
-    record(path, DISCARDED)
+/// Moves the store out if that has been recorded, and returns where it is. Fails if it is open.
+pub(in crate::store) fn move_out(path: &Path) -> Result<Option<PathBuf>, StoreError> {
+    let (target, discarded) = (path.join(REPLACED_NEW), path.join(DISCARDED));
+    // 0.3.0 marked a store for deletion without checking what it was.
+    if discarded.exists() && !target.exists() {
+        fs::rename(discarded, &target).map_err(fatal(path, MOVING))?;
+    }
+    if !target.exists() {
+        return Ok(None);
+    }
+    let _lock = lock(path)?;
+    move_store(path, &target).map_err(fatal(path, MOVING))?;
+    // The directory is empty if the store had not been created yet.
+    Ok(fs::remove_dir(&target).is_err().then_some(target))
 }
 
-/// Undoes [`discard_later`].
-pub(crate) fn cancel_discard(path: &Path) -> Result<(), StoreError> {
-    let removed = remove_tree(&path.join(DISCARDED)).and_then(|()| sync_directory(path));
-    removed.map_err(fatal(path, "keeping the restored data"))
-}
-
-fn record(path: &Path, intent: &str) -> Result<(), StoreError> {
-    make_directory(&path.join(intent))?;
-    sync_directory(path).map_err(fatal(path, "setting its data aside"))
-}
-
-/// Carries out what has been recorded. Fails if the store is open.
-pub(crate) fn finish(path: &Path) -> Result<(), StoreError> {
-    let failed = fatal(path, "setting its data aside");
-    for intent in [REPLACED_NEW, DISCARDED] {
-        let target = path.join(intent);
-        if !target.exists() {
-            continue;
+/// Makes `moved` the newest of the [`kept`] stores.
+pub(in crate::store) fn keep(path: &Path, moved: &Path) -> Result<(), StoreError> {
+    let newest = path.join(REPLACED);
+    let mut names = (1..).map(|number| path.join(format!("{REPLACED}-{number}")));
+    let mut rename = || {
+        if let Some(free) = names.find(|it| !it.exists()).filter(|_| newest.exists()) {
+            fs::rename(&newest, free)?;
         }
-        let lock = File::create(path.join(LOCK)).map_err(&failed)?;
-        try_lock(&lock, path)?;
-        let empty = || {
-            move_store(path, &target)?;
-            if intent == REPLACED_NEW {
-                remove_tree(&path.join(REPLACED))?;
-                fs::rename(&target, path.join(REPLACED))?;
+        fs::rename(moved, &newest)?;
+        sync_directory(path)
+    };
+    rename().map_err(fatal(path, MOVING))
+}
+
+/// Returns the stores that were moved out of `path` and kept.
+pub(crate) fn kept(path: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(path).into_iter().flatten().flatten();
+    let kept = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_kept));
+    let mut kept = Vec::from_iter(kept.map(|entry| entry.path()));
+    kept.sort();
+    kept
+}
+
+pub(super) fn is_kept(name: &str) -> bool {
+    let number = name
+        .strip_prefix(REPLACED)
+        .and_then(|it| it.strip_prefix('-'));
+    name == REPLACED || number.is_some_and(|it| it.parse::<u64>().is_ok())
+}
+
+/// Deletes `store` in such a way that a crash leaves no part of it under its name.
+pub(in crate::store) fn delete(path: &Path, store: &Path) -> Result<(), StoreError> {
+    let removing = path.join(REMOVING);
+    let remove = || {
+        remove_tree(&removing)?;
+        fs::rename(store, &removing)?;
+        sync_directory(path)?;
+        remove_tree(&removing)
+    };
+    remove().map_err(fatal(path, "deleting an earlier store"))
+}
+
+/// Returns an empty directory in which a restore builds a store.
+#[cfg_attr(not(feature = "backup"), allow(dead_code))]
+pub(crate) fn begin_restore(path: &Path) -> Result<PathBuf, StoreError> {
+    let private = path.join(RESTORE_NEW);
+    remove_tree(&private).map_err(fatal(path, "deleting an unfinished restore"))?;
+    make_directory(&private).map(|()| private)
+}
+
+/// Moves the store of [`begin_restore`] into place. Returns `false`, and deletes the restored store,
+/// if `path` has a store.
+pub(crate) fn finish_restore(path: &Path) -> Result<bool, StoreError> {
+    let renamed = fs::rename(path.join(RESTORE_NEW), path.join(RESTORE_DONE));
+    let synced = renamed.and_then(|()| sync_directory(path));
+    synced.map_err(fatal(path, MOVING))?;
+    move_in(path)
+}
+
+/// Completes [`finish_restore`], and deletes what an earlier restore or deletion has left.
+pub(in crate::store) fn move_in(path: &Path) -> Result<bool, StoreError> {
+    let restored = path.join(RESTORE_DONE);
+    let leftovers = [RESTORE_DONE, RESTORE_NEW, REMOVING].map(|name| path.join(name));
+    if !leftovers.iter().any(|it| it.exists()) {
+        return Ok(false);
+    }
+    let _lock = lock(path)?;
+    let finish = || {
+        let is_moved = restored.exists() && !path.join(FORMAT).try_exists()?;
+        if is_moved {
+            move_store(&restored, path)?;
+        }
+        // A rest of the restored store must never be taken for the whole.
+        if restored.exists() {
+            remove_tree(&path.join(REMOVING))?;
+            fs::rename(&restored, path.join(REMOVING))?;
+            sync_directory(path)?;
+        }
+        leftovers.iter().try_for_each(|it| remove_tree(it))?;
+        Ok(is_moved)
+    };
+    finish().map_err(fatal(path, MOVING))
+}
+
+fn lock(path: &Path) -> Result<File, StoreError> {
+    let lock = File::create(path.join(LOCK)).map_err(fatal(path, MOVING))?;
+    try_lock(&lock, path).map(|()| lock)
+}
+
+/// Moves `FORMAT` last, because that file makes a directory a store.
+fn move_store(from: &Path, to: &Path) -> io::Result<()> {
+    for is_format in [false, true] {
+        for entry in fs::read_dir(from)? {
+            let name = entry?.file_name();
+            if name.to_str().is_some_and(is_store_entry) && (name == FORMAT) == is_format {
+                fs::rename(from.join(&name), to.join(&name))?;
             }
-            remove_tree(&target)?;
-            sync_directory(path)
-        };
-        empty().map_err(&failed)?;
+        }
+        sync_directory(to)?;
+        sync_directory(from)?;
     }
     Ok(())
 }
 
-fn move_store(path: &Path, target: &Path) -> io::Result<()> {
-    for entry in fs::read_dir(path)? {
-        let name = entry?.file_name();
-        if name.to_str().is_some_and(is_store_entry) {
-            fs::rename(path.join(&name), target.join(&name))?;
-        }
-    }
-    sync_directory(target)?;
-    sync_directory(path)
-}
-
-/// Asks the server in `path` to release the directory, for as long as the returned file is open.
-pub(crate) fn request_release(path: &Path) -> Result<File, StoreError> {
-    let locked = File::create(path.join(RELEASE)).and_then(|file| file.lock().map(|()| file));
-    locked.map_err(fatal(path, "asking its server to release it"))
-}
-
-/// Returns whether a process holds the file of [`request_release`].
-pub(crate) fn is_release_requested(path: &Path) -> bool {
-    is_locked(&path.join(RELEASE))
-}
-
-/// Records why the process that has asked for the directory does not get it.
-pub(crate) fn refuse_release(path: &Path, reason: &str) {
-    // If the write fails, that process gives up after its timeout.
-    let _ = fs::write(path.join(RELEASE), reason);
-}
-
-/// Returns the reason of [`refuse_release`], if the server has given one.
-pub(crate) fn release_refusal(path: &Path) -> Option<String> {
-    fs::read_to_string(path.join(RELEASE))
-        .ok()
-        .filter(|it| !it.is_empty())
-}
-
-/// Returns whether a process has the store in `path` open.
-pub(crate) fn is_in_use(path: &Path) -> bool {
-    is_locked(&path.join(LOCK))
-}
-
-fn is_locked(path: &Path) -> bool {
-    File::open(path).is_ok_and(|it| matches!(it.try_lock_shared(), Err(TryLockError::WouldBlock)))
+/// Identifies a directory and the store in it. The value changes if a volume is mounted there, or a
+/// store is copied into it.
+pub(crate) fn identity(path: &Path) -> impl PartialEq + use<> {
+    [path, &path.join(FORMAT)].map(file_id)
 }
 
 #[cfg(test)]
@@ -111,30 +154,42 @@ mod tests {
     use super::*;
     use crate::store::local::{BlockCache, Local, is_new_directory};
 
+    /// Creates a store that can be recognized by `name`.
+    async fn create(path: &Path, name: &str) {
+        let store = Local::open(path, BlockCache::default()).unwrap();
+        fs::write(path.join("RESTORED"), name).unwrap();
+        store.close().await.unwrap();
+    }
+
+    fn name_of(path: &Path) -> String {
+        fs::read_to_string(path.join("RESTORED")).unwrap()
+    }
+
     #[tokio::test]
-    async fn an_interrupted_move_is_finished_and_only_the_newest_store_is_kept() {
+    async fn an_interrupted_move_is_finished_and_overwrites_no_kept_store() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        for (round, is_kept) in [("first", true), ("second", true), ("third", false)] {
-            let store = Local::open(path, BlockCache::default()).unwrap();
-            fs::write(path.join("RESTORED"), round).unwrap();
-            if is_kept {
-                keep_later(path).unwrap();
-                fs::rename(
-                    path.join("RESTORED"),
-                    path.join(REPLACED_NEW).join("RESTORED"),
-                )
-                .unwrap();
-            } else {
-                discard_later(path).unwrap();
-            }
-            assert!(is_in_use(path) && finish(path).is_err());
-            store.close().await.unwrap();
-            finish(path).unwrap();
+        for (name, intent) in [("first", REPLACED_NEW), ("second", DISCARDED)] {
+            create(path, name).await;
+            fs::create_dir(path.join(intent)).unwrap();
+            fs::rename(path.join("data"), path.join(intent).join("data")).unwrap();
+            keep(path, &move_out(path).unwrap().unwrap()).unwrap();
             assert!(is_new_directory(path).unwrap());
         }
-        let kept = path.join(REPLACED);
-        assert_eq!(fs::read_to_string(kept.join("RESTORED")).unwrap(), "second");
-        Local::open(&kept, BlockCache::default()).unwrap();
+        let names = Vec::from_iter(kept(path).iter().map(|it| name_of(it)));
+        assert_eq!(names, ["second", "first"]);
+        Local::open(&path.join(REPLACED), BlockCache::default()).unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_restored_store_moves_only_into_an_empty_directory() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path();
+        for (name, is_moved) in [("first", true), ("second", false)] {
+            create(&begin_restore(path).unwrap(), name).await;
+            assert_eq!(finish_restore(path).unwrap(), is_moved);
+            assert_eq!(name_of(path), "first");
+            assert!(!path.join(RESTORE_DONE).exists());
+        }
     }
 }

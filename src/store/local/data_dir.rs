@@ -13,7 +13,8 @@
 //! data.old/     the replaced state, awaiting removal
 //! data.corrupt/ a state that does not open, until a snapshot has replaced it
 //! data.empty/   the placeholder for that state; discarded at startup
-//! replaced/, replaced.new/, discarded/, RELEASE   see `aside`
+//! replaced*/, restore.*/, removing/   stores on their way out or in; see `aside`
+//! RELEASE       a request of `force-new-cluster --online`
 //! ```
 //!
 //! The engine cannot distinguish a journal torn by a crash from one truncated by a faulty disk: it
@@ -27,7 +28,7 @@
 //! differ from a directory that has lost its `data`.
 
 use super::acknowledged::{ACKNOWLEDGED, Acknowledged};
-use super::errors;
+use super::{aside, errors};
 use crate::permissions::{restrict, restrict_data_dir};
 use crate::store::StoreError;
 use std::ffi::OsString;
@@ -51,23 +52,34 @@ const DATA_PLACEHOLDER: &str = "data.empty";
 
 /// Entries that a directory may contain and still count as empty: leftovers of an interrupted first
 /// start, self-signed certificates, the file system's `lost+found`, and what `aside` leaves.
-const NEW_STORE_NAMES: [&str; 8] = [
+const NEW_STORE_NAMES: [&str; 12] = [
     LOCK,
     FORMAT_NEW,
     DATA_NEW,
     CERTIFICATES,
     "lost+found",
-    REPLACED,
+    REPLACED_NEW,
     DISCARDED,
+    REMOVING,
+    RESTORE_NEW,
+    RESTORE_DONE,
     RELEASE,
+    RELEASE_NEW,
 ];
 
-/// The store of the server's previous member.
+/// The store of the server's previous member, and that store while it is being moved.
 pub(super) const REPLACED: &str = "replaced";
-/// While this directory exists, the store beside it is deleted at the next start.
+pub(super) const REPLACED_NEW: &str = "replaced.new";
+/// 0.3.0 deleted the store beside this directory at its next start.
 pub(super) const DISCARDED: &str = "discarded";
-/// A process that locks this file asks a server without a quorum to release the directory.
-pub(super) const RELEASE: &str = "RELEASE";
+/// A store that is being deleted.
+pub(super) const REMOVING: &str = "removing";
+/// A store that is being restored, and that store once it is complete.
+pub(super) const RESTORE_NEW: &str = "restore.new";
+pub(super) const RESTORE_DONE: &str = "restore.done";
+/// A request to the server that uses the directory, and that request while it is being written.
+pub(crate) const RELEASE: &str = "RELEASE";
+pub(crate) const RELEASE_NEW: &str = "RELEASE.new";
 
 /// Returns whether `name` is an entry of a store, including its Raft log and its markers. Other
 /// entries, such as certificates and logs, belong to the server or its operator.
@@ -224,13 +236,19 @@ impl DataDir {
         }
     }
 
-    /// Fails if the directory was deleted. Writes to its open files would succeed, and be lost.
+    /// Fails if the directory was deleted, or if a volume now hides it. Writes to its open files
+    /// would succeed and be lost, and new files would overwrite those of the volume.
     pub(super) fn check_exists(&self) -> Result<(), StoreError> {
-        // The store survives the deletion of its lock file alone.
-        let is_unlinked = self.lock.metadata().is_ok_and(|lock| lock.nlink() == 0);
-        match is_unlinked && !self.path.join(FORMAT).exists() {
-            true => Err(errors::deleted(&self.path)),
-            false => Ok(()),
+        let Ok(held) = self.lock.metadata() else {
+            return Ok(());
+        };
+        match held.nlink() {
+            // The store survives the deletion of its lock file alone.
+            0 if self.path.join(FORMAT).exists() => Ok(()),
+            0 => Err(errors::deleted(&self.path)),
+            _ if file_id(&self.path.join(LOCK)) == Some((held.dev(), held.ino())) => Ok(()),
+            _ if self.path.exists() => Err(errors::hidden(&self.path)),
+            _ => Ok(()),
         }
     }
 
@@ -273,6 +291,11 @@ impl DataDir {
     /// Returns the last commit that is known to be acknowledged.
     pub(super) fn acknowledged_commit(&self) -> u64 {
         self.acknowledged.commit()
+    }
+
+    /// Returns the last Raft log entry that is known to be committed.
+    pub(super) fn acknowledged_entry(&self) -> u64 {
+        self.acknowledged.entry()
     }
 
     /// Fails if the engine's last commit is older than the last acknowledged one.
@@ -427,6 +450,11 @@ impl Drop for DataDir {
     }
 }
 
+/// Returns the device and the inode at `path`.
+pub(super) fn file_id(path: &Path) -> Option<(u64, u64)> {
+    path.metadata().ok().map(|it| (it.dev(), it.ino()))
+}
+
 /// Durably creates an empty `data.new`. An existing one is emptied rather than recreated, because a
 /// crash that left `FORMAT` without it would look like a store that has lost its data.
 fn make_staging(path: &Path) -> io::Result<()> {
@@ -511,7 +539,8 @@ pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
     let fatal = fatal(path, "listing it");
     for entry in fs::read_dir(path).map_err(&fatal)? {
         let name = entry.map_err(&fatal)?.file_name();
-        if !NEW_STORE_NAMES.iter().any(|known| name == *known) {
+        let is_known = |name| NEW_STORE_NAMES.contains(&name) || aside::is_kept(name);
+        if !name.to_str().is_some_and(is_known) {
             return Ok(Some(name));
         }
     }

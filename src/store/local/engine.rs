@@ -258,6 +258,11 @@ impl Engine {
         Ok(self.dir.acknowledge_entry(index)?)
     }
 
+    /// Returns the last index that was given to [`acknowledge`](Self::acknowledge), or an earlier one.
+    pub(in crate::store) fn acknowledged_entry(&self) -> u64 {
+        self.dir.acknowledged_entry()
+    }
+
     /// Fails if the data directory was deleted, or if one of its files may return wrong data.
     pub(super) fn check_usable(&self) -> Result<(), StoreError> {
         self.dir.check_exists()?;

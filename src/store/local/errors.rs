@@ -53,6 +53,15 @@ pub(super) fn deleted(directory: &Path) -> StoreError {
     StoreError::Fatal(message.into())
 }
 
+pub(super) fn hidden(directory: &Path) -> StoreError {
+    let message = format!(
+        "{} is no longer the directory that the server has opened, because a volume was mounted or \
+         unmounted there: start the server again, and only after its volume is mounted",
+        directory.display()
+    );
+    StoreError::Fatal(message.into())
+}
+
 /// Returns whether an error results from reading a truncated, malformed or missing file.
 pub(super) fn is_corruption(error: &io::Error) -> bool {
     use ErrorKind::{InvalidData, InvalidInput, NotFound, UnexpectedEof};

@@ -40,11 +40,11 @@ use super::{
 use crate::stats::Distribution;
 pub(super) use acknowledged::Acknowledged;
 use bytes::Bytes;
-pub(crate) use data_dir::is_new_directory;
 pub use data_dir::{
     CERTIFICATES, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, make_directory,
     remove_store,
 };
+pub(crate) use data_dir::{RELEASE, RELEASE_NEW, is_new_directory};
 pub(super) use engine::{Engine, POINT_KEY};
 use futures_util::future::BoxFuture;
 

@@ -1,17 +1,20 @@
 //! Bootstraps a cluster from existing data. Every initial member must be given the same data.
 
 use super::data_dir::DataDir;
+use super::history::{Generation, HISTORY_KEY, History};
 use super::members::Members;
 use super::wal::Wal;
 use super::{FIRST, LOG, Point};
 use crate::store::StoreError;
-use crate::store::local::{BlockCache, Local, POINT_KEY};
+use crate::store::local::{BlockCache, Engine, Local, POINT_KEY};
 use std::path::Path;
 
 /// The initial log index of such a cluster. It is greater than that of an empty cluster, so an
 /// initial member whose directory was not restored receives a snapshot instead of joining without
 /// the data.
 const FIRST_WITH_STATE: u64 = FIRST + 1;
+
+const HAS_MEMBER: &str = "the data directory already belongs to a cluster member";
 
 /// Turns a directory that holds data into the data directory of the initial member `id`. All
 /// initial members must have the same data and the same cluster membership.
@@ -22,10 +25,9 @@ const FIRST_WITH_STATE: u64 = FIRST + 1;
 pub fn bootstrap_with_state(path: &Path, id: u64, cluster: Members) -> Result<(), StoreError> {
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
-    let fault = |error| engine.store_error("checking for existing Raft state", &error);
-    if engine.record(POINT_KEY).map_err(fault)?.is_some() || path.join(LOG).exists() {
-        let message = "the data directory already belongs to a cluster member";
-        return Err(StoreError::Fatal(message.into()));
+    check_no_member(&engine)?;
+    if path.join(LOG).exists() {
+        return Err(StoreError::Fatal(HAS_MEMBER.into()));
     }
     let wal = Wal::open(&path.join(LOG))?;
     let mut point = Point {
@@ -36,4 +38,23 @@ pub fn bootstrap_with_state(path: &Path, id: u64, cluster: Members) -> Result<()
     point.members.voters = cluster.members.keys().copied().collect();
     DataDir::initialize(&engine, &wal, id, point, cluster)?;
     Ok(())
+}
+
+/// Records the generation of the cluster that will be bootstrapped in `path`. Fails if the directory
+/// belongs to a member.
+pub(crate) fn record_generation(path: &Path, generation: Generation) -> Result<(), StoreError> {
+    let local = Local::open_replica(path, BlockCache::default())?;
+    let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+    check_no_member(&engine)?;
+    let record = (HISTORY_KEY.into(), Some(History::new(generation).record()));
+    let written = engine.commit([record].into());
+    written.map_err(|error| engine.store_error("recording the generation", &error))
+}
+
+fn check_no_member(engine: &Engine) -> Result<(), StoreError> {
+    let fault = |error| engine.store_error("checking for existing Raft state", &error);
+    match engine.record(POINT_KEY).map_err(fault)? {
+        Some(_) => Err(StoreError::Fatal(HAS_MEMBER.into())),
+        None => Ok(()),
+    }
 }

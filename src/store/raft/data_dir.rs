@@ -1,6 +1,7 @@
 //! Initializes a member's data directory and checks its consistency at startup.
 
 use super::failure::Failure;
+use super::history::{HISTORY_KEY, History};
 use super::log::{Fit, Log, Point};
 use super::members::{MEMBERS_KEY, Members};
 use super::wal::{self, GroupLog, Wal};
@@ -17,6 +18,8 @@ pub(super) struct DataDir {
     pub(super) hard_state: HardState,
     pub(super) point: Point,
     pub(super) members: Members,
+    /// `None` while the member has no state.
+    pub(super) history: Option<History>,
 }
 
 impl DataDir {
@@ -74,6 +77,7 @@ impl DataDir {
         made.map_err(|error| engine.store_error("bootstrapping the cluster", &error))
             .map_err(Failure::of_state)?;
         Ok(Self {
+            history: load_history(engine, members.cluster_id, &point)?,
             log,
             hard_state,
             point,
@@ -109,6 +113,7 @@ impl DataDir {
             hard_state.commit = hard_state.commit.max(reach);
         }
         Ok(Self {
+            history: load_history(engine, members.cluster_id, &point)?,
             log,
             hard_state,
             point,
@@ -148,6 +153,7 @@ pub(super) fn open_placeholder(
             hard_state,
             point,
             members,
+            history: None,
         });
         Ok((last_index, records.into()))
     })?;
@@ -156,6 +162,22 @@ pub(super) fn open_placeholder(
         "starting without the corrupt state, which stays in data.corrupt until it is repaired"
     );
     Ok((local, loaded.ok_or(cause)?))
+}
+
+/// Reads the history of a state that has applied the log up to `point`.
+pub(super) fn load_history(
+    engine: &Engine,
+    cluster_id: u64,
+    point: &Point,
+) -> Result<Option<History>, Failure> {
+    if point.index == 0 {
+        return Ok(None);
+    }
+    let fault = |error| Failure::of_state(engine.store_error("reading the generation", &error));
+    let record = engine.record(HISTORY_KEY).map_err(fault)?;
+    let malformed = || unreadable("the generation's record is corrupt or needs a newer kvtool");
+    let history = History::load(record, cluster_id, point).ok_or_else(malformed)?;
+    Ok(Some(history))
 }
 
 /// Returns the highest index that any part of the state may have applied. The whole store must

@@ -47,7 +47,7 @@ use super::snapshot::Arrived;
 use super::transfer::Transfers;
 use super::validate::Refusal;
 use super::wal::GroupLog;
-use super::{Incoming, MessageReceiver, Options, RaftTransport};
+use super::{History, Incoming, MessageReceiver, Options, RaftTransport};
 use crate::store::local::Shared;
 use crate::store::{StoreError, closed};
 use apply::ApplyQueue;
@@ -79,6 +79,8 @@ type CloseReply = oneshot::Sender<()>;
 pub(super) struct Driver {
     id: u64,
     node: Node<GroupLog>,
+    /// The history of the applied entries, or `None` while the member has no state.
+    history: Option<History>,
     shared: Arc<Shared>,
     /// The data directory.
     path: PathBuf,
@@ -133,6 +135,7 @@ impl Driver {
             hard_state,
             point,
             members,
+            history,
         } = data_dir;
         let id = log.owner;
         let settings = Settings {
@@ -153,6 +156,7 @@ impl Driver {
         let driver = Self {
             id,
             node,
+            history,
             shared,
             path: path.into(),
             transport,
@@ -177,6 +181,7 @@ impl Driver {
 
     /// Applies the log up to `committed`, and then acts on the state that results.
     pub(super) fn recover(&mut self, committed: u64) -> Result<(), Failure> {
+        self.publish_generation();
         self.catch_up(committed)?;
         self.save_position();
         self.watch_corruption()?;

@@ -1,18 +1,19 @@
 //! Recovers from permanent quorum loss by turning one member into a single-member cluster.
 
-use super::apply::{ApplyFailure, evaluate};
 use super::data_dir::{DataDir, unreadable};
+use super::history::{Abandoned, HISTORY_KEY};
 use super::log::Log;
 use super::members::{MEMBERS_KEY, Member, Members};
-use super::wal::{self, Wal};
-use super::{Committed, GROUP, Payload, Raft, marker, removed};
-use crate::store::StoreError;
-use crate::store::local::{BlockCache, Local, POINT_KEY, scratch};
+use super::stopped::{Stopped, to_committed};
+use super::{GROUP, Raft, marker, removed, wal};
+use crate::store::local::{POINT_KEY, scratch};
+use crate::store::{StoreError, directory};
 use bytes::Bytes;
 use prost::Message as _;
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2, ConfState, Entry, EntryType};
 use std::path::Path;
+use std::time::UNIX_EPOCH;
 
 /// The result of [`force_new_cluster`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,6 +34,17 @@ pub struct ForcedCluster {
     pub uncertain: u64,
 }
 
+/// How [`force_with`] starts the new generation.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Force {
+    pub(crate) dry_run: bool,
+    /// Whether a member without other members starts a generation too.
+    pub(crate) even_if_alone: bool,
+    /// The revision to which every instance is raised before it is served again.
+    pub(crate) revision_floor: Option<i64>,
+    pub(crate) abandoned: Vec<Abandoned>,
+}
+
 /// Turns a stopped member into a single-member cluster. Every entry in its log is kept. Entries
 /// that other members committed without it are lost.
 ///
@@ -50,13 +62,22 @@ pub struct ForcedCluster {
 /// Fails if `path` is not the data directory of a current member, is in use, or cannot be read or
 /// written.
 pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<ForcedCluster>, StoreError> {
+    let options = Force {
+        dry_run,
+        ..Force::default()
+    };
+    force_with(path, options)
+}
+
+/// Like [`force_new_cluster`], with more options.
+pub(crate) fn force_with(path: &Path, options: Force) -> Result<Option<ForcedCluster>, StoreError> {
     if !Raft::is_member(path) {
         let directory = path.display();
         let message = format!("{directory} is not the data directory of a cluster member");
         return Err(StoreError::Fatal(message.into()));
     }
-    if !dry_run {
-        return force(path, false);
+    if !options.dry_run {
+        return force(path, options);
     }
     // Opening a store writes files, which its server could not read if they belonged to root.
     let copy = scratch::Scratch::new(path)?;
@@ -65,41 +86,30 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<ForcedClus
         let text = text.replace(&*copy.path().to_string_lossy(), &path.to_string_lossy());
         text.into()
     };
-    force(&copy.path(), true).map_err(|error| match error {
+    force(&copy.path(), options).map_err(|error| match error {
         StoreError::Fatal(text) => StoreError::Fatal(rename(&text)),
         StoreError::Unreadable(text) => StoreError::Unreadable(rename(&text)),
         error => error,
     })
 }
 
-fn force(path: &Path, dry_run: bool) -> Result<Option<ForcedCluster>, StoreError> {
-    let local = Local::open_replica(path, BlockCache::default())?;
-    let engine = local.shared().engine().map_err(StoreError::Fatal)?;
-    let fault = |error| engine.store_error("forcing a new cluster", &error);
-    let wal = Wal::open(&path.join(super::LOG))?;
-    let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
-        return Err(unreadable("the member's state is missing"));
-    };
-    let data_dir = DataDir::load(&engine, &wal, &record)?;
+/// Works in `path` even for a dry run.
+pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>, StoreError> {
+    let (stopped, dry_run) = (Stopped::open(path)?, options.dry_run);
     let DataDir {
         log,
         hard_state,
         point,
         members,
-    } = data_dir;
-    let id = log.owner;
-    let last_index = log.last_index();
-    let entries = match last_index > point.index {
-        true => log.entries(point.index + 1, last_index + 1, u64::MAX),
-        false => Ok(Vec::new()),
-    };
-    let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
+        history,
+    } = &stopped.data_dir;
+    let (id, last_index, entries) = (log.owner, log.last_index(), stopped.unapplied()?);
     // After a crash, the state may predate member additions that are in the log.
-    let mut known = members;
+    let mut known = members.clone();
     for member in changed_members(&entries)? {
         known.members.insert(member.id, member);
     }
-    let Some(own) = known.members.get(&id).filter(|_| point.index > 0) else {
+    let Some((own, mut history)) = known.members.get(&id).zip(history.clone()) else {
         if known.was_removed(id) {
             return Err(StoreError::Fatal(removed(id)));
         }
@@ -113,7 +123,7 @@ fn force(path: &Path, dry_run: bool) -> Result<Option<ForcedCluster>, StoreError
             StoreError::Fatal(format!("cannot remove a marker file in {directory}: {error}").into())
         })
     };
-    if known.members.len() == 1 {
+    if known.members.len() == 1 && !options.even_if_alone {
         // An earlier run may have been interrupted before its last step.
         if !dry_run {
             clear_markers()?;
@@ -125,11 +135,18 @@ fn force(path: &Path, dry_run: bool) -> Result<Option<ForcedCluster>, StoreError
         ..own.clone()
     };
     let uncertain = last_index - hard_state.commit.clamp(point.index, last_index);
-    let committed = entries.into_iter().map(committed).collect();
-    let mut outcome = evaluate(&*engine, &point, committed).map_err(|stop| match stop {
-        ApplyFailure::State(error) => fault(error),
-        ApplyFailure::Entry(error) => unreadable(&error.to_string()),
-    })?;
+    let committed = Vec::from_iter(entries.into_iter().map(to_committed));
+    history.extend(&committed);
+    let now_ms = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as i64;
+    history.generation = (history.generation).forced(rand::random(), now_ms, last_index);
+    history.generation.abandoned = options.abandoned;
+    let mut outcome = stopped.evaluate(committed)?;
+    if let Some(floor) = options.revision_floor {
+        let record = Bytes::copy_from_slice(&floor.to_be_bytes());
+        let keys = directory::floor_keys(|key| stopped.get(&outcome, key))?;
+        let records = keys.into_iter().map(|key| (key, Some(record.clone())));
+        outcome.changes.extend(records);
+    }
     outcome.point.members = ConfState {
         voters: vec![id],
         ..ConfState::default()
@@ -139,12 +156,14 @@ fn force(path: &Path, dry_run: bool) -> Result<Option<ForcedCluster>, StoreError
     let records = [
         (POINT_KEY, wal::encode_point(&outcome.point).into()),
         (MEMBERS_KEY, alone.encode()),
+        (HISTORY_KEY, history.record()),
     ];
     let records = records.map(|(key, record)| (Bytes::from_static(key), Some(record)));
     outcome.changes.extend(records);
     if !dry_run {
-        wal.force(GROUP, last_index)?;
-        engine.commit(outcome.changes).map_err(fault)?;
+        stopped.wal.force(GROUP, last_index)?;
+        let written = stopped.engine.commit(outcome.changes);
+        written.map_err(|error| stopped.engine.store_error("forcing a new cluster", &error))?;
         clear_markers()?;
     }
     let Members { mut members, .. } = known;
@@ -173,18 +192,4 @@ fn changed_members(entries: &[Entry]) -> Result<Vec<Member>, StoreError> {
         }
     }
     Ok(changed)
-}
-
-/// Converts an entry for applying. Membership changes become no-ops.
-pub(super) fn committed(entry: Entry) -> Committed {
-    let has_data = entry.get_entry_type() == EntryType::EntryNormal && !entry.data.is_empty();
-    Committed {
-        index: entry.index,
-        term: entry.term,
-        token: None,
-        payload: match has_data {
-            true => Payload::Data(entry.data),
-            false => Payload::Nothing,
-        },
-    }
 }

@@ -13,6 +13,9 @@
 //! | append | `index` | `log_term`, as in Raft | `reject_hint` | |
 //! | heartbeat | `commit` | `log_term` | `reject_hint` | `index` |
 //! | read index | `index` | `log_term` | `reject_hint` | |
+//!
+//! A snapshot replaces entries that the leader's log no longer has, so its `data` is the leader's
+//! [`History`](super::History).
 
 use super::log::{Log, LogStorage, Point};
 use super::read_index::Reads;
@@ -37,6 +40,8 @@ pub(super) enum Fork {
     ReadIndex { own: u64, leader: u64 },
     #[error("the guard of entry {index} held on the leader, but failed here")]
     Guard { index: u64 },
+    #[error("the leader's snapshot lacks the entry {index}, which is committed here")]
+    Snapshot { index: u64 },
 }
 
 /// Identifies an entry, also among logs that have forked within one term.

@@ -1,13 +1,16 @@
 //! What a server with `--cluster-size` reports to its peers, its clients and its metrics.
 
-use super::Raft;
 use super::driver::DriverRequest;
+use super::{Facts, Generation, Raft};
 use crate::stats::Counter;
 use parking_lot::Mutex;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use tokio::sync::oneshot;
+
+/// The most earlier stores that a status names.
+const NAMED_MAX: usize = 8;
 
 /// The state of a server that manages its membership. It outlives each of the server's members.
 #[derive(Debug, Default)]
@@ -18,8 +21,63 @@ pub(crate) struct Management {
     pub(crate) desired: AtomicU64,
     /// How often the server has restored a backup archive.
     pub(crate) restores: Counter,
+    /// The peer URLs under which this server is listed.
+    pub(crate) urls: Vec<String>,
+    /// A hash of the first listed server's peer URLs, which tells a cluster from its copies.
+    pub(crate) site: u64,
     /// Why the server is not in a cluster with a quorum, and what an operator can do.
     pub(crate) problem: Mutex<Option<String>>,
+    /// What has kept a cluster with a leader from being as desired for longer than a join takes.
+    pub(crate) shortfall: Mutex<Option<String>>,
+    /// Why the last Raft snapshot has not fit on this server's disk.
+    pub(crate) no_space: Mutex<Option<String>>,
+    /// Why `--restore-from` would not bring this cluster back.
+    pub(crate) archive: Mutex<Option<String>>,
+    /// The earlier stores in the data directory that may have writes which the cluster lacks.
+    pub(crate) replaced: Mutex<Vec<PathBuf>>,
+    /// The term and the index of the newest entry that another server has reported as committed.
+    pub(crate) committed_elsewhere: Mutex<(u64, u64)>,
+}
+
+/// What a member reports to `kvtool status` and `kvtool backup`, in a header of its status.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub(crate) struct Summary {
+    #[prost(message, required, tag = "1")]
+    pub(crate) generation: Generation,
+    /// [`Management::site`], or 0 without `--cluster-size`.
+    #[prost(fixed64, tag = "2")]
+    pub(crate) site: u64,
+    /// What the operator should correct although the cluster is healthy.
+    #[prost(string, repeated, tag = "3")]
+    pub(crate) warnings: Vec<String>,
+}
+
+impl Summary {
+    /// The header of the response. A request asks for it with the same header.
+    pub(crate) const HEADER: &str = "kvtool-summary-bin";
+}
+
+impl Management {
+    /// Returns the hash of the desired servers.
+    pub(crate) fn desired_hash(&self) -> u64 {
+        self.desired.load(Ordering::Relaxed)
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        let archive = self.archive.lock().clone();
+        let replaced = self.replaced.lock().clone();
+        let replaced = replaced.iter().map(|store| {
+            format!(
+                "{} may have writes that the cluster lacks: read them with `kvtool dump --data-dir`, \
+                 and then delete that directory",
+                store.display()
+            )
+        });
+        archive
+            .into_iter()
+            .chain(replaced.take(NAMED_MAX))
+            .collect()
+    }
 }
 
 impl Raft {
@@ -50,11 +108,25 @@ impl Raft {
         &self.path
     }
 
-    /// Returns the term and the index of the log's last entry, or the reason why the member has
-    /// stopped.
-    pub(crate) async fn last_entry(&self) -> Result<(u64, u64), Arc<str>> {
+    /// Returns what the member knows about its cluster and its log, or the reason why it has stopped.
+    pub(crate) async fn facts(&self) -> Result<Facts, Arc<str>> {
         let (reply, response) = oneshot::channel();
-        self.call_driver(DriverRequest::LastEntry(reply), response)
+        self.call_driver(DriverRequest::Facts(reply), response)
             .await
+    }
+
+    /// Returns `None` while the member has no state.
+    pub(crate) fn generation(&self) -> Option<Generation> {
+        self.driver.status.generation.lock().clone()
+    }
+
+    /// Returns `None` while the member has no state.
+    pub(crate) fn summary(&self) -> Option<Summary> {
+        let management = self.management();
+        Some(Summary {
+            generation: self.generation()?,
+            site: management.map_or(0, |it| it.site),
+            warnings: management.map(Management::warnings).unwrap_or_default(),
+        })
     }
 }

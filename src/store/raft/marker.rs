@@ -11,9 +11,9 @@ use std::io::{self, ErrorKind, Write};
 use std::path::Path;
 
 /// The member's history has forked from the cluster's.
-pub(super) const FORKED: &str = "FORKED";
+pub(crate) const FORKED: &str = "FORKED";
 /// The member has lost entries that it had acknowledged.
-pub(super) const ROLLED_BACK: &str = "ROLLED_BACK";
+pub(crate) const ROLLED_BACK: &str = "ROLLED_BACK";
 /// The member has started before, but its directory is as new.
 pub(super) const ALREADY_STARTED: &str = "ALREADY_STARTED";
 
@@ -34,7 +34,7 @@ pub(super) fn forked(fork: Fork) -> String {
 
 /// Durably writes the marker `name`, with the reason for people to read. A failure is only logged,
 /// because the member stops in any case.
-pub(super) fn write(directory: &Path, name: &str, reason: &str) {
+pub(crate) fn write(directory: &Path, name: &str, reason: &str) {
     let written = File::create(directory.join(name)).and_then(|mut file| {
         writeln!(file, "{reason}")?;
         file.sync_all()?;
@@ -62,6 +62,11 @@ pub(super) fn check(directory: &Path) -> Result<(), StoreError> {
     Err(StoreError::Unreadable(message.into()))
 }
 
+/// Returns whether the member may have committed entries that the cluster lacks.
+pub(crate) fn is_forked(directory: &Path) -> bool {
+    directory.join(FORKED).exists()
+}
+
 /// Returns whether the member's peers have found its directory to be an older copy.
 pub(crate) fn is_rolled_back(directory: &Path) -> bool {
     [ROLLED_BACK, ALREADY_STARTED]
@@ -69,9 +74,9 @@ pub(crate) fn is_rolled_back(directory: &Path) -> bool {
         .any(|name| directory.join(name).exists())
 }
 
-/// Removes the markers that [`check`] looks for.
+/// Removes all markers.
 pub(super) fn clear(directory: &Path) -> io::Result<()> {
-    for name in [FORKED, ROLLED_BACK] {
+    for name in [FORKED, ROLLED_BACK, ALREADY_STARTED] {
         match fs::remove_file(directory.join(name)) {
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             removed => removed?,

@@ -9,6 +9,7 @@
 //! - `proposals`, `read_index`: pending proposals and linearizable reads.
 //! - `validate`: checks messages from peers.
 //! - `fork`: detects that this member's history has forked from the leader's.
+//! - `history`: a member's generation and terms, by which two members compare their logs.
 //! - `conf_change`: validates membership changes.
 //! - `members`: the membership record.
 //! - `apply`: applies committed entries to the state machine.
@@ -24,6 +25,8 @@
 //! - `marker`: the files that keep a forked or rolled-back member from starting.
 //! - `position`: the file from which a member starts if its state does not open.
 //! - `bootstrap`: starts a cluster from existing data.
+//! - `stopped`: reads a member's directory without starting the member.
+//! - `replaced`: keeps the stores of a server's earlier members.
 //! - `force_new_cluster`: recovers a single-member cluster after quorum loss.
 //! - `offline`: reads the directory of a stopped server without modifying it.
 //! - `open`: opens a member and starts its driver.
@@ -46,10 +49,11 @@ mod entry_cache;
 mod failure;
 pub(crate) mod force_new_cluster;
 mod fork;
+mod history;
 mod log;
 mod logger;
 mod management;
-mod marker;
+pub(crate) mod marker;
 mod members;
 mod membership;
 mod node;
@@ -61,10 +65,12 @@ mod queue;
 mod read_index;
 mod ready;
 mod repair;
+pub(crate) mod replaced;
 #[cfg(test)]
 mod sim;
 mod snapshot;
 mod stage;
+mod stopped;
 #[cfg(test)]
 pub(crate) mod tests;
 mod transfer;
@@ -79,18 +85,21 @@ pub use self::proposals::NotProposed;
 pub use self::queue::{MessageReceiver, MessageSender, message_queue};
 pub use ::raft::eraftpb;
 pub use bootstrap::bootstrap_with_state;
+pub(crate) use bootstrap::record_generation;
 pub(crate) use conf_change::quorum;
 pub use conf_change::{Change, NotChanged, Policy, Refused};
 pub use failure::{already_started, is_removal_message, removed};
 pub use force_new_cluster::{ForcedCluster, force_new_cluster};
-pub(crate) use management::Management;
-pub(crate) use marker::{HAS_FORKED, is_rolled_back};
+pub(crate) use history::{Abandoned, Generation, History, Relation};
+pub(crate) use management::{Management, Summary};
+pub(crate) use marker::HAS_FORKED;
 pub use node::{Node, NodeStatus, Role, Settings};
 pub(crate) use open::Contents;
 pub use open::Options;
 pub use ready::{Committed, Effects, Payload, ReadyBatch, Write};
 pub use snapshot::{Incoming, Outgoing};
 pub use stage::Stage;
+pub(crate) use stopped::{Facts, Stopped};
 pub use transport::{NullTransport, RaftTransport};
 pub use validate::Refusal;
 

@@ -2,17 +2,14 @@
 
 use super::apply::{ApplyFailure, evaluate};
 use super::data_dir::{DataDir, unreadable};
-use super::force_new_cluster::committed;
 use super::log::Log;
+use super::stopped::{READ_BYTES, to_committed};
 use super::wal::Wal;
 use super::{LOG, Raft};
 use crate::store::StoreError;
 use crate::store::local::{Local, POINT_KEY, scratch};
 use raft::eraftpb::{Entry, EntryType};
 use std::path::Path;
-
-/// The size of the log entries that are applied at a time.
-const REPLAY_BYTES: u64 = 4 << 20;
 
 /// Opens the store in `original` through the scratch directory `copy`, and returns it with the size
 /// of its tables. After a crash, the committed entries of the Raft log are applied in memory.
@@ -38,14 +35,14 @@ fn replay(local: &Local, path: &Path) -> Result<(), StoreError> {
     // The stored commit index may lag, but a sole voter commits every entry that it has written.
     let mut is_alone = point.members.voters == [log.owner];
     while point.index < log.last_index() {
-        let entries = log.entries(point.index + 1, log.last_index() + 1, REPLAY_BYTES);
+        let entries = log.entries(point.index + 1, log.last_index() + 1, READ_BYTES);
         let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
         let is_committed = |entry: &Entry| {
             is_alone &= entry.get_entry_type() == EntryType::EntryNormal;
             is_alone || entry.index <= commit
         };
         let entries = entries.into_iter().take_while(is_committed);
-        let entries: Vec<_> = entries.map(committed).collect();
+        let entries: Vec<_> = entries.map(to_committed).collect();
         if entries.is_empty() {
             break;
         }

@@ -1,9 +1,9 @@
 //! The rules by which a member replaces its corrupt state with the leader's. ADR 42 explains them.
 
 use super::apply::{ApplyFailure, evaluate};
-use super::force_new_cluster::committed;
 use super::log::{Fit, Log, LogError, Point};
 use super::ready::{Committed, Payload};
+use super::stopped::to_committed;
 use super::{Malformed, Token};
 use crate::store::apply::{Base, ChangeSet};
 use std::time::Duration;
@@ -96,7 +96,7 @@ pub(super) fn replay<S: Base>(
     let mut point = from.clone();
     while point.index < until {
         let entries = log.entries(point.index + 1, until + 1, REPLAY_BYTES)?;
-        let entries = entries.into_iter().map(committed).collect();
+        let entries = entries.into_iter().map(to_committed).collect();
         let outcome = evaluate(state, &point, entries).map_err(|failure| match failure {
             ApplyFailure::State(error) => NotReplayed::State(error),
             ApplyFailure::Entry(error) => NotReplayed::Entry(error),

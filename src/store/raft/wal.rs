@@ -216,6 +216,14 @@ impl GroupLog {
         LogError(Box::new(Recorded(failure.clone())))
     }
 
+    /// Returns the term and the index of the last entry, or of the compaction point.
+    pub(super) fn last_entry(&self) -> (u64, u64) {
+        match self.last_index > self.cut.0 {
+            true => (self.term(self.last_index).unwrap_or(0), self.last_index),
+            false => (self.cut.1, self.last_index),
+        }
+    }
+
     /// Returns whether force-new-cluster was interrupted, given the applied position. If so, parts
     /// of the state may include entries that were never committed.
     pub(super) fn is_half_forced(&self, point: &Point) -> bool {

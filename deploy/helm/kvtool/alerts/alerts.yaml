@@ -26,6 +26,11 @@ groups:
         expr: kvtool_archive_restores_total * (time() - process_start_time_seconds < bool 3600) > 0
         annotations:
           summary: "{{ $labels.instance }} has restored the backup, so the last writes are lost."
+      - alert: KvtoolNeedsOperator
+        expr: kvtool_cluster_incomplete + kvtool_restore_from_failing + kvtool_replaced_stores > 0
+        for: 15m
+        annotations:
+          summary: "A member, the archive or a replaced store needs attention. Run kvtool status on {{ $labels.instance }}."
       - alert: KvtoolAlarm
         expr: kvtool_alarm == 1
         annotations:

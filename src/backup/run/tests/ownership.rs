@@ -1,9 +1,16 @@
 use super::*;
+use crate::store::raft::{Generation, Summary};
+use crate::upstream::origin::Origin;
 use tokio::time::Instant;
+
+fn source(cluster: u64) -> Source {
+    let summary = None;
+    Source { cluster, summary }
+}
 
 /// Returns why a backup of `cluster` starts a timeline, or `None` if it continues one.
 async fn cause(backup: &Backup, cluster: u64) -> Result<Option<Cause>> {
-    Ok(match backup.inspect_archive(cluster).await?.0 {
+    Ok(match backup.inspect_archive(&source(cluster)).await?.0 {
         Step::StartTimeline(cause) => Some(cause),
         _ => None,
     })
@@ -26,7 +33,7 @@ async fn backup_continues_only_an_intact_timeline() {
             true => store.delete(&object).await.unwrap(),
             false => drop(store.put(&object, "corrupt".into()).await.unwrap()),
         }
-        let (step, last) = backup.inspect_archive(CLUSTER).await.unwrap();
+        let (step, last) = backup.inspect_archive(&source(CLUSTER)).await.unwrap();
         assert!(
             matches!(step, Step::StartTimeline(Cause::DataLoss)),
             "{object}"
@@ -81,7 +88,8 @@ async fn other_keys_start_a_timeline_but_none_are_refused() {
 fn only_a_new_backup_of_something_else_waits_for_the_owner() {
     let wait = |cause, has_started, is_final, age: i64| {
         let candidate = Candidate {
-            cluster: CLUSTER,
+            source: &source(CLUSTER),
+            take_over: None,
             recipients: &None,
             new_cluster: None,
             has_started,
@@ -142,7 +150,7 @@ async fn waiting_backup_takes_over_once_the_other_is_late() {
         };
         let waiting = async {
             backup
-                .wait_for_other(CLUSTER, async || Ok(revision))
+                .wait_for_other(&source(CLUSTER), async || Ok(revision))
                 .await
                 .unwrap();
             started.elapsed().as_secs()
@@ -155,5 +163,43 @@ async fn waiting_backup_takes_over_once_the_other_is_late() {
 async fn backup_does_not_wait_to_replace_that_of_another_cluster() {
     let (backup, _) = backup();
     begin(&backup).await;
-    assert!(is_refused(backup.wait_for_other(8, async || Ok(1)).await));
+    assert!(is_refused(
+        backup.wait_for_other(&source(8), async || Ok(1)).await
+    ));
+}
+
+#[tokio::test]
+async fn only_the_heir_of_a_generation_continues_its_archive() {
+    let (mut backup, _) = backup();
+    let (origin, mut last) = (
+        Origin::of_cluster(CLUSTER),
+        successor(&begin(&backup).await),
+    );
+    let origin = Origin { site: 5, ..origin };
+    (last.origin, last.time) = (Some(origin.clone()), Time::from_millis(100_000));
+    append(&backup, last).await;
+    let first_step = async |backup: &Backup, generation: &Generation| {
+        let summary = Some(Summary {
+            generation: generation.clone(),
+            ..Summary::default()
+        });
+        let cluster = CLUSTER;
+        Ok(backup
+            .inspect_archive(&Source { cluster, summary })
+            .await?
+            .0)
+    };
+    let is_new = |step: Result<Step>| matches!(step, Ok(Step::StartTimeline(Cause::OtherHistory)));
+    let own = first_step(&backup, &Generation::first(CLUSTER, 0)).await;
+    assert!(matches!(own, Ok(Step::Record(_))));
+    assert!(is_new(
+        first_step(&backup, &origin.restored(100_000, 5, true)).await
+    ));
+    // The copies are at another site, of an earlier state, and beside a cluster that still runs.
+    for (now_ms, site, is_latest) in [(100_000, 6, true), (100_000, 5, false), (1000, 5, true)] {
+        let copy = origin.restored(now_ms, site, is_latest);
+        assert!(is_refused(first_step(&backup, &copy).await));
+        backup.take_over = Some(copy.id);
+        assert!(is_new(first_step(&backup, &copy).await));
+    }
 }

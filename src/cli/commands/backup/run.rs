@@ -56,6 +56,11 @@ pub(super) struct RunArgs {
     /// Let the cluster with this hexadecimal ID continue the archive of another one
     #[arg(long, value_name = "ID", value_parser = |text: &str| u64::from_str_radix(text, 16))]
     new_cluster_id: Option<u64>,
+    /// Let the generation with this hexadecimal ID continue the archive of another one
+    ///
+    /// A cluster that was restored at other addresses, or with --restore-at, needs this.
+    #[arg(long, value_name = "ID", value_parser = |text: &str| u64::from_str_radix(text, 16))]
+    take_over: Option<u64>,
     /// Serve /metrics over HTTP at this address
     #[arg(long, value_name = "IP:PORT")]
     listen_metrics: Option<SocketAddr>,
@@ -82,6 +87,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         base_interval: args.base_interval,
         keep: args.keep,
         new_cluster: args.new_cluster_id,
+        take_over: args.take_over,
         status: Arc::default(),
         stop: Default::default(),
     };

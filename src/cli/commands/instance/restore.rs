@@ -5,7 +5,6 @@ use super::unwrap_response;
 #[cfg(feature = "backup")]
 use crate::backup::{self, Archive, CredentialArgs, IdentityArgs, Target, catalog::Catalog};
 use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
-use crate::cli::commands::snapshot;
 use crate::client::Transport;
 use crate::client::tenant::{self, tenants_client};
 use crate::error::{Error, UsageError};
@@ -237,7 +236,9 @@ impl Source<'_> {
                 let in_directory = tenant.map(|name| path.join(path_of(name) + ".db"));
                 let path = in_directory.unwrap_or(path.to_path_buf());
                 let description = path.display().to_string();
-                let opening = tokio::task::spawn_blocking(move || snapshot::open(&path, false));
+                let opening = tokio::task::spawn_blocking(move || {
+                    crate::upstream::snapshot::open(&path, false)
+                });
                 let (_, bytes, file) = opening.await??;
                 let bump = if tenant.is_some() { BUMP_MARGIN } else { 0 };
                 Ok(Prepared {

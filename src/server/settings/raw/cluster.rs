@@ -43,9 +43,15 @@ pub(super) struct ClusterFlags {
     cluster_size: Option<String>,
     /// Backup archive to restore if all servers are empty
     ///
-    /// This is the URL that `kvtool backup run` writes to. Requires --cluster-size.
+    /// This is the URL that `kvtool backup run` writes to, or a snapshot file. Requires
+    /// --cluster-size.
     #[arg(long, value_name = "URL", help_heading = "Cluster")]
     restore_from: Option<String>,
+    /// Restore this time or revision, or `latest`, as a copy
+    ///
+    /// The copy does not inherit the archive: its backup needs another URL, or --take-over.
+    #[arg(long, value_name = "WHEN", help_heading = "Cluster")]
+    restore_at: Option<String>,
     /// File with the age secret keys of an encrypted --restore-from
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Cluster")]
     restore_identity: Option<String>,

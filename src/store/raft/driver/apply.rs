@@ -7,6 +7,7 @@ use crate::store::notifier::tracked;
 use crate::store::raft::Malformed;
 use crate::store::raft::apply::{ApplyFailure, evaluate};
 use crate::store::raft::failure::Failure;
+use crate::store::raft::history::HISTORY_KEY;
 use crate::store::raft::members::{MEMBERS_KEY, Members};
 use crate::store::raft::ready::{Committed, Payload};
 use crate::store::raft::repair::skip_batches;
@@ -117,6 +118,8 @@ impl Driver {
         let mut batches = committed.iter().filter(is_data).peekable();
         let has_batches = batches.peek().is_some();
         let has_remote_batches = batches.any(|entry| entry.token.is_none());
+        let history = self.history.as_mut();
+        let history = history.and_then(|it| it.extend(&committed).then(|| it.record()));
         let outcome = evaluate(engine, self.node.point(), committed);
         let mut outcome = outcome.map_err(|stop| match stop {
             ApplyFailure::State(error) => fault(error),
@@ -128,6 +131,7 @@ impl Driver {
         let record = Bytes::from(encode_point(&outcome.point));
         let key = Bytes::from_static(POINT_KEY);
         outcome.changes.insert(key, Some(record));
+        (outcome.changes).extend(history.map(|record| (HISTORY_KEY.into(), Some(record))));
         engine.acknowledge(outcome.point.index).map_err(fault)?;
         let keys = tracked(outcome.changes.keys());
         let has_new_members = members.is_some();

@@ -6,7 +6,7 @@ use super::snapshots::Snapshots;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::snapshot::{Arrived, Report};
 use crate::store::raft::{
-    Change, Incoming, Members, MessageReceiver, MessageSender, NotChanged, message_queue,
+    Change, Facts, Incoming, Members, MessageReceiver, MessageSender, NotChanged, message_queue,
 };
 use crate::store::{Batch, Leadership};
 use std::sync::Arc;
@@ -27,8 +27,8 @@ pub(in crate::store::raft) enum DriverRequest {
     Transfer(u64, oneshot::Sender<()>),
     /// Returns the best candidate for a leadership transfer.
     Transferee(oneshot::Sender<Option<u64>>),
-    /// Returns the term and the index of the log's last entry.
-    LastEntry(oneshot::Sender<(u64, u64)>),
+    /// Returns what the member knows about its cluster and its log.
+    Facts(oneshot::Sender<Facts>),
     /// Responds once a linearizable read is safe.
     Read(oneshot::Sender<()>),
     /// Stops the member because its peers report that it was removed.

@@ -3,8 +3,10 @@
 use super::Driver;
 use crate::store::StoreError;
 use crate::store::raft::failure::Failure;
-use crate::store::raft::{Refusal, marker};
+use crate::store::raft::fork::Fork;
+use crate::store::raft::{History, Refusal, Relation, marker};
 use raft::eraftpb::{Message, MessageType};
+use std::sync::Arc;
 
 impl Driver {
     /// Gives a message to the node. Fails if the message shows that the member must stop.
@@ -14,6 +16,19 @@ impl Driver {
             return Ok(());
         }
         let from = message.from;
+        if let Some((own, leader)) = self.history.as_ref().zip(self.history_in(&message))
+            && leader.compare(own) == Relation::Forked
+        {
+            // After force-new-cluster, the sender may lead what is left of the old cluster.
+            let index = own.committed;
+            return match own.generation.ancestors.contains(&leader.generation.id) {
+                true => Ok(()),
+                false => Err(self.stop_forked(from, Fork::Snapshot { index })),
+            };
+        }
+        if self.would_elect_outdated_log(&message) {
+            return Ok(());
+        }
         match self.node.step(message) {
             Ok(()) => {
                 self.handle_forwarded_changes();
@@ -23,25 +38,54 @@ impl Driver {
         }
     }
 
+    /// Returns the history of a snapshot that could replace this member's state.
+    fn history_in(&self, message: &Message) -> Option<History> {
+        let is_current = message.get_msg_type() == MessageType::MsgSnapshot
+            && message.term >= self.node.status().term;
+        is_current.then(|| History::from_record(&message.get_snapshot().data))?
+    }
+
+    /// Returns whether a message helps to elect a member that lacks an entry which another server is
+    /// known to have committed. Only votes from old copies of directories can elect such a member.
+    fn would_elect_outdated_log(&self, message: &Message) -> bool {
+        use MessageType::*;
+        let candidate = match message.get_msg_type() {
+            MsgRequestPreVote | MsgRequestVote => (message.log_term, message.index),
+            MsgRequestPreVoteResponse | MsgRequestVoteResponse if !message.reject => {
+                self.node.log().last_entry()
+            }
+            _ => return false,
+        };
+        let management = self.publisher.status.management.get();
+        management.is_some_and(|it| candidate < *it.committed_elsewhere.lock())
+    }
+
     /// Stops the member for good if a rejected message shows that its log cannot be trusted.
     fn handle_refusal(&mut self, from: u64, refusal: Refusal) -> Result<(), Failure> {
         // A failed read of the log proves nothing about its history.
         self.node.log().check_reads()?;
-        let fork = self.node.fork();
-        let (file, reason) = match (fork, refusal) {
-            (Some(fork), _) => (marker::FORKED, marker::forked(fork)),
-            (None, Refusal::LogLost) => (marker::ROLLED_BACK, refusal.to_string()),
+        match (self.node.fork(), refusal) {
+            (Some(fork), _) => Err(self.stop_forked(from, fork)),
+            (None, Refusal::LogLost) => {
+                let reason = self.mark(from, marker::ROLLED_BACK, refusal.to_string());
+                Err(StoreError::Fatal(reason).into())
+            }
             (None, _) => {
                 self.log_refusal(from, refusal);
-                return Ok(());
+                Ok(())
             }
-        };
-        tracing::error!(leader = format!("{from:x}"), "{reason}");
+        }
+    }
+
+    fn stop_forked(&self, from: u64, fork: Fork) -> Failure {
+        Failure::Forked(self.mark(from, marker::FORKED, marker::forked(fork)))
+    }
+
+    /// Logs `reason`, and writes it to the file that keeps the member from starting.
+    fn mark(&self, leader: u64, file: &str, reason: String) -> Arc<str> {
+        tracing::error!(leader = format!("{leader:x}"), "{reason}");
         marker::write(&self.path, file, &reason);
-        Err(match fork {
-            Some(_) => Failure::Forked(reason.into()),
-            None => StoreError::Fatal(reason.into()).into(),
-        })
+        reason.into()
     }
 
     /// Logs a rejected message, once per sender and reason.

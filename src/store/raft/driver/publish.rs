@@ -3,9 +3,10 @@
 use super::Driver;
 use super::repair::RepairStatus;
 use crate::store::raft::failure::{Failure, removed};
-use crate::store::raft::{Management, Members, Point, Role};
+use crate::store::raft::{Generation, Management, Members, Point, Role};
 use crate::store::{ChangeNotifier, Leadership, Progress};
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
@@ -23,6 +24,7 @@ pub(in crate::store::raft) struct Status {
     /// Whether too few voters have free disk space to form a quorum.
     pub(in crate::store::raft) is_full: AtomicBool,
     pub(in crate::store::raft) repairs: RepairStatus,
+    pub(in crate::store::raft) generation: Mutex<Option<Generation>>,
     pub(in crate::store::raft) management: OnceLock<Arc<Management>>,
     /// Why the driver has failed. It is set just before the store shuts down.
     pub(in crate::store::raft) failure: OnceLock<Failure>,
@@ -52,6 +54,7 @@ impl Publisher {
                 remote_changes: ChangeNotifier::default(),
                 is_full: AtomicBool::default(),
                 repairs: RepairStatus::default(),
+                generation: Mutex::default(),
                 management: OnceLock::new(),
                 failure: OnceLock::new(),
             }),
@@ -63,6 +66,11 @@ impl Driver {
     /// Returns the applied membership.
     pub(super) fn members(&self) -> watch::Ref<'_, Members> {
         self.publisher.members.borrow()
+    }
+
+    pub(super) fn publish_generation(&self) {
+        let generation = self.history.as_ref().map(|it| it.generation.clone());
+        *self.publisher.status.generation.lock() = generation;
     }
 
     pub(super) fn publish_members(&mut self, members: Members) {

@@ -4,11 +4,12 @@ use super::Driver;
 use crate::store::StoreError;
 use crate::store::apply::ChangeSet;
 use crate::store::local::{POINT_KEY, Staged};
+use crate::store::raft::data_dir::load_history;
 use crate::store::raft::failure::Failure;
 use crate::store::raft::members::MEMBERS_KEY;
-use crate::store::raft::position;
 use crate::store::raft::repair::replay;
 use crate::store::raft::wal::encode_point;
+use crate::store::raft::{Point, position};
 use bytes::Bytes;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -82,7 +83,7 @@ impl Driver {
         log.check_reads()?;
         let replayed = replayed.map_err(|error| error.to_string());
         match replayed.and_then(|()| staged.write(records).map_err(|error| error.to_string())) {
-            Ok(()) => self.replace_state(snapshot.into_staged()),
+            Ok(()) => self.replace_state(snapshot.into_staged(), &applied.clone()),
             Err(error) => {
                 tracing::warn!(error, "cannot repair the state with the leader's snapshot");
                 self.end_attempt();
@@ -92,10 +93,14 @@ impl Driver {
         }
     }
 
-    /// Durably replaces the state, which repairs it if it was corrupt.
-    pub(super) fn replace_state(&mut self, staged: Staged) -> Result<(), Failure> {
+    /// Durably replaces the state with one at `point`, which repairs it if it was corrupt.
+    pub(super) fn replace_state(&mut self, staged: Staged, point: &Point) -> Result<(), Failure> {
         let was_corrupt = self.shared.corruption().is_some();
         self.shared.replace(staged).map_err(Failure::of_state)?;
+        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        let cluster_id = self.members().cluster_id;
+        self.history = load_history(&engine, cluster_id, point)?;
+        self.publish_generation();
         self.publisher.status.remote_changes.notify();
         self.flushes.forget_sealed();
         if was_corrupt {

@@ -5,7 +5,7 @@ use super::{BATCH_REQUESTS_MAX, CloseReply, Driver, DriverRequest};
 use crate::store::apply::ApplyResult;
 use crate::store::raft::conf_change::{Change, HEALTH_INTERVAL, NotChanged, Refused};
 use crate::store::raft::failure::{Failure, removed};
-use crate::store::raft::{Log, NotProposed, Policy, Role, encode};
+use crate::store::raft::{Facts, NotProposed, Policy, Role, encode};
 use crate::store::{ApplyError, StoreError};
 use bytes::Bytes;
 use std::time::{Duration, Instant};
@@ -69,16 +69,14 @@ impl Driver {
             DriverRequest::Transferee(reply) => {
                 let _ = reply.send(self.node.transferee(|_| true));
             }
-            DriverRequest::LastEntry(reply) => {
-                let log = self.node.log();
-                let index = log.last_index();
-                // A log without entries ends at its compaction point.
-                let term = if index > log.cut().0 {
-                    log.term(index).unwrap_or(0)
-                } else {
-                    log.cut().1
-                };
-                let _ = reply.send((term, index));
+            DriverRequest::Facts(reply) => {
+                let _ = reply.send(Facts {
+                    id: self.id,
+                    members: self.members().clone(),
+                    history: self.history.clone(),
+                    last: self.node.log().last_entry(),
+                    ..Facts::default()
+                });
             }
             DriverRequest::StopRemoved => {
                 tracing::warn!("{}", removed(self.id));

@@ -6,7 +6,7 @@ use crate::store::local::LocalView;
 use crate::store::raft::failure::Failure;
 use crate::store::raft::members::MEMBERS_KEY;
 use crate::store::raft::snapshot::Report;
-use crate::store::raft::{Incoming, Outgoing, Point, Stage};
+use crate::store::raft::{History, Incoming, Outgoing, Point, Stage};
 use crate::store::{ApplyError, StoreError};
 use raft::eraftpb::Message;
 use std::sync::Arc;
@@ -41,6 +41,8 @@ impl Driver {
         let view = LocalView::of(&self.shared).map_err(Failure::of_state)?;
         // Use the position of this view. The state may have advanced since the message was created.
         message.set_snapshot(self.node.point().snapshot());
+        let history = self.history.as_ref().map(History::record);
+        message.mut_snapshot().data = history.unwrap_or_default();
         let reporting = self.snapshots.reporting.clone();
         self.transport
             .send_state(Outgoing::new(message, view, reporting));
@@ -53,7 +55,7 @@ impl Driver {
             let message = "cannot install a snapshot that was not received";
             return Err(StoreError::Fatal(message.into()).into());
         };
-        self.replace_state(state.into_staged())?;
+        self.replace_state(state.into_staged(), point)?;
         self.flushes.restart_at(point.index);
         // The snapshot includes these entries, but not their individual results.
         for token in self.unapplied.take_all().filter_map(|entry| entry.token) {

@@ -242,3 +242,41 @@ async fn snapshot_message_without_data_is_ignored() {
     let seen = read(&raft, "a", Consistency::Linearizable).await;
     assert_eq!(seen.unwrap(), "2");
 }
+
+/// A member that was rolled back elects a leader with one that lagged, and their log is compacted.
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_does_not_replace_committed_entries_that_it_lacks() {
+    let root = tempfile::tempdir().unwrap();
+    let trio = Trio::new(root.path().to_owned());
+    let (holder, leader) = trio.leader().await;
+    let (rolled_back, lagging) = (holder % 3 + 1, (holder + 1) % 3 + 1);
+    let path = root.path().join(rolled_back.to_string());
+    leader.apply(batch("old", "1")).await.unwrap();
+    trio.stop(rolled_back).await;
+    copy(&path, &root.path().join("copy"));
+    trio.open(rolled_back);
+    trio.stop(lagging).await;
+    while trio
+        .get(holder)
+        .apply(batch("precious", "1"))
+        .await
+        .is_err()
+    {}
+    for id in [holder, rolled_back] {
+        trio.stop(id).await;
+    }
+    fs::remove_dir_all(&path).unwrap();
+    fs::rename(root.path().join("copy"), &path).unwrap();
+    [rolled_back, lagging]
+        .into_iter()
+        .for_each(|id| trio.open(id));
+    let (_, leader) = trio.leader().await;
+    // A leader that has just started keeps its log for the members that it has not heard from.
+    let member = leader.id();
+    let timeout = options(member, 3).heartbeat * options(member, 3).election_heartbeats as u32;
+    tokio::time::sleep(6 * timeout).await;
+    write_much(&leader).await;
+    trio.open(holder);
+    let reason = tokio::time::timeout(WAIT_MAX, trio.get(holder).failed()).await;
+    assert!(reason.unwrap().contains("snapshot lacks"));
+}

@@ -1,0 +1,137 @@
+//! Decides whether a server without a member joins a cluster, starts one or waits.
+
+use super::recovery::diagnose;
+use super::survey::{Peer, Survey, names};
+use crate::server::settings::membership::Server;
+use crate::store::raft::Members;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::server) enum Step {
+    Join(Members),
+    /// Starts a cluster with this server as its only member. The others then join it.
+    Bootstrap,
+    /// A cluster has existed, so only a backup may start another one. Otherwise the text applies.
+    RestoreOnly(String),
+    /// The leader added and removed this ID before the server joined, and never adds it again.
+    ChangeId,
+    Wait(String),
+}
+
+/// The server wants to become the member `id`. The first of `desired` bootstraps an empty cluster,
+/// if it `may_bootstrap`.
+pub(in crate::server) fn choose(
+    survey: &Survey<'_>,
+    id: u64,
+    desired: &[Server],
+    may_bootstrap: bool,
+) -> Step {
+    let own = survey.own;
+    if !desired.contains(own.server) {
+        let size = desired.len();
+        return Step::Wait(format!(
+            "this server is not needed while --cluster-size is {size}"
+        ));
+    }
+    let mut members = survey.survivors().filter(|it| !it.is_out());
+    if members.clone().any(|it| it.report.is_caller_removed) {
+        return Step::ChangeId;
+    }
+    if let Some(found) = members.find(|it| it.cluster.members.contains_key(&id)) {
+        return Step::Join(found.cluster.clone());
+    }
+    if let Some(obstacle) = obstacle(survey, desired) {
+        return Step::Wait(obstacle);
+    }
+    if own.report.has_data {
+        return Step::Bootstrap;
+    }
+    if !may_bootstrap || *own.server != desired[0] {
+        let first = &desired[0].name;
+        return Step::Wait(format!("waiting for {first} to bootstrap the cluster"));
+    }
+    match names(survey.responding().filter(|it| it.report.has_replaced)) {
+        None => Step::Bootstrap,
+        Some(names) => Step::RestoreOnly(format!(
+            "no server has the cluster's data, but the directory `replaced` on {names} shows that \
+             a cluster has existed: bring a data directory back or restore a backup; to start an \
+             empty cluster, delete the directories `replaced*` in the data directory of {names}"
+        )),
+    }
+}
+
+/// Returns why no server may bootstrap a cluster.
+fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
+    let own = survey.own;
+    let members = names(survey.others().filter(|it| it.waiting().is_none()));
+    if let Some(members) = members.as_ref().filter(|_| own.report.has_data) {
+        return Some(format!(
+            "this server has restored data, but a cluster runs on {members}: empty this data \
+             directory to join that cluster, or empty theirs to serve this data"
+        ));
+    }
+    // A server without --cluster-size reports no hash.
+    let differs = |it: &Peer<'_>| {
+        desired.contains(it.server) && ![0, own.report.desired].contains(&it.report.desired)
+    };
+    let difference = names(survey.others().filter(differs)).map(|others| {
+        format!(
+            "--cluster-size, --initial-cluster or --restore-from is different on {others}: make \
+             them equal"
+        )
+    });
+    if members.is_some() {
+        let waiting = || "waiting for the leader to add this server".to_owned();
+        return Some(diagnose(survey).or(difference).unwrap_or_else(waiting));
+    }
+    if let Some((server, reason)) = survey.silent.iter().find(|it| desired.contains(it.0)) {
+        let name = &server.name;
+        return Some(format!(
+            "waiting for {name}, which may hold the cluster's data ({reason})"
+        ));
+    }
+    difference.or_else(|| {
+        let others = names(survey.others().filter(|it| it.report.has_data))?;
+        Some(format!(
+            "waiting for the restored data on {others}: exactly one of the first --cluster-size \
+             servers may have restored data, so empty the other data directories"
+        ))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::survey::Reply;
+    use super::*;
+    use crate::api::raft::{Described, Report};
+    use crate::store::raft::Member;
+
+    /// Decides for the server `own` of three empty ones, of which `restored` have a snapshot's data.
+    fn decide(own: usize, restored: &[usize]) -> Step {
+        let servers = ["a", "b", "c"].map(|name| Server {
+            name: name.into(),
+            urls: vec![name.into()],
+        });
+        let describe = |number: usize| {
+            let report = Report {
+                has_data: restored.contains(&number),
+                ..Report::default()
+            };
+            Described::of_waiting(&Member::default(), report)
+        };
+        let others = (0..3).filter(|it| *it != own);
+        let replies = Vec::from_iter(others.map(|it| Reply::new(&servers[it], Ok(describe(it)))));
+        let described = describe(own);
+        let survey = Survey::new(&servers[own], &described, &replies);
+        choose(&survey, 1, &servers, true)
+    }
+
+    #[test]
+    fn the_only_server_with_restored_data_bootstraps() {
+        assert_eq!(decide(0, &[]), Step::Bootstrap);
+        assert_eq!(decide(1, &[1]), Step::Bootstrap);
+        for restored in [&[2][..], &[0, 2]] {
+            let step = decide(0, restored);
+            assert!(matches!(step, Step::Wait(it) if it.contains("restored data on c")));
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! The changes with which the leader brings the membership to the desired servers.
+//!
+//! Raft's strict checks refuse each change that would leave no quorum of healthy members. The next
+//! round then tries again.
+
+use super::survey::{Peer, Survey, names};
+use crate::server::settings::membership::Server;
+use crate::store::raft::{Change, Member, Members, quorum};
+
+/// The leader at the start of a round. It must read its membership before it asks the servers, so
+/// that a late reply cannot remove a newer member.
+pub(in crate::server) struct Leader<'a> {
+    pub(in crate::server) id: u64,
+    pub(in crate::server) cluster: &'a Members,
+    pub(in crate::server) desired: &'a [Server],
+    /// Whether members that are not desired stay, as in a cluster in memory.
+    pub(in crate::server) keeps_all: bool,
+    pub(in crate::server) connected: &'a [u64],
+    /// A learner is promoted once it has applied this entry, which the leader had a round ago.
+    pub(in crate::server) earlier: u64,
+}
+
+/// What the leader does about the members that are not desired.
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::server) enum Removal {
+    None,
+    Wait(String),
+    /// The leader is the last such member, so this one takes over and removes it.
+    TransferTo(u64),
+    Remove(u64),
+}
+
+impl Leader<'_> {
+    /// Returns the next member to remove. Those that are down go first, because each of them counts
+    /// against the quorum.
+    fn surplus(&self) -> Option<&Member> {
+        let is_desired = |it: &Member| self.keeps_all || self.desired.iter().any(|s| s.hosts(it));
+        let surplus = self.cluster.members.values().filter(|it| !is_desired(it));
+        surplus.min_by_key(|it| (it.id == self.id, self.connected.contains(&it.id)))
+    }
+
+    fn voter_at(&self, server: &Server) -> Option<&Member> {
+        server.member_in(self.cluster).filter(|it| !it.is_learner)
+    }
+
+    /// Returns whether this round depends on the reply of `server`.
+    pub(in crate::server) fn must_ask(&self, server: &Server) -> bool {
+        let is_settled = (self.voter_at(server)).is_some_and(|it| self.connected.contains(&it.id));
+        match self.surplus() {
+            Some(_) => self.desired.contains(server) || server.member_in(self.cluster).is_some(),
+            None => self.desired.contains(server) && !is_settled,
+        }
+    }
+
+    /// Returns the changes that take each desired server one step closer to being a voter. If one
+    /// fails, the later ones for the same server are left out.
+    pub(in crate::server) fn advances<'s>(
+        &self,
+        survey: &Survey<'s>,
+    ) -> Vec<(&'s Server, Vec<Change>)> {
+        let desired = survey
+            .others()
+            .filter(|it| self.desired.contains(it.server));
+        Vec::from_iter(desired.map(|it| (it.server, self.advance(it))))
+    }
+
+    fn advance(&self, peer: Peer<'_>) -> Vec<Change> {
+        let report = &peer.report;
+        match (peer.server.member_in(self.cluster), peer.waiting()) {
+            (old, Some(new)) if !report.has_data && old.is_none_or(|old| old.id != new.id) => {
+                let learner = Member {
+                    id: new.id,
+                    peer_urls: peer.server.urls.clone(),
+                    is_learner: true,
+                    ..Member::default()
+                };
+                let removal = old.map(|old| Change::Remove(old.id));
+                Vec::from_iter(removal.into_iter().chain([Change::Add(learner)]))
+            }
+            // A member publishes its name once it has opened its keyspace.
+            (Some(own), None)
+                if own.is_learner
+                    && !own.name.is_empty()
+                    && own.id == peer.id()
+                    && !peer.is_out()
+                    && report.applied.is_none_or(|it| it >= self.earlier) =>
+            {
+                vec![Change::Promote(own.id)]
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    pub(in crate::server) fn removal(&self, survey: &Survey<'_>) -> Removal {
+        let voters = self.desired.iter().map(|it| self.voter_at(it));
+        let Some((surplus, voters)) = self.surplus().zip(voters.collect::<Option<Vec<_>>>()) else {
+            return Removal::None;
+        };
+        // While a new size spreads, the leader may still have the old one, or a mistyped one. All
+        // servers that stay must therefore agree, and so must a quorum of the present voters.
+        let agrees = |it: &Peer<'_>| {
+            it.waiting().is_none() && it.report.desired == survey.own.report.desired
+        };
+        let agreeing = || survey.responding().filter(agrees);
+        let votes = agreeing().filter(|it| self.voter_at(it.server).is_some());
+        let has_quorum = votes.count() >= quorum(self.cluster.voters().count());
+        let is_awaited = |server: &&Server| {
+            !agreeing().any(|it| it.server == *server)
+                && (self.desired.contains(server) || !has_quorum)
+        };
+        let asked = survey.others().map(|it| it.server);
+        let asked = asked.chain(survey.silent.iter().map(|it| it.0));
+        let awaited = Vec::from_iter(asked.filter(is_awaited).map(|it| it.name.as_str()));
+        if !awaited.is_empty() || !has_quorum {
+            let others = match awaited.is_empty() {
+                true => "a quorum of the members".to_owned(),
+                false => awaited.join(", "),
+            };
+            return Removal::Wait(format!(
+                "no member is removed until the same --cluster-size, --initial-cluster and \
+                 --restore-from are in effect on {others}"
+            ));
+        }
+        match surplus.id == self.id {
+            true => Removal::TransferTo(voters[0].id),
+            false => Removal::Remove(surplus.id),
+        }
+    }
+}
+
+/// Why a cluster that has a leader is not as desired.
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::server) struct Shortfall {
+    pub(in crate::server) text: String,
+    /// Whether a server is joining, which needs no operator but may take long.
+    pub(in crate::server) is_joining: bool,
+}
+
+/// Returns the most urgent shortfall, given the replies of all listed servers.
+pub(in crate::server) fn shortfall(survey: &Survey<'_>, desired: &[Server]) -> Option<Shortfall> {
+    let own = survey.own;
+    let is_rival = |it: &Peer<'_>| !it.is_on_side_of(own) || it.report.is_forked;
+    if let Some(rivals) = names(survey.survivors().filter(is_rival)) {
+        return Some(Shortfall {
+            text: format!(
+                "the data on {rivals} has another history than this cluster: see `kvtool status` \
+                 there"
+            ),
+            is_joining: false,
+        });
+    }
+    let member = |server: &Server| server.member_in(&own.cluster);
+    let missing = (desired.iter()).filter(|it| member(it).is_none_or(|it| it.is_learner));
+    let explain = |server: &Server| {
+        let (reason, is_joining) = match survey.get(server) {
+            None => {
+                let cause = survey.silent.iter().find(|it| it.0 == server);
+                let cause = cause.map_or("it was not asked", |it| it.1);
+                (format!("it does not respond ({cause})"), false)
+            }
+            Some(peer) => why_not_a_voter(peer, member(server).is_some()),
+        };
+        let name = &server.name;
+        Shortfall {
+            text: format!("{name} is not a voting member at its listed address, because {reason}"),
+            is_joining,
+        }
+    };
+    missing.map(explain).min_by_key(|it| it.is_joining)
+}
+
+/// Also returns whether the server is joining.
+fn why_not_a_voter(peer: Peer<'_>, is_learner: bool) -> (String, bool) {
+    if let Some(cause) = &peer.report.no_space {
+        return (
+            format!("the data does not fit on its disk ({cause})"),
+            false,
+        );
+    }
+    let (reason, is_joining) = match peer.waiting() {
+        Some(_) if peer.report.has_data => {
+            ("it has restored data: empty its data directory", false)
+        }
+        _ if is_learner => ("it is catching up", true),
+        Some(_) => (
+            "the leader has not added it yet: see the leader's log",
+            true,
+        ),
+        None => (
+            "no member has its peer URL: if its address has changed, run `kvtool member update`, \
+             and otherwise empty its data directory",
+            false,
+        ),
+    };
+    (reason.to_owned(), is_joining)
+}

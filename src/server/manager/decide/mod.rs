@@ -1,0 +1,17 @@
+//! The manager's decisions, as plain functions of what a server knows. `simulation` runs the same
+//! functions under faults, and ADR 45 lists the rules that they keep.
+//!
+//! - `survey`: the replies of the listed servers, and how their histories relate.
+//! - `bootstrap`: whether a server without a member joins a cluster, starts one or waits.
+//! - `review`: whether a member may run.
+//! - `leader`: the membership changes, and what a cluster with a leader still lacks.
+//! - `recovery`: the advice for a cluster without a quorum, and what the advised command does.
+
+pub(super) mod bootstrap;
+pub(super) mod leader;
+pub(super) mod recovery;
+pub(super) mod review;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod simulation;
+pub(super) mod survey;

@@ -1,0 +1,108 @@
+//! Decides whether a member may run. A server asks before it starts its member, and again while that
+//! member runs.
+
+use super::survey::{Peer, Survey};
+use crate::store::raft::Relation;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::server) enum Verdict {
+    Run,
+    /// The server keeps the member's store in `replaced`, and joins as an empty server.
+    SetAside(Reason),
+    /// The member may have entries that the other servers lack, so it waits for the operator.
+    Forked,
+    /// The member must not run again, but no server has yet shown that it has its entries.
+    Outdated,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(in crate::server) enum Reason {
+    #[error("this member was removed from the cluster")]
+    Removed,
+    #[error("the data directory is an outdated copy")]
+    OutdatedCopy,
+    #[error("another generation of the cluster has all that this member has committed")]
+    Contained,
+    #[error("the operator has chosen another history")]
+    Abandoned,
+}
+
+/// `is_complete` is whether all desired servers have responded.
+pub(in crate::server) fn review(survey: &Survey<'_>, is_complete: bool) -> Verdict {
+    let own = survey.own;
+    let is_removed = survey
+        .others()
+        .any(|it| it.report.is_caller_removed && !it.is_out() && it.is_on_side_of(own));
+    if !own.has_state() {
+        // The member's cluster may have vanished before it has sent its state.
+        let is_known = |it: Peer<'_>| !it.is_out() && it.cluster.members.contains_key(&own.id());
+        return match is_removed || own.is_out() || is_complete && !survey.others().any(is_known) {
+            true => Verdict::SetAside(Reason::Removed),
+            false => Verdict::Run,
+        };
+    }
+    let rivals = survey.survivors().filter(|it| !it.is_on_side_of(own));
+    let superiors = Vec::from_iter(rivals.filter(|it| outranks(survey, *it, own)));
+    if superiors.iter().any(|it| it.abandons(own)) {
+        return Verdict::SetAside(Reason::Abandoned);
+    }
+    if !superiors.is_empty() {
+        return match superiors.iter().any(|it| it.can_replace(own)) {
+            true => Verdict::SetAside(Reason::Contained),
+            false => Verdict::Forked,
+        };
+    }
+    if own.cluster.was_removed(own.id()) && !own.report.is_forked {
+        return Verdict::SetAside(Reason::Removed);
+    }
+    let side = || survey.side_of(own).filter(|it| it.server != own.server);
+    // No entry is committed without a sole voter, so this member has been rolled back.
+    let is_overtaken = own.cluster.voters().map(|it| it.id).eq([own.id()])
+        && side().any(|it| it.committed().1 > own.last().1);
+    if !(own.is_out() || is_removed || is_overtaken) {
+        return Verdict::Run;
+    }
+    let has_entries = |it: Peer<'_>| match it.compare(own) {
+        // Within one generation, only an old copy of a directory can cause a fork.
+        Relation::Unknown => !own.report.is_forked && it.committed().1 >= own.committed().1,
+        relation => relation == Relation::Contains,
+    };
+    match side().any(|it| has_entries(it) && (it.report.has_leader || it.report.is_caller_removed))
+    {
+        true if is_removed => Verdict::SetAside(Reason::Removed),
+        true => Verdict::SetAside(Reason::OutdatedCopy),
+        false if own.report.is_forked => Verdict::Forked,
+        false => Verdict::Outdated,
+    }
+}
+
+/// Returns whether the side of `other` goes on and that of `own` stops. Both sides use this order,
+/// so one of two sides that can reach each other always stops.
+fn outranks(survey: &Survey<'_>, other: Peer<'_>, own: Peer<'_>) -> bool {
+    let rank = |one: Peer<'_>, rival: Peer<'_>| {
+        let generation = one.generation().map(|it| (it.started_ms, it.id));
+        (
+            !one.is_out(),
+            one.abandons(rival),
+            // A server that starts must not stop a cluster that works.
+            survey.has_leader(one),
+            one.succeeds(rival),
+            survey.has_quorum(one),
+            one.cluster.voters().count(),
+            generation,
+            one.committed(),
+            one.server.name.clone(),
+        )
+    };
+    !other.is_out()
+        && (survey.has_quorum(other) || other.succeeds(own) || other.abandons(own))
+        && rank(other, own) > rank(own, other)
+}
+
+/// Returns the newest entry that a server on the member's side has committed.
+pub(in crate::server) fn committed_elsewhere(survey: &Survey<'_>) -> (u64, u64) {
+    let side = survey
+        .side_of(survey.own)
+        .filter(|_| survey.own.has_state());
+    side.map(Peer::committed).max().unwrap_or_default()
+}

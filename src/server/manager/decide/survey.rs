@@ -1,0 +1,212 @@
+//! The replies of the listed servers, and how their histories relate.
+//!
+//! A *side* consists of the members that have one generation and logs that have not forked.
+
+use crate::api::raft::Described;
+use crate::server::settings::membership::Server;
+use crate::store::raft::{Generation, Relation, quorum};
+use std::ops::Deref;
+
+/// What a server has responded, or why it has not.
+pub(in crate::server) struct Reply<'a> {
+    server: &'a Server,
+    outcome: Result<Described, String>,
+}
+
+impl<'a> Reply<'a> {
+    /// Takes what has come from the URLs of `server`. It counts only if that server has sent it.
+    pub(in crate::server) fn new(server: &'a Server, outcome: Result<Described, String>) -> Self {
+        let outcome = outcome.and_then(|described| {
+            // Of 0.3.0, only a server that waits names its URLs.
+            let waiting = described.waiting().map(|it| &it.peer_urls);
+            let urls = waiting.unwrap_or(&described.report.urls);
+            match urls.is_empty() || urls.iter().any(|url| server.urls.contains(url)) {
+                true => Ok(described),
+                false => Err(format!("its name leads to the server {}", urls.join(","))),
+            }
+        });
+        Self { server, outcome }
+    }
+
+    pub(in crate::server) fn is_ok(&self) -> bool {
+        self.outcome.is_ok()
+    }
+}
+
+/// A server that has responded.
+#[derive(Clone, Copy)]
+pub(in crate::server) struct Peer<'a> {
+    pub(in crate::server) server: &'a Server,
+    described: &'a Described,
+}
+
+impl Deref for Peer<'_> {
+    type Target = Described;
+
+    fn deref(&self) -> &Described {
+        self.described
+    }
+}
+
+impl<'a> Peer<'a> {
+    /// Returns whether the server is a member that has received its cluster's state.
+    pub(in crate::server) fn has_state(self) -> bool {
+        self.waiting().is_none() && !self.cluster.members.is_empty()
+    }
+
+    /// Returns whether the member must not run.
+    pub(super) fn is_out(self) -> bool {
+        self.report.is_forked || self.report.is_outdated
+    }
+
+    /// Returns `None` for a server of 0.3.0, and for one without a state.
+    pub(super) fn generation(self) -> Option<&'a Generation> {
+        Some(&self.described.report.history.as_ref()?.generation)
+    }
+
+    /// Returns the term and the index of the last entry that the member knows to be committed.
+    pub(super) fn committed(self) -> (u64, u64) {
+        match &self.report.history {
+            Some(history) => (history.term(), history.committed),
+            None => (0, self.report.applied.unwrap_or(0)),
+        }
+    }
+
+    /// Returns the term and the index of the log's last entry.
+    pub(super) fn last(self) -> (u64, u64) {
+        (self.report.last_term, self.report.last_index)
+    }
+
+    /// Returns the member ID. A server of 0.3.0 does not report it.
+    pub(super) fn id(self) -> u64 {
+        match self.report.id {
+            0 => self.server.member_in(&self.cluster).map_or(0, |it| it.id),
+            id => id,
+        }
+    }
+
+    pub(super) fn compare(self, other: Self) -> Relation {
+        match self
+            .report
+            .history
+            .as_ref()
+            .zip(other.report.history.as_ref())
+        {
+            _ if self.cluster.cluster_id != other.cluster.cluster_id => Relation::Forked,
+            Some((own, theirs)) => own.compare(theirs),
+            None => Relation::Unknown,
+        }
+    }
+
+    pub(super) fn has_generation_of(self, other: Self) -> bool {
+        let generations = self.generation().zip(other.generation());
+        self.cluster.cluster_id == other.cluster.cluster_id
+            && generations.is_none_or(|(own, theirs)| own.id == theirs.id)
+    }
+
+    pub(super) fn is_on_side_of(self, other: Self) -> bool {
+        self.has_generation_of(other) && self.compare(other) != Relation::Forked
+    }
+
+    /// Returns whether this member's generation descends from that of `other`.
+    pub(super) fn succeeds(self, other: Self) -> bool {
+        let generations = self.generation().zip(other.generation());
+        generations.is_some_and(|(own, theirs)| own.ancestors.contains(&theirs.id))
+    }
+
+    /// Returns whether the operator has given up the data of `other` for this member's generation.
+    pub(super) fn abandons(self, other: Self) -> bool {
+        let generations = self.generation().zip(other.generation());
+        generations.is_some_and(|(own, theirs)| {
+            own.abandoned.iter().any(|it| {
+                (it.generation, it.member) == (theirs.id, other.id())
+                    && other.committed().1 <= it.index
+            })
+        })
+    }
+
+    /// Returns whether `other` loses nothing that it should keep if it joins this member.
+    pub(super) fn can_replace(self, other: Self) -> bool {
+        self.compare(other) == Relation::Contains || self.abandons(other)
+    }
+}
+
+/// What one server knows about itself and the servers that it has asked.
+pub(in crate::server) struct Survey<'a> {
+    pub(in crate::server) own: Peer<'a>,
+    /// Includes `own`. It is sorted by name, so that all servers break a tie alike.
+    responding: Vec<Peer<'a>>,
+    pub(in crate::server) silent: Vec<(&'a Server, &'a str)>,
+}
+
+impl<'a> Survey<'a> {
+    pub(in crate::server) fn new(
+        server: &'a Server,
+        described: &'a Described,
+        replies: &'a [Reply<'_>],
+    ) -> Self {
+        let own = Peer { server, described };
+        let (mut responding, mut silent) = (vec![own], Vec::new());
+        for Reply { server, outcome } in replies {
+            match outcome {
+                Ok(described) => responding.push(Peer { server, described }),
+                Err(reason) => silent.push((*server, reason.as_str())),
+            }
+        }
+        responding.sort_by_key(|it| &it.server.name);
+        Self {
+            own,
+            responding,
+            silent,
+        }
+    }
+
+    pub(super) fn responding(&self) -> impl Iterator<Item = Peer<'a>> + Clone {
+        self.responding.iter().copied()
+    }
+
+    pub(in crate::server) fn others(&self) -> impl Iterator<Item = Peer<'a>> + Clone {
+        self.responding().filter(|it| it.server != self.own.server)
+    }
+
+    pub(in crate::server) fn get(&self, server: &Server) -> Option<Peer<'a>> {
+        self.responding().find(|it| it.server == server)
+    }
+
+    /// Returns the members that have a state.
+    pub(super) fn survivors(&self) -> impl Iterator<Item = Peer<'a>> + Clone {
+        self.responding().filter(|it| it.has_state())
+    }
+
+    /// Returns the members on the side of `peer` that may run.
+    pub(super) fn side_of(&self, peer: Peer<'a>) -> impl Iterator<Item = Peer<'a>> + Clone {
+        (self.survivors()).filter(move |it| !it.is_out() && it.is_on_side_of(peer))
+    }
+
+    pub(super) fn has_leader(&self, peer: Peer<'a>) -> bool {
+        self.side_of(peer).any(|it| it.report.has_leader)
+    }
+
+    /// Returns whether the side of `peer` has a leader, or the votes to elect one.
+    pub(super) fn has_quorum(&self, peer: Peer<'a>) -> bool {
+        let side = Vec::from_iter(self.side_of(peer));
+        let can_win = |candidate: &Peer<'_>| {
+            let would_vote = |id| {
+                side.iter().any(|it| {
+                    let least = (it.report.least_term, it.report.least_index);
+                    it.id() == id && it.last().max(least) <= candidate.last()
+                })
+            };
+            let voters = || candidate.cluster.voters().map(|it| it.id);
+            voters().any(|id| id == candidate.id() && would_vote(id))
+                && voters().filter(|id| would_vote(*id)).count() >= quorum(voters().count())
+        };
+        side.iter().any(|it| it.report.has_leader) || side.iter().any(can_win)
+    }
+}
+
+/// Returns the names of these servers, or `None` if there are none.
+pub(super) fn names<'a>(peers: impl Iterator<Item = Peer<'a>>) -> Option<String> {
+    let names = Vec::from_iter(peers.map(|it| it.server.name.as_str()));
+    (!names.is_empty()).then(|| names.join(", "))
+}

@@ -1,0 +1,178 @@
+//! What a server does while its member runs: the leader changes the membership, and every member
+//! compares itself with the other servers.
+
+use super::decide::leader::{Leader, Removal, shortfall};
+use super::decide::recovery::{Archived, Backup, choices, diagnose, plan};
+use super::decide::review::{Verdict, committed_elsewhere, review};
+use super::decide::survey::Survey;
+use super::request::{Pending, Response};
+use super::{Manager, POLL_INTERVAL, Warnings};
+use crate::api::raft::{Described, Traffic};
+use crate::store::raft::{Change, NotChanged, Raft, replaced};
+use std::convert::Infallible;
+use std::future::pending;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The pause between two surveys while the cluster is as desired.
+const SETTLED_INTERVAL: Duration = Duration::from_secs(5);
+/// How long a shortfall may last before the status reports it, and how long a join may take.
+const SHORTFALL_GRACE: Duration = Duration::from_secs(15);
+const JOIN_GRACE: Duration = Duration::from_secs(600);
+
+impl Manager {
+    /// Runs a round whenever this member is the leader.
+    pub(super) async fn lead(&self, raft: &Raft, traffic: &Traffic) -> Infallible {
+        let (mut warnings, mut earlier) = (Warnings::default(), raft.progress().applied);
+        loop {
+            let (applied, leadership) = (raft.progress().applied, *raft.leadership().borrow());
+            warnings.note(match leadership.leads() {
+                true => self.change_members(raft, traffic, earlier).await,
+                false => None,
+            });
+            earlier = applied;
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Returns what the leader waits for.
+    async fn change_members(&self, raft: &Raft, traffic: &Traffic, earlier: u64) -> Option<String> {
+        let (cluster, peers) = (raft.members().borrow().clone(), traffic.get());
+        let connected = peers.iter().filter(|(_, it)| it.is_connected());
+        let leader = Leader {
+            id: raft.id(),
+            cluster: &cluster,
+            desired: self.desired(),
+            keeps_all: self.is_in_memory,
+            connected: &Vec::from_iter(connected.map(|(id, _)| *id)),
+            earlier,
+        };
+        let replies = self.survey(raft.id(), |it| leader.must_ask(it)).await;
+        let described = Described::of(raft).await.ok()?;
+        let survey = Survey::new(&self.server, &described, &replies);
+        let mut refusal = None;
+        for (server, changes) in leader.advances(&survey) {
+            for change in changes {
+                let (member, done) = match &change {
+                    Change::Add(learner) => (learner.id, "added an empty server as a learner"),
+                    Change::Promote(id) => (*id, "promoted a learner that has caught up"),
+                    Change::Remove(id) => (*id, "removed a member that has lost its data"),
+                    Change::Update(_) | Change::Publish(_) => continue,
+                };
+                if let Err(error) = apply(raft, change, member, &server.urls, done).await {
+                    let name = &server.name;
+                    refusal = Some(format!("{name} cannot become a voting member yet: {error}"));
+                    break;
+                }
+            }
+        }
+        match leader.removal(&survey) {
+            Removal::None => refusal,
+            Removal::Wait(problem) => Some(problem),
+            Removal::TransferTo(id) => raft.transfer(id).await.err().map(|it| it.to_string()),
+            Removal::Remove(id) => {
+                let (member, done) = (
+                    &cluster.members[&id],
+                    "removed a member that is not desired",
+                );
+                let removed = apply(raft, Change::Remove(id), id, &member.peer_urls, done).await;
+                (removed.err()).map(|it| format!("{} cannot be removed yet: {it}", member.name))
+            }
+        }
+    }
+
+    /// Reports what is wrong with the cluster, and stops the member if it must not run.
+    pub(super) async fn watch(&self, raft: &Raft) -> Infallible {
+        let (mut warnings, mut short_since) = (Warnings::default(), None);
+        loop {
+            let (desired, request) = (self.desired(), Pending::receive(&self.path));
+            let replies = self.survey_in_time(raft.id()).await;
+            let Ok(described) = Described::of(raft).await else {
+                return pending().await;
+            };
+            let survey = Survey::new(&self.server, &described, &replies);
+            self.may_be_restarting(&survey);
+            // The server decides again once the member has stopped, when its log no longer grows.
+            if review(&survey, self.is_complete(&survey)) != Verdict::Run {
+                self.stop(raft).await;
+                return pending().await;
+            }
+            if self.is_in_memory {
+                self.pause(raft, described.report.has_leader).await;
+                continue;
+            }
+            if let Some(request) = request {
+                // Only a stopped member can be compared with the archive.
+                let archived = Archived::Found(Backup::default());
+                let Err(refusal) = plan(&survey, request.request.keep, &archived) else {
+                    self.stop(raft).await;
+                    return pending().await;
+                };
+                request.respond(&Response {
+                    outcome: Err(refusal),
+                    choices: choices(&survey, &Archived::Nothing),
+                });
+            }
+            self.note_committed(committed_elsewhere(&survey));
+            if let Some(history) = &described.report.history {
+                *self.status.replaced.lock() = replaced::not_contained(&self.path, history);
+            }
+            let no_space = (described.report.no_space.as_ref())
+                .map(|it| format!("the cluster's data does not fit on this server's disk: {it}"));
+            let (problem, short) = match described.report.has_leader {
+                true => (None, shortfall(&survey, desired)),
+                false => (no_space.or_else(|| diagnose(&survey)), None),
+            };
+            short_since = short
+                .as_ref()
+                .map(|_| short_since.unwrap_or(Instant::now()));
+            let overdue = short.as_ref().zip(short_since).filter(|(short, since)| {
+                since.elapsed()
+                    > if short.is_joining {
+                        JOIN_GRACE
+                    } else {
+                        SHORTFALL_GRACE
+                    }
+            });
+            *self.status.shortfall.lock() = overdue.map(|(short, _)| short.text.clone());
+            self.status.problem.lock().clone_from(&problem);
+            let is_settled = described.report.has_leader && short.is_none();
+            let is_leader = raft.leadership().borrow().leads();
+            warnings.note(problem.or(short.filter(|_| is_leader).map(|it| it.text)));
+            self.pause(raft, is_settled).await;
+        }
+    }
+
+    /// Waits until the next survey is due.
+    async fn pause(&self, raft: &Raft, is_settled: bool) {
+        let (due, size) = (Instant::now() + SETTLED_INTERVAL, self.desired().len());
+        let voters = || raft.members().borrow().voters().count();
+        loop {
+            self.take_requests();
+            sleep(POLL_INTERVAL).await;
+            let is_unchanged = raft.has_current_leader()
+                && self.desired().len() == size
+                && voters() >= size
+                && Pending::receive(&self.path).is_none();
+            if !is_settled || !is_unchanged || due <= Instant::now() {
+                return;
+            }
+        }
+    }
+}
+
+async fn apply(
+    raft: &Raft,
+    change: Change,
+    member: u64,
+    urls: &[String],
+    done: &str,
+) -> Result<(), NotChanged> {
+    raft.change(change).await?;
+    tracing::info!(
+        member = format!("{member:x}"),
+        urls = urls.join(","),
+        "{done}"
+    );
+    Ok(())
+}

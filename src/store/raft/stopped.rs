@@ -1,0 +1,153 @@
+//! Reads what the directory of a stopped member holds, without starting that member. A member that
+//! starts may vote, and a sole voter commits entries at once.
+
+use super::apply::{ApplyFailure, Outcome, evaluate};
+use super::data_dir::{DataDir, unreadable};
+use super::history::History;
+use super::log::Log;
+use super::wal::Wal;
+use super::{Committed, LOG, Members, Payload, marker, position};
+use crate::store::local::{BlockCache, Engine, Local, POINT_KEY};
+use crate::store::{StoreError, directory};
+use bytes::Bytes;
+use raft::eraftpb::{Entry, EntryType};
+use std::path::Path;
+use std::sync::Arc;
+
+/// The size of the log entries that are read at a time.
+pub(super) const READ_BYTES: u64 = 4 << 20;
+
+/// What a member knows about its cluster and its own log.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Facts {
+    pub(crate) id: u64,
+    /// Empty until the member has received the cluster's state.
+    pub(crate) members: Members,
+    /// `None` while the member has no state.
+    pub(crate) history: Option<History>,
+    /// The term and the index of the log's last entry.
+    pub(crate) last: (u64, u64),
+    /// Whether a file keeps the member from starting, because it may have entries that the cluster
+    /// lacks, or because it lacks entries that it had acknowledged.
+    pub(crate) is_forked: bool,
+    pub(crate) is_outdated: bool,
+}
+
+/// The locked directory of a member that does not run.
+pub(crate) struct Stopped {
+    pub(super) engine: Arc<Engine>,
+    pub(super) wal: Wal,
+    pub(super) data_dir: DataDir,
+    _local: Local,
+}
+
+impl Stopped {
+    /// Fails if the directory is in use, is corrupt, or does not belong to a member.
+    pub(crate) fn open(path: &Path) -> Result<Self, StoreError> {
+        let local = Local::open_replica(path, BlockCache::default())?;
+        let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+        let wal = Wal::open(&path.join(LOG))?;
+        let record = engine.record(POINT_KEY);
+        let record = record.map_err(|it| engine.store_error("reading the applied index", &it))?;
+        let record = record.ok_or_else(|| unreadable("the member's state is missing"))?;
+        Ok(Self {
+            data_dir: DataDir::load(&engine, &wal, &record)?,
+            engine,
+            wal,
+            _local: local,
+        })
+    }
+
+    /// Returns whether the member in `path` had a quorum by itself, without opening its store.
+    pub(crate) fn was_sole_voter(path: &Path) -> bool {
+        position::load(path).is_some_and(|(point, _)| point.members.voters.len() == 1)
+    }
+
+    /// Reads the facts of the member in `path`, and releases the directory.
+    pub(crate) fn facts(path: &Path) -> Result<Facts, StoreError> {
+        let stopped = Self::open(path)?;
+        let DataDir {
+            log,
+            hard_state,
+            point,
+            members,
+            history,
+        } = &stopped.data_dir;
+        // After a crash, the state is behind the last membership change that was applied.
+        let (applied, members) = position::load(path)
+            .filter(|(saved, _)| saved.index > point.index)
+            .unwrap_or_else(|| (point.clone(), members.clone()));
+        // The stored commit index may lag, but a sole voter commits every entry that it has written.
+        let committed = match applied.members.voters == [log.owner] {
+            true => log.last_index(),
+            false => hard_state.commit.max(stopped.engine.acknowledged_entry()),
+        };
+        let mut history = history.clone();
+        while let Some(history) = history.as_mut()
+            && history.committed < committed.min(log.last_index())
+        {
+            let end = committed.min(log.last_index()) + 1;
+            let entries = log.entries(history.committed + 1, end, READ_BYTES);
+            let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
+            history.extend(&Vec::from_iter(entries.into_iter().map(to_committed)));
+        }
+        Ok(Facts {
+            id: log.owner,
+            members,
+            history,
+            last: log.last_entry(),
+            is_forked: marker::is_forked(path) || log.is_half_forced(point),
+            is_outdated: marker::is_rolled_back(path),
+        })
+    }
+
+    /// Returns the state record of each of these instances that exists, as it is at the end of the log.
+    pub(crate) fn states(&self, names: &[String]) -> Result<Vec<Option<Bytes>>, StoreError> {
+        let outcome = self.evaluate(self.unapplied()?.into_iter().map(to_committed).collect())?;
+        let state_of = |name: &String| directory::state_of(name, |key| self.get(&outcome, key));
+        names.iter().map(state_of).collect()
+    }
+
+    /// Returns all entries after the applied one.
+    pub(super) fn unapplied(&self) -> Result<Vec<Entry>, StoreError> {
+        let DataDir { log, point, .. } = &self.data_dir;
+        let entries = match log.last_index() > point.index {
+            true => log.entries(point.index + 1, log.last_index() + 1, u64::MAX),
+            false => Ok(Vec::new()),
+        };
+        entries.map_err(|error| unreadable(&error.to_string()))
+    }
+
+    pub(super) fn evaluate(&self, entries: Vec<Committed>) -> Result<Outcome, StoreError> {
+        evaluate(&*self.engine, &self.data_dir.point, entries).map_err(|failure| match failure {
+            ApplyFailure::State(error) => self.fault(&error),
+            ApplyFailure::Entry(error) => unreadable(&error.to_string()),
+        })
+    }
+
+    /// Reads a key as it would be after `outcome`.
+    pub(super) fn get(&self, outcome: &Outcome, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        match outcome.changes.get(key) {
+            Some(value) => Ok(value.clone()),
+            None => self.engine.record(key).map_err(|error| self.fault(&error)),
+        }
+    }
+
+    fn fault(&self, error: &fjall::Error) -> StoreError {
+        self.engine.store_error("applying the Raft log", error)
+    }
+}
+
+/// Converts an entry for applying. Membership changes become no-ops.
+pub(super) fn to_committed(entry: Entry) -> Committed {
+    let has_data = entry.get_entry_type() == EntryType::EntryNormal && !entry.data.is_empty();
+    Committed {
+        index: entry.index,
+        term: entry.term,
+        token: None,
+        payload: match has_data {
+            true => Payload::Data(entry.data),
+            false => Payload::Nothing,
+        },
+    }
+}
