@@ -854,6 +854,8 @@ fn raft_cluster_matches_model() {
     let config = ProptestConfig {
         cases: 6,
         failure_persistence: None,
+        // Each attempt to shrink a failing case takes seconds.
+        max_shrink_time: 60_000,
         ..ProptestConfig::default()
     };
     let cases = (steps(), cache_bytes(), any::<u64>());

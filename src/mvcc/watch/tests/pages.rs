@@ -5,6 +5,7 @@ use crate::mvcc::keyspace::blob;
 use crate::mvcc::watch::catchup::{CatchUpQueue, Source, UnsyncedWatcher};
 use crate::mvcc::watch::dispatch::CATCH_UPS_AT_ONCE;
 use crate::mvcc::watch::outbox::Outbox;
+use rustix::time::{ClockId, clock_gettime};
 
 #[tokio::test]
 async fn page_is_limited_even_without_matching_events() {
@@ -58,9 +59,11 @@ async fn large_transaction_is_read_quickly() {
     let deletions = keys.iter().map(|key| (key.as_str(), None));
     world.write(&puts.chain(deletions).collect::<Vec<_>>());
     let groups = all_with_prev_kv();
-    let begin = std::time::Instant::now();
+    // CPU time, unlike elapsed time, does not depend on the load of the machine.
+    let cpu_seconds = || clock_gettime(ClockId::ThreadCPUTime).tv_sec;
+    let begin = cpu_seconds();
     assert_eq!(world.page(2, &groups).await, (vec![2], 3));
-    assert!(begin.elapsed() < Duration::from_secs(5));
+    assert!(cpu_seconds() - begin < 5);
 }
 
 /// On FoundationDB a view lasts for five seconds.
