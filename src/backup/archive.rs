@@ -111,6 +111,11 @@ impl Archive {
         })
     }
 
+    /// Returns whether `url` names a directory that does not exist.
+    pub(super) fn is_missing(url: &str) -> bool {
+        location::directory(url).is_some_and(|it| it.try_exists().is_ok_and(|exists| !exists))
+    }
+
     /// Like [`open`](Self::open), but creates a missing directory, and leaves it to the backup to
     /// report errors and to try again.
     pub(crate) fn create(url: &str, credentials: CredentialArgs) -> anyhow::Result<Self> {

@@ -8,6 +8,7 @@ use super::log::{follow_chain, gaps, missing};
 use super::point::{Point, intact_until, select};
 use super::segment::{Base, Record};
 use super::{Archive, ArchiveError, Target, Time, base};
+use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::extension::Extension;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::mvcc::snapshot::{BUMP_MARGIN, UNKNOWN_LEASE_SECONDS};
@@ -29,7 +30,7 @@ use tokio::runtime::Handle;
 #[derive(Debug, Serialize)]
 pub(crate) struct Restored {
     timeline: u64,
-    revision: i64,
+    pub(crate) revision: i64,
     time: Time,
     /// What to add to the revision, so that it exceeds every one that a client can have seen.
     pub(crate) bump_revision: i64,
@@ -59,6 +60,9 @@ pub(crate) struct Latest {
     pub(crate) origin: Option<Origin>,
     pub(crate) revision: i64,
     pub(crate) time: Time,
+    pub(crate) auth: AuthState,
+    /// An index that the source's Raft log has reached, or 0.
+    pub(crate) raft_index: u64,
     segment: u64,
 }
 
@@ -95,6 +99,11 @@ pub(crate) async fn latest(archive: &Archive) -> Result<Option<Latest>> {
         origin: end.origin,
         revision: end.revision,
         time: end.time,
+        auth: AuthState {
+            enabled: end.auth.0,
+            revision: end.auth.1,
+        },
+        raft_index: end.raft_index,
         segment: end.number,
     }))
 }

@@ -196,15 +196,16 @@ pub(super) fn state_of(
     }
 }
 
-/// Returns the [`FLOOR_KEY`] of every instance in a store that only `get` can read.
+/// Returns the [`FLOOR_KEY`] and the state record of every instance in a store that only `get` can
+/// read.
 pub(super) fn floor_keys(
     get: impl Fn(&[u8]) -> Result<Option<Bytes>, StoreError>,
-) -> Result<Vec<Bytes>, StoreError> {
+) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
     let mut keys = Vec::new();
     for number in 1..=get(LAST_NUMBER)?.as_ref().map_or(Ok(0), decode)? {
         let prefix = encode(number)?;
-        if get(&[&prefix, STATE_KEY].concat())?.is_some() {
-            keys.push([&prefix, FLOOR_KEY].concat().into());
+        if let Some(state) = get(&[&prefix, STATE_KEY].concat())? {
+            keys.push(([&prefix, FLOOR_KEY].concat().into(), state));
         }
     }
     Ok(keys)

@@ -4,7 +4,7 @@ use super::site::{Site, copy, eventually, kvtool};
 use crate::backup::{Archive, OTHER_SECRET_KEY, PUBLIC_KEY, SECRET_KEY};
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
-use kvtool::pb::etcdserverpb::RangeRequest;
+use kvtool::pb::etcdserverpb::{AuthRoleAddRequest, AuthRoleListRequest, RangeRequest};
 use std::fs;
 use tonic::Code;
 
@@ -102,6 +102,9 @@ async fn a_volume_that_appears_late_is_served_instead_of_the_archive() {
     fs::rename(&archive.url, site.file("archive")).unwrap();
     site.group.start(0);
     site.wait_for_status(0, "cannot restore").await;
+    let endpoint = site.group.endpoint(0);
+    let (is_done, text) = kvtool(&["backup", "run", &archive.url, "--endpoints", &endpoint]);
+    assert!(!is_done && !fs::exists(&archive.url).unwrap(), "{text}");
     fs::rename(volume, directory).unwrap();
     fs::rename(site.file("archive"), &archive.url).unwrap();
     assert_eq!(site.keys(0).await, "a b");
@@ -125,6 +128,68 @@ async fn the_command_restores_an_archive_that_is_newer_than_the_survivor() {
     site.settle().await;
     assert_eq!(site.keys(0).await, "a b");
     back_up(&mut site, &archive);
+}
+
+#[tokio::test]
+async fn the_command_restores_an_archive_whose_only_news_is_a_role() {
+    let (mut site, archive) = backed_up(3).await;
+    site.keys(2).await;
+    site.group.kill(2);
+    let role = AuthRoleAddRequest { name: "r".into() };
+    let has_role = async |site: &Site| {
+        let mut auth = site.group.client(0).await.auth;
+        let listed = auth.role_list(AuthRoleListRequest {}).await;
+        listed.is_ok_and(|it| it.into_inner().roles == ["r"])
+    };
+    eventually("the role exists", async || {
+        let _ = site.group.client(0).await.auth.role_add(role.clone()).await;
+        has_role(&site).await
+    })
+    .await;
+    back_up(&mut site, &archive);
+    (0..2).for_each(|number| site.group.wipe(number));
+    site.group.start_all();
+    site.wait_for_status(2, "force-new-cluster").await;
+    let (is_done, text) = site.force(2, &[]);
+    assert!(is_done, "{text}");
+    site.settle().await;
+    eventually("the role is back", async || has_role(&site).await).await;
+}
+
+#[tokio::test]
+async fn a_recovery_soon_after_a_restore_repeats_no_revision() {
+    let (mut site, _archive) = backed_up(2).await;
+    (0..2).for_each(|number| site.group.wipe(number));
+    site.group.start_all();
+    site.settle().await;
+    let restored = site.put("b").await;
+    site.keys(1).await;
+    site.group.wipe(0);
+    site.group.start(0);
+    site.wait_for_status(1, "force-new-cluster").await;
+    let (is_done, text) = site.force(1, &[]);
+    assert!(is_done, "{text}");
+    site.settle().await;
+    assert_eq!(site.keys(0).await, "a b");
+    assert!(site.put("c").await.revision > restored.revision + 100_000);
+}
+
+#[tokio::test]
+async fn an_old_copy_of_a_single_member_waits_if_the_archive_is_ahead() {
+    let (mut site, archive) = backed_up(1).await;
+    let (directory, old) = (site.group.directory(0).to_owned(), site.file("old"));
+    site.group.kill(0);
+    copy(&directory, &old);
+    site.group.start(0);
+    site.put("b").await;
+    back_up(&mut site, &archive);
+    site.group.wipe(0);
+    fs::rename(old, directory).unwrap();
+    site.group.start(0);
+    site.wait_for_status(0, "force-new-cluster").await;
+    let (is_done, text) = site.force(0, &[]);
+    assert!(is_done, "{text}");
+    assert_eq!(site.keys(0).await, "a b");
 }
 
 #[tokio::test]

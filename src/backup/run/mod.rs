@@ -41,7 +41,7 @@ use crate::error::Interrupted;
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
 use crate::retry::Backoff;
-use crate::upstream::tenants::warn_of_others;
+use crate::upstream::tenants::{list, warn_of_others};
 use crate::upstream::{SourceError, Upstream, is_unsupported, logged_in};
 use anyhow::{Context, anyhow};
 use bytes::Bytes;
@@ -92,6 +92,21 @@ enum End {
     Overtaken,
 }
 
+/// Fails if the archive's directory is missing and the source does not serve. The source may be waiting
+/// for that directory's volume, and would start an empty cluster if the backup created the directory.
+pub(crate) async fn check_creation(url: &str, dialer: &Dialer, is_all: bool) -> Result<()> {
+    if !Archive::is_missing(url) {
+        return Ok(());
+    }
+    if is_all {
+        let client = dialer.connect().await.map_err(SourceError::from)?;
+        list(&client).await.map_err(SourceError::from)?;
+    } else {
+        Upstream::connect(dialer).await?;
+    }
+    Ok(())
+}
+
 impl Backup {
     /// Runs until it is stopped, or until an error [is fatal](decisions::is_fatal).
     pub(crate) async fn run(&self) -> Result<()> {
@@ -127,6 +142,7 @@ impl Backup {
 
     /// Connects to the source and records it.
     async fn attempt(&self, is_overtaken: bool) -> Result<End> {
+        check_creation(&self.archive.url, &self.dialer, false).await?;
         self.archive.check_writable().await?;
         let mut source = Upstream::connect(&self.dialer).await?;
         check_root_role(&mut source).await?;

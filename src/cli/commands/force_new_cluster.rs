@@ -1,7 +1,7 @@
 //! `kvtool force-new-cluster`: recovers a cluster that has lost its quorum.
 
 use crate::error::{Error, UsageError};
-use crate::mvcc::keyspace::clock::revision_floor;
+use crate::mvcc::snapshot::revision_after_state;
 use crate::output::{OutputArgs, progress, table};
 use crate::server::manager::request::{self, Pending, Recovered, Request, Response, is_locked};
 use crate::server::manager::{Choice, Keep};
@@ -93,7 +93,10 @@ pub(crate) fn run(args: &ForceArgs) -> Result<()> {
             match outcome {
                 Ok(recovered) => (recovered, choices),
                 Err(reason) => {
-                    progress::note(draw_choices(&choices).trim_end());
+                    if !choices.is_empty() {
+                        let table = draw_choices(&choices);
+                        progress::note(format_args!("the choices are\n{}", table.trim_end()));
+                    }
                     bail!("the server has refused, and nothing was changed: {reason}");
                 }
             }
@@ -156,7 +159,7 @@ fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
     let _borrowed = args.online.then(|| borrow(&args.data_dir)).transpose()?;
     let options = Force {
         dry_run: args.dry_run,
-        revision_floor: Some(revision_floor()),
+        revision_floor: Some(revision_after_state),
         ..Force::default()
     };
     let forced = force_with(&args.data_dir, options).map_err(Error::from);

@@ -20,7 +20,10 @@ pub use first_open::initialize_restored;
 pub(crate) use listing::Listing;
 pub(crate) use mirror::copied_revision;
 pub use mirror::{Lease, Mirror, has_copy};
-pub(crate) use restore::{BUMP_MARGIN, BUMP_MAX, check_key, read_rules, restore_with_progress};
+pub(crate) use restore::{
+    BUMP_MARGIN, BUMP_MAX, check_key, read_rules, restore_with_progress, revision_after,
+    revision_after_state,
+};
 pub use restore::{Bump, Restored, restore};
 pub(crate) use save::{Part, UNSENT_PARTS_MAX, send};
 pub use save::{SnapshotMeta, save};

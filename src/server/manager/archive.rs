@@ -8,7 +8,7 @@ use crate::bolt::Database;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::State;
 use crate::mvcc::keyspace::clock::{now_ms, revision_floor};
-use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, restore_with_progress};
+use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, restore_with_progress, revision_after};
 use crate::mvcc::tenant::restore::Settings as TenantSettings;
 use crate::server::settings::Backend;
 use crate::server::settings::membership::Restore;
@@ -28,7 +28,7 @@ use std::future::pending;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 /// The shortest and the longest pause between two checks. Each check lists the archive.
 const CHECK_PAUSE_MIN: Duration = Duration::from_secs(5);
@@ -63,7 +63,7 @@ fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
 
 /// Returns the path of `--restore-from`, if it names a snapshot.
 fn snapshot_of(options: &Restore) -> Option<PathBuf> {
-    Some(PathBuf::from(&options.url)).filter(|it| it.is_file())
+    Some(PathBuf::from(options.url.trim_start_matches("file://"))).filter(|it| it.is_file())
 }
 
 /// Returns the archive that ends last, unless all are empty.
@@ -182,18 +182,19 @@ impl Manager {
     async fn load_snapshot(&self, store: &Store, options: &Restore) -> Result<()> {
         let problem = "--restore-at needs an archive, but --restore-from is a snapshot";
         ensure!(options.at.is_none(), UsageError::new(problem));
-        let path = PathBuf::from(&options.url);
+        let path = snapshot_of(options).context("the snapshot has disappeared")?;
         let opened = tokio::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
-        load_instance(store, &self.instance, opened.0, BUMP_MARGIN, &options.url).await
+        let bump = (revision_floor(), BUMP_MARGIN);
+        load_instance(store, &self.instance, opened.0, bump, &options.url).await
     }
 
-    /// Compares the archive with the end of the stopped member's log.
-    pub(super) async fn compare_archive(&self, facts: &Facts) -> Archived {
+    /// Compares the archive with the end of the stopped member's log. The archive counts as
+    /// unreadable if its store takes longer than `wait`.
+    pub(super) async fn compare_archive(&self, facts: &Facts, wait: Duration) -> Archived {
         let compare = async |options: &Restore| {
             let (archive, _) = open(options)?;
-            let contents = self
-                .contents(&archive, |it| it.deleted_ms.is_none())
-                .await?;
+            let contents = self.contents(&archive, |it| it.deleted_ms.is_none());
+            let contents = timeout(wait, contents).await??;
             let Some(contents) = contents.filter(|it| it.cluster == facts.members.cluster_id)
             else {
                 return anyhow::Ok(Archived::Nothing);
@@ -206,13 +207,16 @@ impl Manager {
             };
             let mut last = None;
             for (part, state) in contents.instances.iter().zip(states.await?) {
-                let own = state
-                    .map(State::decode)
-                    .transpose()?
-                    .map_or(1, |it| it.revision);
+                let state = state.map(State::decode).transpose()?;
+                let own = state.as_ref().map_or(1, |it| it.revision);
                 let end = part.backup.as_ref().map(|it| &it.1);
                 backup.is_ahead |= end.is_some_and(|it| it.revision > own);
                 backup.is_behind |= end.map_or(1, |it| it.revision) < own;
+                if let Some((end, state)) = end.zip(state) {
+                    backup.is_ahead |= end.auth.is_after(state.auth);
+                    backup.is_behind |= state.auth.is_after(end.auth);
+                    backup.has_later_index |= end.raft_index > facts.last.1;
+                }
                 last = last.max(end.map(|it| (it.time, it.revision, own)));
             }
             if let Some((time, revision, own)) = last {
@@ -329,7 +333,9 @@ async fn load(
                 let (keys, output) = (identities.load()?, file.try_clone()?);
                 let state = restore(archive.clone(), keys, None, target, output).await?;
                 let (data, shown) = (database(&file)?.0, state.to_string());
-                load_instance(store, name, data, state.bump_revision, &shown).await?;
+                let highest = state.revision + state.bump_revision - BUMP_MARGIN;
+                let bump = (revision_after(highest) - 1, 1);
+                load_instance(store, name, data, bump, &shown).await?;
             } else {
                 tracing::warn!(
                     instance = name,
@@ -354,26 +360,20 @@ async fn load(
     Ok(())
 }
 
-/// The backup lacks the last changes, so clients must not trust what they have cached.
+/// The backup lacks the last changes, so clients must not trust what they have cached. The
+/// revision rises to `least`, and then by `by`.
 async fn load_instance(
     store: &Store,
     name: &str,
     data: Database,
-    by: i64,
+    (least, by): (i64, i64),
     shown: &str,
 ) -> Result<()> {
     let bump = Bump {
         by,
         mark_compacted: true,
     };
-    let loaded = restore_with_progress(
-        store,
-        name,
-        Arc::new(data),
-        bump,
-        revision_floor(),
-        |_, _| {},
-    );
+    let loaded = restore_with_progress(store, name, Arc::new(data), bump, least, |_, _| {});
     let revision = loaded.await?.revision;
     tracing::warn!(
         instance = name,

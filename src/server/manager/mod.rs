@@ -411,7 +411,11 @@ impl Manager {
         Ok(false)
     }
 
-    async fn compare_archive(&self, _: &crate::store::raft::Facts) -> decide::recovery::Archived {
+    async fn compare_archive(
+        &self,
+        _: &crate::store::raft::Facts,
+        _: Duration,
+    ) -> decide::recovery::Archived {
         decide::recovery::Archived::Nothing
     }
 

@@ -1,26 +1,29 @@
 //! What a server does with a member that does not run: it asks the other servers whether the member
 //! may start, and carries out `force-new-cluster --online`.
 
-use super::decide::recovery::{Keep, Plan, choices, diagnose, plan};
+use super::decide::recovery::{Keep, Plan, choices, diagnose, is_rolled_back, plan};
 use super::decide::review::{Reason, Verdict, committed_elsewhere, review};
 use super::decide::survey::Survey;
 use super::request::{Pending, Recovered, Request, Response};
 use super::{Manager, POLL_INTERVAL, Warnings};
 use crate::api::raft::Described;
 use crate::api::transport::listener::Listener;
-use crate::mvcc::keyspace::clock::revision_floor;
+use crate::mvcc::snapshot::revision_after_state;
 use crate::server::member::Identity;
 use crate::store::local::aside;
 use crate::store::raft::force_new_cluster::{Force, force};
 use crate::store::raft::{Facts, Member, Stopped, marker, replaced};
 use anyhow::{Context, Result, anyhow, ensure};
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 /// The contents of the files that keep a member from starting, for people.
 const FORKED: &str = "Another server has a history that may lack entries of this member.";
 const OUTDATED: &str = "Other servers have gone on without this member.";
+/// How long an unavailable archive delays the start of a sole voter.
+const ARCHIVE_WAIT: Duration = Duration::from_secs(5);
 
 impl Manager {
     /// Waits until the member in the data directory may start. Returns `None` if the server must look
@@ -64,6 +67,10 @@ impl Manager {
                 }
             } else {
                 match review(&survey, self.is_complete(&survey)) {
+                    Verdict::Run if self.is_behind_archive(&survey, &facts).await => {
+                        tracing::warn!("--restore-from has writes that this data directory lacks");
+                        self.mark(&mut facts, Verdict::Outdated);
+                    }
                     Verdict::Run => {
                         self.note_committed(committed_elsewhere(&survey));
                         return Ok(Some(Identity::default()));
@@ -80,6 +87,12 @@ impl Manager {
             warnings.note(problem);
             sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// A sole voter may have no server to ask whether its directory is an old copy.
+    async fn is_behind_archive(&self, survey: &Survey<'_>, facts: &Facts) -> bool {
+        facts.members.voters().map(|it| it.id).eq([facts.id])
+            && is_rolled_back(survey.own, &self.compare_archive(facts, ARCHIVE_WAIT).await)
     }
 
     /// Returns whether the offline command has changed a member that waits, and removed its markers.
@@ -116,7 +129,10 @@ impl Manager {
 
     /// Responds to the command. Returns whether the data directory may have changed.
     async fn recover(&self, survey: &Survey<'_>, facts: &Facts, pending: Pending) -> bool {
-        let (request, archived) = (pending.request, self.compare_archive(facts).await);
+        let (request, archived) = (
+            pending.request,
+            self.compare_archive(facts, Duration::MAX).await,
+        );
         let choices = choices(survey, &archived);
         if !pending.is_awaited() {
             return false;
@@ -146,7 +162,7 @@ impl Manager {
                 let options = Force {
                     dry_run: request.dry_run,
                     even_if_alone: true,
-                    revision_floor: Some(revision_floor()),
+                    revision_floor: Some(revision_after_state),
                     abandoned,
                 };
                 let forced = self.on_disk(move |path| force(path, options)).await?;

@@ -40,8 +40,9 @@ pub(crate) struct Force {
     pub(crate) dry_run: bool,
     /// Whether a member without other members starts a generation too.
     pub(crate) even_if_alone: bool,
-    /// The revision to which every instance is raised before it is served again.
-    pub(crate) revision_floor: Option<i64>,
+    /// Returns the revision to which an instance with this state record is raised before it is served
+    /// again.
+    pub(crate) revision_floor: Option<fn(Bytes) -> i64>,
     pub(crate) abandoned: Vec<Abandoned>,
 }
 
@@ -142,10 +143,10 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     history.generation.abandoned = options.abandoned;
     let mut outcome = stopped.evaluate(committed)?;
     if let Some(floor) = options.revision_floor {
-        let record = Bytes::copy_from_slice(&floor.to_be_bytes());
-        let keys = directory::floor_keys(|key| stopped.get(&outcome, key))?;
-        let records = keys.into_iter().map(|key| (key, Some(record.clone())));
-        outcome.changes.extend(records);
+        for (key, state) in directory::floor_keys(|key| stopped.get(&outcome, key))? {
+            let record = Bytes::copy_from_slice(&floor(state).to_be_bytes());
+            outcome.changes.insert(key, Some(record));
+        }
     }
     outcome.point.members = ConfState {
         voters: vec![id],

@@ -4,7 +4,7 @@ use super::ArchiveArgs;
 use super::maintain::positive_duration;
 use crate::api::metrics::CONTENT_TYPE;
 use crate::api::transport::listener::listen;
-use crate::backup::run::{Backup, Status};
+use crate::backup::run::{Backup, Status, check_creation};
 use crate::backup::{Archive, RecipientArgs};
 use crate::cli::commands::all_tenants::AllTenantsArgs;
 use crate::client::endpoint::ClientArgs;
@@ -75,6 +75,7 @@ pub(super) struct RunArgs {
 pub(super) async fn run(args: RunArgs) -> Result<()> {
     let (is_all, recipients) = (args.all.is_set()?, args.recipients.load()?);
     let dialer = Dialer::new(&args.client)?;
+    Box::pin(check_creation(&args.archive.url, &dialer, is_all)).await?;
     let archive = Archive::create(&args.archive.url, args.archive.credentials)?;
     if recipients.id.is_none() {
         progress::warn("the backup is not encrypted: --recipient turns encryption on");

@@ -35,9 +35,11 @@ pub(in crate::server) enum Archived {
 pub(in crate::server) struct Backup {
     /// `None` if an earlier release has written the archive.
     pub(in crate::server) generation: Option<u64>,
-    /// Whether an instance has a higher revision in the archive, and whether one has a lower one.
+    /// Whether the keys or the users of an instance are newer in the archive, and whether any are older.
     pub(in crate::server) is_ahead: bool,
     pub(in crate::server) is_behind: bool,
+    /// Whether the backup has seen entries after the end of the log. They may have changed leases.
+    pub(in crate::server) has_later_index: bool,
     /// Describes the latest state.
     pub(in crate::server) end: String,
 }
@@ -232,8 +234,17 @@ fn is_newer(backup: &Backup, own: Peer<'_>) -> Option<bool> {
     match backup.generation.zip(own.generation()) {
         Some((archived, own)) if own.ancestors.contains(&archived) => Some(false),
         Some((archived, own)) if archived != own.id => None,
-        _ => (!backup.is_ahead || !backup.is_behind).then_some(backup.is_ahead),
+        _ if backup.is_behind => (!backup.is_ahead).then_some(false),
+        _ => Some(backup.is_ahead || backup.has_later_index),
     }
+}
+
+/// Returns whether the archive shows that a sole voter is an old copy. Nothing is committed without
+/// such a member, so no backup of its generation can be ahead of it.
+pub(in crate::server) fn is_rolled_back(own: Peer<'_>, archived: &Archived) -> bool {
+    let generation = own.generation().map(|it| it.id);
+    matches!(archived, Archived::Found(backup)
+        if backup.generation == generation && backup.is_ahead && backup.has_later_index)
 }
 
 /// Returns the data that the operator gives up with `peers`. A cluster with a quorum goes on

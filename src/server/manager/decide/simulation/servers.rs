@@ -468,7 +468,7 @@ impl World {
                     generation: Some(archive.generation.id),
                     is_ahead: archive.revision > revision,
                     is_behind: archive.revision < revision,
-                    end: String::new(),
+                    ..Backup::default()
                 })
             }
             _ => Archived::Nothing,
