@@ -3,12 +3,14 @@
 //! - `protobuf`: built-in kinds, which are stored as protobuf in an envelope.
 //! - `schema`: the field numbers and JSON names of those kinds.
 //! - `cbor`: custom resources that are stored as CBOR instead of JSON.
+//! - `compression`: the frame around a compressed value.
 //! - `served`: what kube-apiserver changes when it reads an object.
 //! - `key`: the resource and namespace in a key.
 //! - `encryption`: values that are encrypted at rest.
 //! - `secrets`: the redaction of Secrets.
 
 mod cbor;
+mod compression;
 pub(crate) mod encryption;
 pub(crate) mod key;
 mod protobuf;
@@ -67,11 +69,28 @@ impl Envelope {
 
 /// Decodes a value, or returns `None` if it does not look like one of Kubernetes'.
 pub(crate) fn decode(value: &[u8]) -> Option<Decoded> {
-    let mut decoded = decode_stored(value)?;
+    let mut decoded = match value.starts_with(compression::MAGIC) {
+        true => decode_frame(value),
+        false => decode_stored(value)?,
+    };
     if let Decoded::Object { object, .. } = &mut decoded {
         served::convert(object);
     }
     Some(decoded)
+}
+
+/// Decodes a compressed value. One that cannot be read is an envelope, since it may be a Secret.
+fn decode_frame(frame: &[u8]) -> Decoded {
+    let error = match compression::expand(frame).map(|plain| decode_stored(&plain)) {
+        Ok(Some(Decoded::Encrypted(_)) | None) => "the compressed value is not an object",
+        Ok(Some(decoded)) => return decoded,
+        Err(error) => error,
+    };
+    Decoded::Envelope(Envelope {
+        bytes: frame.len(),
+        error,
+        ..Envelope::default()
+    })
 }
 
 fn decode_stored(value: &[u8]) -> Option<Decoded> {

@@ -151,10 +151,15 @@ async fn values_are_decrypted_with_local_keys() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     let providers = ["aescbc", "aesgcm", "secretbox"];
     let secret = object("Secret", json!({"data": {"p": "c3dvcmRm"}}));
+    let (head, text) = (b"\0k8s\0", secret.to_string().into_bytes());
+    let checksum = crc32c::crc32c_append(crc32c::crc32c(head), &text);
+    let framed = [&head[..], &checksum.to_le_bytes(), &text].concat();
     // The second round encrypts the same values with other keys of the same name.
     for byte in [1, 2] {
         for provider in providers {
-            let value = encrypted(provider, &[byte; 32], provider, secret.to_string().into());
+            // One value is in the frame of Kubernetes' compression.
+            let text = if provider == "aescbc" { &framed } else { &text };
+            let value = encrypted(provider, &[byte; 32], provider, text.clone());
             keyspace.put(provider, value).await;
         }
     }

@@ -7,13 +7,13 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"log"
 	"maps"
+	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -25,7 +25,7 @@ import (
 
 // releases lists module versions, newest first. Older ones add the kinds and fields that were
 // removed since, which old backups still contain.
-var releases = []string{"v0.37.4", "v0.35.12", "v0.33.13", "v0.31.14", "v0.28.6", "v0.24.3"}
+var releases = []string{"v0.38.0", "v0.37.4", "v0.35.12", "v0.33.13", "v0.31.14", "v0.28.6", "v0.24.3"}
 
 const meta = "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -93,12 +93,14 @@ func must[T any](value T, err error) T {
 
 // download returns the directory of a module's source.
 func download(module string) string {
-	var found struct{ Dir string }
+	// The command also fails for a module that needs a newer Go, which only matters for compiling.
 	out, err := exec.Command("go", "mod", "download", "-json", module).Output()
-	if err != nil || json.Unmarshal(out, &found) != nil {
+	cache := strings.TrimSpace(string(must(exec.Command("go", "env", "GOMODCACHE").Output())))
+	dir := filepath.Join(cache, module)
+	if _, missing := os.Stat(dir); missing != nil {
 		log.Fatalf("cannot download %s: %v\n%s", module, err, out)
 	}
-	return found.Dir
+	return dir
 }
 
 // parse records the types and the API group of one package.
