@@ -1,6 +1,7 @@
 //! Tests `kvtool serve` as a process: startup, startup errors, signals and restarts.
 #![allow(clippy::unwrap_used)]
 
+use crate::support::server;
 use bytes::Bytes;
 use kvtool::error::{EXIT_DATA, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 use kvtool::pb::etcdserverpb::kv_client::KvClient;
@@ -492,5 +493,30 @@ fn print_config_shows_the_source_of_each_setting() {
         "store: raft # default".to_owned(),
     ] {
         assert!(printed.lines().any(|printed| printed == line), "{printed}");
+    }
+}
+
+/// `nc -N` and socat close their sending side at the end of their input.
+#[test]
+fn half_closed_request_gets_its_response() {
+    let directory = tempfile::tempdir().unwrap();
+    let server = server::Server::start(
+        &server::Program::Kvtool,
+        &directory.path().join("data"),
+        &[],
+    );
+    let put = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 14\r\n\r\n{\"key\":\"YQ==\"}";
+    let requests = [
+        ("GET /metrics HTTP/1.0\r\n\r\n", "etcd_server_has_leader"),
+        ("GET /version HTTP/1.1\r\nHost: x\r\n\r\n", "etcdserver"),
+        (put, "revision"),
+    ];
+    for (request, expected) in requests.repeat(10) {
+        let mut stream = TcpStream::connect(("127.0.0.1", server.port())).unwrap();
+        stream.write_all(request.as_bytes()).unwrap();
+        stream.shutdown(std::net::Shutdown::Write).unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).unwrap();
+        assert!(response.contains(expected), "{request}: {response}");
     }
 }

@@ -197,14 +197,18 @@ impl ConnectionBudget {
 /// Returns the share that a call counts against. Idle streams have one of their own, so that they
 /// cannot take the memory that a write needs.
 fn share_of(path: &str) -> Share {
-    let method = path.rsplit('/').next().unwrap_or_default();
-    match LONG_METHODS
-        .iter()
-        .any(|it| it.eq_ignore_ascii_case(method))
-    {
+    match is_long(path) {
         true => Share::Calls,
         false => Share::Requests,
     }
+}
+
+/// Returns whether a call can stay open for hours.
+pub(super) fn is_long(path: &str) -> bool {
+    let method = path.rsplit('/').next().unwrap_or_default();
+    LONG_METHODS
+        .iter()
+        .any(|it| it.eq_ignore_ascii_case(method))
 }
 
 /// The memory of one call. It stays reserved until the call's last chunk has been written.

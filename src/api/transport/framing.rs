@@ -35,5 +35,57 @@ pub(crate) fn trailers(status: &Status) -> HeaderMap {
     let mut trailers = HeaderMap::new();
     // The message is percent-encoded, so it is always a valid header value.
     let _ = status.add_header(&mut trailers);
+    decode_printable(&mut trailers);
     trailers
+}
+
+/// Leaves only those bytes of `grpc-message` percent-encoded that etcd encodes. tonic also encodes
+/// spaces and some punctuation, and some clients compare the message without decoding it.
+pub(super) fn decode_printable(headers: &mut HeaderMap) {
+    let Some(message) = headers.get_mut(Status::GRPC_MESSAGE) else {
+        return;
+    };
+    let (mut rest, mut plain) = (message.as_bytes(), Vec::new());
+    while let [first, after @ ..] = rest {
+        let digits = after.get(..2).filter(|_| *first == b'%');
+        let byte = digits.and_then(|it| u8::from_str_radix(str::from_utf8(it).ok()?, 16).ok());
+        // HTTP/2 forbids a space at either end of a value.
+        let is_inside = !plain.is_empty() && after.len() > 2;
+        match byte.filter(|it| *it != b'%' && (it.is_ascii_graphic() || *it == b' ' && is_inside)) {
+            Some(byte) => {
+                plain.push(byte);
+                rest = &after[2..];
+            }
+            None => {
+                plain.push(*first);
+                rest = after;
+            }
+        }
+    }
+    if let Ok(plain) = HeaderValue::from_bytes(&plain) {
+        *message = plain;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn message_is_encoded_as_by_etcd() {
+        for (message, expected) in [
+            (
+                "etcdserver: invalid auth token",
+                "etcdserver: invalid auth token",
+            ),
+            ("\"a\" <b> {c}?", "\"a\" <b> {c}?"),
+            ("100%20 \u{e4}\n", "100%2520 %C3%A4%0A"),
+            (" a b ", "%20a b%20"),
+        ] {
+            let trailers = trailers(&Status::internal(message));
+            assert_eq!(trailers[Status::GRPC_MESSAGE], expected);
+            let decoded = Status::from_header_map(&trailers);
+            assert_eq!(decoded.as_ref().map(Status::message), Some(message));
+        }
+    }
 }

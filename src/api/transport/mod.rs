@@ -9,6 +9,7 @@ pub(crate) mod connection_limit;
 pub mod dialer;
 mod drain;
 pub(crate) mod framing;
+mod half_close;
 pub(crate) mod http2;
 pub mod listener;
 pub(crate) mod progress;
@@ -30,6 +31,7 @@ use bytes::Bytes;
 use framing::is_grpc;
 use futures_util::future::{Either, Ready};
 use futures_util::{FutureExt, Stream, StreamExt};
+use half_close::HalfClose;
 use http2::Dispatch;
 use hyper::body::Incoming;
 use hyper::header::{CONNECTION, HeaderValue};
@@ -186,11 +188,15 @@ async fn serve_connection(
         let meter = connection.meter;
         return Ok(http2::serve(connection, meter, limits, budget, calls, stopping).await?);
     }
-    let connection = StallGuard::new(connection, memory, origin.peer);
+    let (connection, running) = HalfClose::new(StallGuard::new(connection, memory, origin.peer));
     let asked = Arc::new(Notify::new());
     let asking = asked.clone();
     let calls = service_fn(move |request: Request<Incoming>| {
         asking.notify_one();
+        // A client that leaves must still end its watch, or its wait for a lock.
+        let running = running
+            .upgrade()
+            .filter(|_| !budget::is_long(request.uri().path()));
         let (head, body) = request.into_parts();
         let (body, rest) = drain::lend(body);
         let request = Request::from_parts(head, body);
@@ -211,6 +217,7 @@ async fn serve_connection(
                 let close = HeaderValue::from_static("close");
                 response.headers_mut().insert(CONNECTION, close);
             }
+            drop(running);
             Ok::<_, Infallible>(response)
         }
     });

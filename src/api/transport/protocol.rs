@@ -33,6 +33,7 @@ impl Rejection {
     pub(crate) fn into_http<B: Default>(self) -> Response<B> {
         let mut response = self.1.into_http();
         *response.status_mut() = self.0;
+        super::framing::decode_printable(response.headers_mut());
         response
     }
 }

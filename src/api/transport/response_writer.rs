@@ -1,7 +1,7 @@
 //! Waits for the response of an HTTP/2 call and writes it to the stream, until the call's deadline.
 
 use super::budget::{CallBudget, Chunk};
-use super::framing::{is_grpc, trailers};
+use super::framing::{decode_printable, is_grpc, trailers};
 use super::protocol::Deadline;
 use super::write_buffer::Call;
 use bytes::{Buf, Bytes};
@@ -74,7 +74,8 @@ where
         Poll::Ready(match &mut self.sending {
             Some(sending) => sending.abort(&Deadline::exceeded(), Reason::CANCEL),
             None => {
-                let response = Deadline::exceeded().into_http();
+                let mut response = Deadline::exceeded().into_http();
+                decode_printable(response.headers_mut());
                 let respond = &mut self.responder.respond;
                 respond.send_response(response, true).map(drop)
             }
@@ -91,7 +92,8 @@ where
                 return Poll::Ready(Err(reason.into()));
             };
             (self.responding, self.underway) = (None, None);
-            let (head, body) = response.into_parts();
+            let (mut head, body) = response.into_parts();
+            decode_printable(&mut head.headers);
             let (is_all, is_grpc) = (body.is_end_stream(), is_grpc(&head.headers));
             let stream = respond.send_response(Response::from_parts(head, ()), is_all)?;
             self.sending = (!is_all).then(|| BodyWriter::new(stream, body, is_grpc));
@@ -241,7 +243,8 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 },
                 Ok(data) => self.data = Some(budget.later_chunk(data)),
                 Err(frame) => {
-                    let trailers = frame.into_trailers().unwrap_or_default();
+                    let mut trailers = frame.into_trailers().unwrap_or_default();
+                    decode_printable(&mut trailers);
                     return Poll::Ready(self.stream.send_trailers(trailers));
                 }
             }
