@@ -177,3 +177,42 @@ async fn certificate_is_not_shared_and_its_rejection_is_no_loss_of_the_source() 
     standby.restart().await;
     standby.refuses(&["--force"], "still responds");
 }
+
+/// The standby sees only the result of both changes.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tokens_end_when_the_source_disables_authentication_unseen() {
+    let mut source = Node::source().await;
+    source.client.enable_auth().await;
+    let directory = tempfile::tempdir().unwrap();
+    let password = directory.path().join("password");
+    std::fs::write(&password, "secret").unwrap();
+    let password = format!("--follow-password-file={}", password.display());
+    let flags = ["--follow-proxy", "--follow-user=root", &password];
+    let mut standby = Node::standby(&source.url(), &flags).await;
+    let login = standby.client.as_root(()).await;
+    for disables in [false, true] {
+        standby.server.terminate();
+        let root = &mut source.client;
+        if disables {
+            let disable = root.as_root(AuthDisableRequest {}).await;
+            root.auth.auth_disable(disable).await.unwrap();
+            root.auth.auth_enable(AuthEnableRequest {}).await.unwrap();
+        }
+        for name in ["a", "b"].map(|name| format!("{name}{disables}")) {
+            let add = root.as_root(AuthRoleAddRequest { name }).await;
+            root.auth.role_add(add).await.unwrap();
+        }
+        standby.restart().await;
+        // This write waits until the standby has the source's rules.
+        eventually("a write", async || {
+            let mut client = standby.client.clone();
+            let put = client.as_root(put_of("new", 0)).await;
+            client.kv.put(put).await.is_ok()
+        })
+        .await;
+        let mut put = Request::new(put_of("old", 0));
+        *put.metadata_mut() = login.metadata().clone();
+        let refusal = standby.client.kv.put(put).await.err().map(|it| it.code());
+        assert_eq!(refusal, disables.then_some(Code::Unauthenticated));
+    }
+}

@@ -6,6 +6,7 @@ use crate::error::{Error, Result};
 use crate::pb::authpb::{Permission, Role, User, UserAddOptions};
 use crate::pb::etcdserverpb::*;
 use bytes::Bytes;
+use std::collections::HashSet;
 use std::sync::Arc;
 
 /// The length of the token signing secret.
@@ -53,6 +54,46 @@ impl Rules {
             }
         }
         Ok(true)
+    }
+
+    /// Returns the least number of changes to users and roles that lead from `previous` to these
+    /// rules.
+    pub(crate) fn changes_since(&self, previous: &Self) -> u64 {
+        let users = previous
+            .users
+            .keys()
+            .filter(|it| !self.users.contains_key(*it));
+        let roles = previous
+            .roles
+            .keys()
+            .filter(|it| !self.roles.contains_key(*it));
+        // Deleting and adding a user or a role revokes much at once, so revocations count once.
+        let (mut changes, mut has_revoked) = (users.count() + roles.count(), false);
+        for (name, user) in &self.users {
+            let before = previous.users.get(name);
+            let had = before.map_or(&[][..], |it| &it.roles);
+            changes += usize::from(before.is_none_or(|it| it.password != user.password));
+            changes += user.roles.iter().filter(|it| !had.contains(it)).count();
+            let mut revoked = had.iter().filter(|it| !user.roles.contains(it));
+            has_revoked |= revoked.any(|role| self.roles.contains_key(role));
+        }
+        for (name, role) in &self.roles {
+            let before = previous.roles.get(name);
+            let (had, has) = (
+                before.map_or(&[][..], |it| &it.key_permission),
+                &role.key_permission,
+            );
+            let range = |it: &Permission| (it.key.clone(), it.range_end.clone());
+            let ranges: HashSet<_> = has.iter().map(range).collect();
+            let kept: HashSet<_> = had.iter().map(|it| (range(it), it.perm_type)).collect();
+            changes += usize::from(before.is_none());
+            changes += (has
+                .iter()
+                .filter(|it| !kept.contains(&(range(it), it.perm_type))))
+            .count();
+            has_revoked |= had.iter().any(|it| !ranges.contains(&range(it)));
+        }
+        (changes + usize::from(has_revoked)) as u64
     }
 
     fn enable(&mut self) -> Result<bool> {
@@ -179,4 +220,60 @@ pub fn new_secret() -> Bytes {
 
 fn has_no_password(user: &User) -> bool {
     user.options.is_some_and(|options| options.no_password)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use rand::rngs::StdRng;
+    use rand::{RngExt, SeedableRng};
+
+    fn random_change(random: &mut StdRng) -> Change {
+        let mut name = || ["a", "b"][random.random_range(0..2)].to_owned();
+        let (name, role, key) = (name(), name(), Bytes::from(name()));
+        match random.random_range(0..11) {
+            0 | 1 => Change::UserAdd(AuthUserAddRequest {
+                name,
+                options: Some(UserAddOptions { no_password: true }),
+                ..Default::default()
+            }),
+            2 => Change::UserDelete(AuthUserDeleteRequest { name }),
+            3 | 4 => Change::RoleAdd(AuthRoleAddRequest { name }),
+            5 => Change::RoleDelete(AuthRoleDeleteRequest { role }),
+            6 | 7 => Change::UserGrantRole(AuthUserGrantRoleRequest { user: name, role }),
+            8 => Change::UserRevokeRole(AuthUserRevokeRoleRequest { name, role }),
+            9 => Change::RoleRevokePermission(AuthRoleRevokePermissionRequest {
+                role,
+                key,
+                ..Default::default()
+            }),
+            _ => Change::RoleGrantPermission(AuthRoleGrantPermissionRequest {
+                name,
+                perm: Some(Permission {
+                    perm_type: random.random_range(0..3),
+                    key,
+                    ..Default::default()
+                }),
+            }),
+        }
+    }
+
+    /// A standby would otherwise overlook that its source disabled authentication in between.
+    #[test]
+    fn changes_are_never_overcounted() {
+        let (mut random, mut history) = (StdRng::seed_from_u64(1), vec![Rules::default()]);
+        while history.len() < 2000 {
+            let mut rules = history.last().unwrap().clone();
+            if rules.change(&random_change(&mut random)) == Ok(true) {
+                for (changes, earlier) in (1..=10).zip(history.iter().rev()) {
+                    assert!(rules.changes_since(earlier) <= changes);
+                }
+                let last = history.last().unwrap();
+                let is_visible = rules.users != last.users || rules.roles != last.roles;
+                assert_eq!(rules.changes_since(last), u64::from(is_visible));
+                history.push(rules);
+            }
+        }
+    }
 }

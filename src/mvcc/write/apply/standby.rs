@@ -226,7 +226,10 @@ async fn copy_rules(overlay: &mut Overlay, rules: &Rules) -> Result<()> {
     let previous = overlay.rules().await?;
     if rules.state.is_after(previous.state) {
         let mut rules = rules.clone();
-        rules.secret = match previous.state.enabled {
+        // Disabling authentication ends all simple tokens, and it takes one revision.
+        let revisions = rules.state.revision - previous.state.revision;
+        let stayed_enabled = previous.state.enabled && revisions <= rules.changes_since(&previous);
+        rules.secret = match stayed_enabled {
             true => previous.secret.clone(),
             false => new_secret(),
         };
