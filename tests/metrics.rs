@@ -427,9 +427,9 @@ async fn a_known_set_of_requests_is_counted_exactly() {
     // Only requests with something to commit count, and each was its own batch.
     assert_eq!(page.sample("kvtool_queue_requests"), 0.0);
     assert_eq!(page.sample("kvtool_queue_bytes"), 0.0);
-    assert_eq!(page.sample("kvtool_batch_requests_sum"), 13.0);
-    assert_eq!(page.sample("kvtool_batch_requests_count"), 13.0);
-    assert_eq!(page.sample("kvtool_commit_duration_seconds_count"), 13.0);
+    assert_eq!(page.sample("kvtool_batch_requests_sum"), 12.0);
+    assert_eq!(page.sample("kvtool_batch_requests_count"), 12.0);
+    assert_eq!(page.sample("kvtool_commit_duration_seconds_count"), 12.0);
     assert_eq!(page.sample("kvtool_cache_keys"), 2.0);
     assert!(page.sample("kvtool_cache_hits_total") > 0.0);
 }

@@ -581,8 +581,8 @@ async fn tenant_writes_are_forwarded_to_the_leader() {
     };
     let members = [0, 1, 2].map(start);
     assert!(members.iter().all(Server::ready));
-    let (certificate, key) = authority.issue_to("anybody", &["tenant"], 1);
-    let connect = async |number: usize| {
+    let connect = async |number: usize, tenant: &str| {
+        let (certificate, key) = authority.issue_to("anybody", &[tenant], 1);
         let tls = ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(authority.pem()))
             .identity(Identity::from_pem(&certificate, &key));
@@ -590,7 +590,7 @@ async fn tenant_writes_are_forwarded_to_the_leader() {
         let endpoint = Endpoint::from_shared(endpoint).unwrap();
         Client::over(endpoint.tls_config(tls).unwrap().connect_lazy())
     };
-    let mut clients = [connect(0).await, connect(1).await, connect(2).await];
+    let mut clients = futures_util::future::join_all((0..3).map(|it| connect(it, "tenant"))).await;
     for client in &mut clients {
         eventually("a member serves", async || {
             client.kv.range(everything()).await.is_ok()
@@ -613,5 +613,26 @@ async fn tenant_writes_are_forwarded_to_the_leader() {
         assert_eq!(revision, last + 1 + number as i64);
         let read = client.kv.range(everything()).await.unwrap().into_inner();
         assert_eq!(read.kvs.len(), number + 1);
+    }
+    // The leader opens a tenant that only a follower serves, to renew its leases without writes.
+    for number in 0..3 {
+        let client = connect(number, &format!("holder{number}")).await;
+        let grant = LeaseGrantRequest { ttl: 600, id: 1 };
+        client.lease.clone().lease_grant(grant).await.unwrap();
+        let index = async || {
+            let status = client.maintenance.clone().status(StatusRequest {}).await;
+            status.unwrap().into_inner().raft_index
+        };
+        eventually("renewals need no write", async || {
+            let before = index().await;
+            for _ in 0..10 {
+                let requests = tokio_stream::iter([LeaseKeepAliveRequest { id: 1 }]);
+                let responses = client.lease.clone().lease_keep_alive(requests).await;
+                let response = responses.unwrap().into_inner().message().await;
+                assert_eq!(response.unwrap().unwrap().ttl, 600);
+            }
+            index().await < before + 5
+        })
+        .await;
     }
 }

@@ -30,6 +30,8 @@ pub struct Tally {
     pub expired: u64,
     /// Bytes of existing values rewritten by puts with `ignore_value`.
     pub kept_bytes: u64,
+    /// The time to which the lease clock goes back after the commit, if any.
+    pub(crate) set_back_ms: Option<i64>,
     /// Ranges, puts and deletes in the current transaction.
     txn_ops: u64,
 }

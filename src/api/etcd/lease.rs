@@ -12,9 +12,9 @@ use std::time::{Duration, Instant};
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-/// Maximum number of in-flight keep-alives per stream. They share commits; renewed one at a time,
-/// many leases would expire while queued.
-const RENEWALS_MAX: usize = 256;
+/// Maximum number of in-flight keep-alives per stream. They share a read index or a commit;
+/// renewed one at a time, many leases would expire while queued.
+const RENEWALS_MAX: usize = 2048;
 /// How long a keep-alive waits for an expired lease with many keys to be revoked before the client
 /// must retry.
 const ENDS_WITHIN: Duration = Duration::from_secs(5);

@@ -122,6 +122,9 @@ struct ConnectionState {
 
 /// Maximum size of unsent requests, including cancelled ones.
 const UNSENT_BYTES_MAX: usize = 256 << 20;
+/// Maximum number of requests from the oldest one without a response to the newest. Keep-alives
+/// overtake a write that waits for a slow disk.
+const SPAN_MAX: usize = 100 * MAX_IN_FLIGHT;
 
 /// The unsent requests and the callers waiting for responses.
 #[derive(Default)]
@@ -132,8 +135,10 @@ struct Outbox {
     /// Number of the last request up to which all have completed.
     completed: u64,
     /// Reply channels of the requests after `completed`, in order. There are at most
-    /// [`MAX_IN_FLIGHT`].
+    /// [`SPAN_MAX`].
     waiting: VecDeque<Option<oneshot::Sender<ForwardOutcome>>>,
+    /// How many of them have no response yet. There are at most [`MAX_IN_FLIGHT`].
+    in_flight: usize,
     is_closed: bool,
 }
 
@@ -183,10 +188,15 @@ impl Link for LeaderConnection {
 impl Outbox {
     fn add(&mut self, call: Call, reply: oneshot::Sender<ForwardOutcome>) {
         let number = self.completed + self.waiting.len() as u64 + 1;
-        let has_room = self.waiting.len() < MAX_IN_FLIGHT && self.unsent.len() < UNSENT_BYTES_MAX;
+        let has_room = self.in_flight < MAX_IN_FLIGHT
+            && self.waiting.len() < SPAN_MAX
+            && self.unsent.len() < UNSENT_BYTES_MAX;
         let request = wire::request(number, call).filter(|_| has_room && !self.is_closed);
         match request.is_some_and(|request| self.push(&request)) {
-            true => self.waiting.push_back(Some(reply)),
+            true => {
+                self.waiting.push_back(Some(reply));
+                self.in_flight += 1;
+            }
             false => refuse(reply),
         }
     }
@@ -205,6 +215,7 @@ impl Outbox {
     fn take_reply(&mut self, number: u64) -> Option<oneshot::Sender<ForwardOutcome>> {
         let index = number.checked_sub(self.completed + 1)?;
         let waits = self.waiting.get_mut(usize::try_from(index).ok()?)?.take();
+        self.in_flight -= usize::from(waits.is_some());
         while let Some(None) = self.waiting.front() {
             self.waiting.pop_front();
             self.completed += 1;

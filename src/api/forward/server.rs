@@ -117,6 +117,7 @@ impl ForwardReceiver {
             tracing::warn!("rejected a forwarding connection: {reason}");
             return (StatusCode::UPGRADE_REQUIRED, reason + "\n").into_response();
         }
+        instance.note_follower();
         let serving = ForwardConnection {
             stopping: stopping.clone(),
             is_closing: false,

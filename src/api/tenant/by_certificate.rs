@@ -5,7 +5,7 @@ use crate::api::forward::ForwardReceiver;
 use crate::api::origin::{HeldInstance, Origin};
 use crate::error::{Error, Result};
 use crate::mvcc::tenant::suspension::Suspension;
-use crate::mvcc::tenant::{catalog, replace};
+use crate::mvcc::tenant::{catalog, replace, wanted};
 use crate::mvcc::{Instance, Options, Resources, TenantLimits};
 use crate::store::{Consistency, Store};
 use futures_util::future::{BoxFuture, join_all, ready};
@@ -140,8 +140,23 @@ impl CertificateTenancy {
         tokio::select! {
             _ = stop => {}
             () = closing_idle => {}
+            () = self.open_wanted(), if self.0.options.peers.is_some() => {}
         }
         self.close().await;
+    }
+
+    /// Opens the instances that other servers ask for, while this server leads and has room.
+    async fn open_wanted(&self) {
+        let own = &self.0.operators;
+        let mut names = pin!(wanted::follow(self.0.store.clone(), own.layout()));
+        while let Some(name) = names.next().await {
+            let is_leader = own.leadership().borrow().is_leader;
+            if is_leader && self.0.slots.available_permits() > 0 {
+                let tenants = self.clone();
+                // An operator's open never creates an instance. It logs its own errors.
+                tokio::spawn(async move { drop(tenants.open(&name, true).await) });
+            }
+        }
     }
 
     /// Closes an instance when it is suspended, and admits its tenant when it is resumed.

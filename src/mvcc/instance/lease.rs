@@ -3,9 +3,10 @@
 use super::{Instance, unexpected_response};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Need, Rules};
+use crate::mvcc::keyspace::renewals::{self, Primary};
 use crate::mvcc::keyspace::{LeaseRecord, State, successor};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
-use crate::mvcc::write::request::{Request, Response};
+use crate::mvcc::write::request::{Call, Request, Response};
 use crate::mvcc::{lease, overlay};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Direction, PageLimit, View};
@@ -25,7 +26,8 @@ impl Instance {
     /// Fails if the ID is in use, the TTL is too large, the request is not admitted or the commit
     /// fails.
     pub async fn lease_grant(&self, mut request: LeaseGrantRequest) -> Result<LeaseGrantResponse> {
-        request.ttl = request.ttl.max(self.inner.options.min_ttl_seconds);
+        // The largest number has another meaning between servers.
+        request.ttl = (request.ttl.max(self.inner.options.min_ttl_seconds)).min(i64::MAX - 1);
         match self.submit(Request::LeaseGrant(request)).await? {
             Response::LeaseGrant(mut response) => {
                 // The leader may have granted the lease, and it reports only key changes to this
@@ -63,13 +65,20 @@ impl Instance {
     ) -> Result<LeaseKeepAliveResponse> {
         // etcd fills in the header before it renews the lease.
         let header = self.header();
-        match self.submit(Request::LeaseKeepAlive(request)).await? {
-            Response::LeaseKeepAlive(mut response) => {
-                response.header = Some(header);
-                Ok(response)
+        self.check_token()?;
+        let renewer = &self.inner.renewer;
+        let mut response = match renewer.renew(&self.caller, request.id).await {
+            Some(response) => response,
+            None => {
+                let submit = || self.submit(Request::LeaseKeepAlive(request));
+                match renewer.in_turn(submit).await? {
+                    Response::LeaseKeepAlive(response) => response,
+                    other => return unexpected_response(&other),
+                }
             }
-            other => unexpected_response(&other),
-        }
+        };
+        response.header = Some(header);
+        Ok(response)
     }
 
     /// Returns the remaining TTL of a lease and, if requested, its keys.
@@ -106,12 +115,14 @@ impl Instance {
         };
         if let Some(record) = view.get(&layout.lease(request.id)).await? {
             let lease = LeaseRecord::decode(record)?;
-            let left_ms = match lease.is_started() {
-                true => lease.deadline_ms - self.inner.publisher.lease_clock.now_ms(),
+            let primary = match lease.is_in_memory() {
+                true => self.primary(&view).await?,
+                false => None,
+            };
+            let mut left_ms = match lease.is_started() {
+                true => self.left_at(self.lease_times(), primary, request.id, &lease),
                 false => i64::MAX,
             };
-            // A lease that is being revoked over several revisions has a deadline far in the past.
-            response.ttl = (left_ms / 1000).min(lease.ttl_seconds).max(-1);
             response.granted_ttl = lease.ttl_seconds;
             if request.keys {
                 response.keys = overlay::attached_keys(&view, layout, request.id).await?;
@@ -119,6 +130,17 @@ impl Instance {
                     rules.check_keys(&self.caller, Need::Read, &response.keys)?;
                 }
             }
+            if primary.is_some_and(|id| id != self.inner.publisher.renewals.id()) {
+                let answer = self
+                    .inner
+                    .sequencer
+                    .ask_leader(Call::ask_time_left(request.id));
+                if let Some(Response::LeaseGrant(answer)) = answer.await {
+                    left_ms = answer.ttl;
+                }
+            }
+            // A lease that is being revoked over several revisions has a deadline far in the past.
+            response.ttl = (left_ms / 1000).min(lease.ttl_seconds).max(-1);
         }
         if let Some(lease) = self.unless_promoted(of_source).await? {
             (response.ttl, response.granted_ttl) = (lease.ttl, lease.granted_ttl);
@@ -141,6 +163,7 @@ impl Instance {
         }
         let (view, state) = self.view(false).await?;
         let layout = &self.inner.layout;
+        let primary = self.primary(&view).await?;
         let mut leases = lease::all(&view, layout).await?;
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check_known(&self.caller)?;
@@ -152,12 +175,47 @@ impl Instance {
                 self.check_attached(&view, &rules).await?;
             }
         }
-        leases.sort_by_key(|(_, lease)| lease.deadline_ms);
+        let now = self.lease_times();
+        leases.sort_by_cached_key(|(id, lease)| self.left_at(now, primary, *id, lease));
         let own = || leases.iter().map(|&(id, _)| LeaseStatus { id }).collect();
         Ok(LeaseLeasesResponse {
             header: Some(self.header_at(state.revision)),
             leases: self.unless_promoted(of_source).await?.unwrap_or_else(own),
         })
+    }
+
+    /// Returns the ID of the primary.
+    async fn primary(&self, view: &View) -> Result<Option<u64>> {
+        let record = view.get(&self.inner.layout.meta(renewals::META)).await?;
+        Ok(record.map(|record| Primary::decode(record).id))
+    }
+
+    /// Returns the time of the stored deadlines, and that of the leases in memory.
+    fn lease_times(&self) -> (i64, i64) {
+        let clock = &self.inner.publisher.lease_clock;
+        (clock.now_ms(), clock.counted_ms())
+    }
+
+    /// Returns a lease's remaining milliseconds. If it is in another server's memory, this is its
+    /// whole TTL.
+    fn left_at(&self, now: (i64, i64), primary: Option<u64>, id: i64, lease: &LeaseRecord) -> i64 {
+        let stored_ms = lease.deadline_ms.saturating_sub(now.0);
+        let Some(primary) = primary.filter(|_| lease.is_in_memory()) else {
+            return stored_ms;
+        };
+        let known = self.inner.publisher.renewals.left_ms(primary, id, now.1);
+        stored_ms.min(known.map_or(lease.ttl_seconds.saturating_mul(1000), |it| it.max(0)))
+    }
+
+    /// Answers [`Call::ask_time_left`].
+    pub(super) fn tell_time_left(&self, id: i64) -> Result<Response> {
+        let renewals = &self.inner.publisher.renewals;
+        let left_ms = renewals.left_ms(renewals.id(), id, self.lease_times().1);
+        Ok(Response::LeaseGrant(LeaseGrantResponse {
+            id,
+            ttl: left_ms.ok_or(Error::LeaseNotFound)?.max(0),
+            ..Default::default()
+        }))
     }
 
     /// Discards a response of a standby's source if the standby has been promoted meanwhile.

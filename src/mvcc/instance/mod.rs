@@ -25,6 +25,7 @@ use super::keyspace::background::with_shutdown_timeout;
 use super::keyspace::lookup;
 use super::maintenance::compaction::Deletion;
 use super::maintenance::hash::HashCache;
+use super::maintenance::leases;
 use super::publish::Publisher;
 use super::publish::relay::{Relay, Report};
 use super::publish::tailer::Tailer;
@@ -35,6 +36,7 @@ use super::tenant::quota::Quota;
 use super::tenant::rate_limit::Rates;
 use super::write::forward;
 use super::write::queue::{Handle, QueueSlots, Taken};
+use super::write::renew::Renewer;
 use super::write::request::Response;
 use crate::error::{Error, Result};
 use crate::memory::Account;
@@ -89,6 +91,7 @@ struct Inner {
     leadership: state_watch::Receiver<Leadership>,
     registration: Registration,
     sequencer: Handle,
+    renewer: Renewer,
     standby: Option<standby::Standby>,
     /// The connection to the cluster that `--follow` names.
     source: OnceLock<Arc<dyn standby::Source>>,
@@ -339,7 +342,15 @@ impl Instance {
         if !self.inner.leadership.borrow().leads() {
             return Taken::Later(ready(None).boxed());
         }
-        self.inner.sequencer.accept_forwarded(call, slots)
+        if let Some(id) = call.asks_time_left() {
+            return Taken::Later(ready(Some(self.tell_time_left(id))).boxed());
+        }
+        (self.inner.renewer).accept_forwarded(&self.inner.sequencer, call, slots)
+    }
+
+    /// Records that another server has connected. It may have started from an old stamp.
+    pub(crate) fn note_follower(&self) {
+        self.inner.publisher.lease_clock.want_stamp();
     }
 
     /// Subscribes to the batches that this server commits, on behalf of another server on the same
@@ -416,6 +427,13 @@ impl Instance {
     /// Stops the background tasks, allowing one second for queued requests to finish. The store
     /// stays open.
     pub async fn close(&self) {
+        if !self.is_over() {
+            let (job, publisher) = (&self.inner.registration.job, &self.inner.publisher);
+            let written = leases::write_deadlines(job, publisher, &self.inner.sequencer);
+            if with_shutdown_timeout(written.map(Ok)).await.is_err() {
+                tracing::debug!("could not write all lease deadlines; those leases get a new TTL");
+            }
+        }
         self.inner.closing.send_replace(true);
         self.inner.hub.close(self.end_of_watches());
         let mut tasks = std::mem::take(&mut *self.inner.tasks.lock()).into_iter();

@@ -14,7 +14,7 @@ use crate::mvcc::keyspace::{Layout, PeerRecord, clock, lookup, retention};
 use crate::mvcc::maintenance::clock_sync::sync_clock_forever;
 use crate::mvcc::maintenance::compaction::{self, Deletion};
 use crate::mvcc::maintenance::gc;
-use crate::mvcc::maintenance::lease_expiry::expire_forever;
+use crate::mvcc::maintenance::leases::expire_forever;
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::publish::relay::Relay;
 use crate::mvcc::publish::tailer::Tailer;
@@ -28,11 +28,12 @@ use crate::mvcc::tenant::rate_limit::{KeptValues, Rates};
 use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::watch::Hub;
 use crate::mvcc::write::forward::{self, Link};
+use crate::mvcc::write::renew::{self, Renewer};
 use crate::mvcc::write::{queue, sequencer};
 use crate::store::{Consistency, Leadership, Store};
 use futures_util::future::{FutureExt, OptionFuture};
 use std::sync::Arc;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Semaphore, mpsc, watch};
 
 /// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
 /// server's permits.
@@ -56,6 +57,7 @@ struct Loaded {
 /// The ends of an instance's channels that its background tasks own.
 struct TaskChannels {
     queue: queue::Receiver,
+    keep_alives: mpsc::Receiver<renew::Queued>,
     link: watch::Sender<Option<Arc<dyn Link>>>,
     limits: watch::Sender<TenantLimits>,
     deletion: watch::Sender<Deletion>,
@@ -184,8 +186,10 @@ impl Inner {
         let (state, timeout) = (publisher.state(), options.request_timeout);
         let (sequencer, queue) = queue::open(&job, state, linked, timeout, stats.clone());
         let sequencer = sequencer.limited_to(loaded.resources.memory.pool_bytes() / 6);
+        let (renewer, keep_alives) = Renewer::open(publisher.clone());
         let channels = TaskChannels {
             queue,
+            keep_alives,
             link,
             limits: watch::Sender::new(loaded.overrides.over(options.allowance)),
             deletion: watch::Sender::new(loaded.deletion),
@@ -216,6 +220,7 @@ impl Inner {
             cluster_id: identity.cluster_id,
             member_id: identity.member_id,
             sequencer: sequencer.waiting_for(publisher.last_step.clone()),
+            renewer,
             standby: loaded.standby.map(Standby::new),
             source: Default::default(),
             hub: loaded.hub,
@@ -252,6 +257,13 @@ impl Inner {
         };
         let (closing, compactions) = (self.closing.subscribe(), self.hub.compactions());
         self.spawn(sequencer::run(context, channels.queue, closing));
+        let (publisher, stats) = (self.publisher.clone(), self.stats.clone());
+        self.spawn(renew::run(
+            job.clone(),
+            publisher,
+            stats,
+            channels.keep_alives,
+        ));
         self.spawn_reading(compaction::delete_forever(
             job.clone(),
             compactions,
@@ -309,6 +321,14 @@ impl Inner {
         let (name, urls) = (options.name.clone(), options.advertised.client_urls.clone());
         self.spawn(members::publish(job.store.clone(), name, urls));
         if let Some(peers) = options.peers.clone() {
+            if let Some(host) = &self.resources.host {
+                self.spawn(forward::ask_for_leader_forever(
+                    job.clone(),
+                    host.layout.clone(),
+                    self.name.clone(),
+                    self.publisher.clone(),
+                ));
+            }
             let (id, tailer) = (self.member_id, tailer.clone());
             self.spawn(forward::connect_forever(
                 job.clone(),

@@ -5,11 +5,10 @@
 //! on with its monotonic clock, and adjusts to the stamps of other servers. No wall clock is
 //! involved, so the clock never advances by more than the time that has passed.
 //!
-//! A committed batch or a successful expiry scan *confirms* that the keyspace is available. A long
-//! time without a confirmation is an outage, and does not count. While leases exist, the leader
-//! commits a batch at least every [`CHECKPOINT_INTERVAL`]. That keeps the other servers' clocks
-//! running, and limits the time that a lease gains in a crash. A tenant commits less often, since
-//! each of its servers confirms the clock itself.
+//! A committed batch or a successful linearizable read *confirms* that the keyspace is available. A
+//! long time without a confirmation is an outage, and does not count. Every server confirms its own
+//! clock. The leader also commits an empty batch now and then, which limits the time that a lease
+//! gains if all servers crash.
 
 use super::WriterRecord;
 use crate::error::Result;
@@ -18,12 +17,10 @@ use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often an otherwise idle leader records the clock while leases exist.
-pub const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
 /// How far the leader's clock may be ahead of another server's stamp, in milliseconds. A stamp is
 /// older than it seems by the time of its commit. If each one set the clock back, the clock would
 /// stand still while servers take turns to write.
-const TOLERANCE_MS: i64 = 500;
+pub(crate) const TOLERANCE_MS: i64 = 500;
 /// Minimum length of an outage or of a process stall.
 const MIN_OUTAGE: Duration = Duration::from_secs(2);
 /// How much of an outage counts, so that leases still expire on a store that is always that slow.
@@ -84,6 +81,8 @@ struct Inner {
     /// The time at the last confirmation, in microseconds. Rounding to milliseconds would lose too
     /// much at every batch.
     confirmed_us: i128,
+    /// The sum of the adjustments to other servers' stamps, in microseconds.
+    adjusted_us: i128,
     /// When the keyspace was last known to be available.
     confirmed: Instant,
     /// The sequence number of the newest stamp of another server.
@@ -92,6 +91,8 @@ struct Inner {
     follows_older: bool,
     /// When this server last stamped a batch.
     stamped: Instant,
+    /// Whether a server has connected since then, whose clock may be behind.
+    is_stamp_wanted: bool,
     /// The end of the current grace period, during which no lease expires.
     grace_until: Instant,
     /// The time of the last tick, if stall detection is running.
@@ -115,7 +116,9 @@ impl Inner {
     }
 
     fn set(&mut self, time_ms: i64) {
-        (self.confirmed_us, self.confirmed) = (i128::from(time_ms) * 1000, Instant::now());
+        let (time_us, now) = (i128::from(time_ms) * 1000, Instant::now());
+        self.adjusted_us += time_us - self.time_us(now);
+        (self.confirmed_us, self.confirmed) = (time_us, now);
     }
 }
 
@@ -125,10 +128,12 @@ impl LeaseClock {
         let now = Instant::now();
         Self(Mutex::new(Inner {
             confirmed_us: i128::from(time_ms) * 1000,
+            adjusted_us: 0,
             confirmed: now,
             observed: 0,
             follows_older: false,
             stamped: now,
+            is_stamp_wanted: false,
             grace_until: now,
             ticked: None,
             has_leases: false,
@@ -140,10 +145,25 @@ impl LeaseClock {
         self.0.lock().now_ms()
     }
 
+    /// Returns a time that advances with this clock, but that no other server's stamp adjusts.
+    pub(crate) fn counted_ms(&self) -> i64 {
+        let inner = self.0.lock();
+        ((inner.time_us(Instant::now()) - inner.adjusted_us) / 1000) as i64
+    }
+
+    /// Asks for a stamp soon, for a server that has started from an old one.
+    pub(crate) fn want_stamp(&self) {
+        self.0.lock().is_stamp_wanted = true;
+    }
+
+    pub(crate) fn is_stamp_wanted(&self) -> bool {
+        self.0.lock().is_stamp_wanted
+    }
+
     /// Returns the time for the stamp of a batch.
     pub fn stamp_ms(&self) -> i64 {
         let mut inner = self.0.lock();
-        inner.stamped = Instant::now();
+        (inner.stamped, inner.is_stamp_wanted) = (Instant::now(), false);
         inner.now_ms()
     }
 
@@ -179,19 +199,20 @@ impl LeaseClock {
         inner.set(stamp.time_ms());
     }
 
-    /// Adjusts the clock to another server's `stamp`. `is_leader` describes this server, and
-    /// `all_expire` says whether every server expires leases.
+    /// Adjusts the clock to another server's `stamp`. `all_expire` says whether every server
+    /// expires leases.
     ///
     /// The batch may have set deadlines, so a clock that is ahead of it is always set back. Only a
     /// server that expires leases can move the clock forward.
-    pub fn observe(&self, stamp: &Stamp, is_leader: bool, all_expire: bool) {
+    pub fn observe(&self, stamp: &Stamp, all_expire: bool) {
         let mut inner = self.0.lock();
         if stamp.record.sequence <= inner.observed {
             return;
         }
         (inner.observed, inner.follows_older) = (stamp.record.sequence, stamp.lease_ms.is_none());
         let (time_ms, leads) = (stamp.time_ms(), stamp.record.leads);
-        let latest_ms = match leads && !is_leader {
+        // A leader adds no margin to its deadlines, even if it has been replaced without knowing.
+        let latest_ms = match leads {
             true => time_ms,
             false => time_ms.saturating_add(TOLERANCE_MS),
         };
@@ -199,6 +220,14 @@ impl LeaseClock {
         if now_ms > latest_ms {
             inner.set(latest_ms);
         } else if now_ms < time_ms && (leads || all_expire) {
+            inner.set(time_ms);
+        }
+    }
+
+    /// Sets the clock back to `time_ms`, if it is ahead.
+    pub(crate) fn set_back(&self, time_ms: i64) {
+        let mut inner = self.0.lock();
+        if inner.now_ms() > time_ms {
             inner.set(time_ms);
         }
     }
@@ -305,20 +334,20 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn clock_is_never_far_ahead_of_a_stamp() {
-        for (time_ms, leads, is_leader, expected_ms) in [
-            // A follower adopts the leader's time.
-            (9900, true, false, 9900),
-            (20_000, true, false, 20_000),
-            // Another server's stamp can only set the leader's clock back.
-            (20_000, false, true, 10_000),
-            (9900, false, true, 10_000),
-            (5000, false, true, 5000 + TOLERANCE_MS),
+        for (time_ms, leads, expected_ms) in [
+            // Every server adopts a leader's time.
+            (9900, true, 9900),
+            (20_000, true, 20_000),
+            // Another server's stamp can only set the clock back.
+            (20_000, false, 10_000),
+            (9900, false, 10_000),
+            (5000, false, 5000 + TOLERANCE_MS),
         ] {
             let clock = LeaseClock::new(10_000);
-            clock.observe(&stamp(2, time_ms, leads), is_leader, false);
+            clock.observe(&stamp(2, time_ms, leads), false);
             assert_eq!(clock.now_ms(), expected_ms, "{time_ms}");
             // An earlier batch says nothing new.
-            clock.observe(&stamp(1, 0, true), is_leader, false);
+            clock.observe(&stamp(1, 0, true), false);
             assert_eq!(clock.now_ms(), expected_ms, "{time_ms}");
         }
     }

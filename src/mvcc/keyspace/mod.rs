@@ -35,6 +35,7 @@ pub(crate) mod lookup;
 pub(crate) mod partial;
 mod peer;
 mod records;
+pub(crate) mod renewals;
 pub(crate) mod retention;
 pub(crate) mod standby;
 

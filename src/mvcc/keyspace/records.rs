@@ -556,6 +556,22 @@ impl LeaseRecord {
         self.due_ms != Self::NOT_STARTED
     }
 
+    /// Returns the record of a lease that the primary renews in memory, up to `bound_ms`. No other
+    /// started lease is due just after its deadline.
+    pub(crate) fn in_memory(ttl_seconds: i64, bound_ms: i64) -> Self {
+        Self {
+            ttl_seconds,
+            deadline_ms: bound_ms,
+            due_ms: bound_ms.saturating_add(1),
+        }
+    }
+
+    /// Returns whether `deadline_ms` is only an upper bound, because the primary renews the lease
+    /// in memory.
+    pub(crate) fn is_in_memory(&self) -> bool {
+        self.deadline_ms.checked_add(1) == Some(self.due_ms)
+    }
+
     /// Encodes the record for subspace `l`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(24);

@@ -1,11 +1,12 @@
 //! Lease grant, renewal, revocation and expiry. The background task that finds expired leases is in
-//! `maintenance::lease_expiry`.
+//! `maintenance::leases`.
 //!
 //! A lease is stored with a deadline on the lease clock (`keyspace::lease_clock`), so it keeps its
 //! remaining time across a restart, an outage or a leader change.
 //!
 //! An entry in subspace `d`, ordered by time, schedules its expiry check, and the leader scans these
-//! entries. A keep-alive rewrites only the lease record; the entry is moved when it comes due.
+//! entries. The leader renews leases in memory (`primary`). A keep-alive on another server rewrites
+//! only the lease record; the entry is moved when it comes due.
 //!
 //! A client that renews in time keeps its lease. A failed leader may have received a keep-alive
 //! without responding, so a server briefly suspends expiry:
@@ -16,12 +17,15 @@
 //! - after a long store outage.
 
 mod keys;
+pub(crate) mod primary;
 mod record;
 
 pub(crate) use record::{UNKNOWN_LEASE_SECONDS, all, dated, placeholder, undated};
 
 use super::overlay::Overlay;
 use crate::error::{Error, Result};
+use crate::mvcc::keyspace::lease_clock::TOLERANCE_MS;
+use crate::mvcc::keyspace::renewals::AFTER_RENEWAL;
 use crate::mvcc::keyspace::{Due, LeaseRecord};
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
@@ -45,6 +49,9 @@ pub const LEADER_CHANGE_GRACE: Duration = Duration::from_secs(3);
 /// outage. It must cover the election, which is slowest on FoundationDB: 5.5 seconds after the
 /// leader is killed.
 pub const LOST_LEADER_GRACE: Duration = Duration::from_secs(8);
+/// How long a new lease stays in memory without a renewal. Many leases are never renewed, and only
+/// a written deadline keeps the remaining time across a failover.
+const AFTER_GRANT: Duration = Duration::from_secs(10);
 
 /// Grants a lease.
 pub async fn grant(
@@ -60,10 +67,13 @@ pub async fn grant(
     }
     let ttl_seconds = request.ttl.max(MIN_TTL_SECONDS);
     let deadline_ms = deadline_ms(overlay, ttl_seconds);
-    let lease = LeaseRecord {
-        ttl_seconds,
-        deadline_ms,
-        due_ms: deadline_ms,
+    let lease = match primary::admit(overlay, id, ttl_seconds, AFTER_GRANT).await? {
+        true => primary::bounded(overlay, ttl_seconds),
+        false => LeaseRecord {
+            ttl_seconds,
+            deadline_ms,
+            due_ms: deadline_ms,
+        },
     };
     overlay.set_due(due(id, &lease));
     overlay.set_lease(id, Some(lease));
@@ -97,8 +107,19 @@ pub async fn keep_alive(
         let is_revoked = expire(overlay, due(request.id, &lease), received_ms).await?;
         return is_revoked.then_some(response).ok_or(Error::Timeout);
     }
+    let was_in_memory = lease.is_in_memory();
     lease.deadline_ms = deadline_ms(overlay, lease.ttl_seconds);
-    if !lease.is_started() || lease.deadline_ms < lease.due_ms {
+    if primary::admit(overlay, request.id, lease.ttl_seconds, AFTER_RENEWAL).await? {
+        primary::extend(overlay, request.id, lease);
+    } else if was_in_memory {
+        // The primary can renew the lease until this batch is committed, so that time must not
+        // count. The other servers set their clocks back because of the batch's stamp.
+        let now_ms = overlay.clock().now_ms().saturating_add(TOLERANCE_MS);
+        overlay.tally.set_back_ms.get_or_insert(now_ms);
+        let least_ms = now_ms.saturating_add(lease.ttl_seconds.saturating_mul(1000));
+        lease.deadline_ms = lease.deadline_ms.max(least_ms);
+        reschedule(overlay, request.id, lease);
+    } else if !lease.is_started() || lease.deadline_ms < lease.due_ms {
         // The lease has no check yet, or the clock was set back after the check was scheduled.
         reschedule(overlay, request.id, lease);
     } else {
@@ -122,6 +143,7 @@ pub async fn start(overlay: &mut Overlay, id: i64) -> Result<()> {
 /// some of its keys, because they are corrupt or it [expires in parts](Overlay::expires_in_parts).
 pub async fn revoke(overlay: &mut Overlay, id: i64) -> Result<bool> {
     let lease = overlay.lease(id).await?.ok_or(Error::LeaseNotFound)?;
+    overlay.renewals().leave(id, overlay.state.batch.sequence);
     if !keys::delete(overlay, id).await? {
         mark_revoking(overlay, id, lease);
         return Ok(false);

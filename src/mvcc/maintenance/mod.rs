@@ -5,4 +5,4 @@ pub(crate) mod clock_sync;
 pub(crate) mod compaction;
 pub(crate) mod gc;
 pub(crate) mod hash;
-pub(crate) mod lease_expiry;
+pub(crate) mod leases;

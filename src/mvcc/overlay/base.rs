@@ -4,6 +4,7 @@ use crate::error::Result;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
+use crate::mvcc::keyspace::renewals::Renewals;
 use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, changes, lookup};
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::read::Cursor;
@@ -69,6 +70,10 @@ impl Base {
     /// Returns the clock that lease deadlines refer to.
     pub fn clock(&self) -> &LeaseClock {
         &self.publisher.lease_clock
+    }
+
+    pub(super) fn renewals(&self) -> &Renewals {
+        &self.publisher.renewals
     }
 
     /// Restarts the timeout of waiting writes, because a large transaction is making progress.

@@ -2,6 +2,7 @@
 
 use super::{MAX_PREFETCH_KEYS, Overlay};
 use crate::error::Result;
+use crate::mvcc::keyspace::renewals::{self, Primary, Renewals};
 use crate::mvcc::keyspace::{Current, Due, Layout, LeaseRecord, successor};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
 use crate::store::{Direction, Op, PageLimit, View};
@@ -41,6 +42,8 @@ pub struct Leases {
     pages_bytes: usize,
     /// Whether prefetching the keys of a revoked lease hit corrupt data.
     has_corrupt_keys: bool,
+    /// The record of the primary, once the batch has read it.
+    primary: Option<Option<Primary>>,
 }
 
 impl Leases {
@@ -107,6 +110,24 @@ impl Overlay {
         if before.is_some() != lease.is_some() {
             self.ops.added_bytes += LEASE_BYTES;
         }
+    }
+
+    /// Returns the leases that this server renews in memory.
+    pub(crate) fn renewals(&self) -> &Renewals {
+        self.base.renewals()
+    }
+
+    /// Returns the record of the primary, if the keyspace has ever had one.
+    pub(crate) async fn primary(&mut self) -> Result<Option<Primary>> {
+        if self.leases.primary.is_none() {
+            self.leases.primary = Some(self.meta(renewals::META).await?.map(Primary::decode));
+        }
+        Ok(self.leases.primary.flatten())
+    }
+
+    pub(crate) fn set_primary(&mut self, primary: Primary) {
+        self.set_meta(renewals::META, primary.encode());
+        self.leases.primary = Some(Some(primary));
     }
 
     /// Schedules an expiry check for a lease.

@@ -30,6 +30,10 @@ pub struct Options {
     pub has_replicas: bool,
     /// What to add to each lease deadline. See `LeaseClock::margin_ms`.
     pub lease_margin_ms: i64,
+    /// Whether this server is the leader.
+    pub is_leader: bool,
+    /// The election term.
+    pub term: u64,
     /// Whether a request among those being prefetched reads the values of its keys.
     pub wants_values: bool,
     /// Whether an expired lease may lose only some of its keys, so that the batch stays small.
@@ -47,6 +51,8 @@ impl Default for Options {
             kept_bytes_max: u64::MAX,
             has_replicas: false,
             lease_margin_ms: 0,
+            is_leader: false,
+            term: 0,
             wants_values: false,
             expires_in_parts: false,
         }

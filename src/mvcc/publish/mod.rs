@@ -13,13 +13,14 @@ use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::background::{Activity, Job};
 use crate::mvcc::keyspace::clock::{self, Clock};
 use crate::mvcc::keyspace::lease_clock::{LeaseClock, Stamp};
+use crate::mvcc::keyspace::renewals::Renewals;
 use crate::mvcc::keyspace::{State, WriterRecord};
 use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::watch::Hub;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 /// When a large transaction last made progress. Clones share the same time.
@@ -52,6 +53,12 @@ pub struct Publisher {
     pub clock: Clock,
     /// The clock that lease deadlines refer to.
     pub lease_clock: LeaseClock,
+    /// The leases that this server renews in memory.
+    pub(crate) renewals: Renewals,
+    /// Notified when this server has written a renewal that the leader could have kept in memory.
+    pub(crate) leader_wanted: Notify,
+    /// Notified when the leader has been asked to open the instance, and has had time for that.
+    pub(crate) leader_asked: Notify,
     /// The progress of a large transaction, for the writes that wait for it.
     pub last_step: LastStep,
     hub: Arc<Hub>,
@@ -67,6 +74,9 @@ impl Publisher {
             size,
             clock: Clock::default(),
             lease_clock: LeaseClock::new(clock::now_ms()),
+            renewals: Renewals::default(),
+            leader_wanted: Notify::new(),
+            leader_asked: Notify::new(),
             last_step: LastStep::default(),
             hub,
             order: Mutex::new(()),

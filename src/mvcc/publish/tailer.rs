@@ -288,9 +288,8 @@ impl Tailer {
                 if last.record.leads {
                     self.publisher.clock.advance(last.record.time_ms);
                 }
-                let is_leader = self.job.leadership.borrow().is_leader;
                 let clock = &self.publisher.lease_clock;
-                clock.observe(&last, is_leader, self.job.runs_everywhere);
+                clock.observe(&last, self.job.runs_everywhere);
             }
             let batch = match pulled.unwrap_or(Ok(None))? {
                 Some(changes) => self.committed(known.revision, *state, changes),

@@ -8,3 +8,4 @@ pub(crate) mod replace;
 pub(crate) mod restore;
 pub(crate) mod suspension;
 pub(crate) mod usage;
+pub(crate) mod wanted;

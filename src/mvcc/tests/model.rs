@@ -45,6 +45,7 @@ enum Step {
     Compact(i64),
     Grant(i64),
     Revoke(i64),
+    KeepAlive(i64),
     TimeToLive(i64),
 }
 
@@ -60,6 +61,7 @@ enum StepResult {
     Txn(TxnResponse),
     Revision(i64),
     Keys(Vec<Bytes>),
+    Renewed(bool),
     Failed(Error),
 }
 
@@ -333,6 +335,7 @@ impl Model {
                 }
                 StepResult::Revision(self.revision + i64::from(self.pending > 0))
             }
+            Step::KeepAlive(id) => StepResult::Renewed(self.leases.contains(id)),
             Step::TimeToLive(id) => StepResult::Keys(self.attached(*id)),
         })
     }
@@ -465,6 +468,10 @@ async fn try_apply(instance: &Instance, step: &Step) -> Result<StepResult, Error
         Step::Revoke(id) => {
             let request = LeaseRevokeRequest { id };
             revision(instance.lease_revoke(request).await?.header)
+        }
+        Step::KeepAlive(id) => {
+            let renewed = instance.lease_keep_alive(LeaseKeepAliveRequest { id });
+            StepResult::Renewed(renewed.await?.ttl > 0)
         }
         Step::TimeToLive(id) => {
             let request = LeaseTimeToLiveRequest { id, keys: true };
@@ -645,6 +652,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
         1 => (-1..60i64).prop_map(Step::Compact),
         1 => (1..4i64).prop_map(Step::Grant),
         1 => (1..4i64).prop_map(Step::Revoke),
+        2 => (1..4i64).prop_map(Step::KeepAlive),
         1 => (1..4i64).prop_map(Step::TimeToLive),
     ];
     prop::collection::vec(step, 1..60)

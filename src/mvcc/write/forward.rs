@@ -7,12 +7,15 @@
 use crate::error::Result;
 use crate::mvcc::cluster::registry;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::{PeerRecord, State};
+use crate::mvcc::keyspace::{Layout, PeerRecord, State};
 use crate::mvcc::lease::{LEADER_CHANGE_GRACE, LOST_LEADER_GRACE};
+use crate::mvcc::publish::Publisher;
 use crate::mvcc::publish::tailer::Tailer;
 use crate::mvcc::stats::Stats;
+use crate::mvcc::tenant::wanted;
 pub use crate::mvcc::write::request::{Call, Request, Response};
 use crate::store::Consistency;
+use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use std::fmt;
@@ -207,7 +210,29 @@ pub async fn connect_forever(
                 Err(_) => return,
             },
             () = retry => {}
+            () = tailer.publisher.leader_asked.notified() => pause = RETRY_PAUSE / 2,
         }
+    }
+}
+
+/// Asks the leader to open the tenant `name` whenever this server has had to write a renewal. `own`
+/// is the layout of the server's own instance.
+pub(crate) async fn ask_for_leader_forever(
+    job: Job,
+    own: Layout,
+    name: String,
+    publisher: Arc<Publisher>,
+) {
+    loop {
+        publisher.leader_wanted.notified().await;
+        if let Err(error) = wanted::ask(&job.store, &own, &name).await {
+            tracing::debug!(%error, "could not ask the leader to open the instance");
+        }
+        tokio::time::sleep(RETRY_PAUSE).await;
+        publisher.leader_asked.notify_one();
+        tokio::time::sleep(RETRY_PAUSE_MAX).await;
+        // Renewals that were written before the leader could be reached need no further request.
+        publisher.leader_wanted.notified().now_or_never();
     }
 }
 

@@ -10,6 +10,8 @@
 //! 5. `mvcc::publish` passes the committed batch to the cache and the watchers, and then the
 //!    clients get their responses.
 //!
+//! Most keep-alives need no write, and `renew` answers them.
+//!
 //! A write that older servers would misread first raises the keyspace's `format`.
 //!
 //! A *state* is the value of the keyspace's [`State`](super::keyspace::State) record, which every
@@ -23,5 +25,6 @@ pub(crate) mod format;
 pub mod forward;
 mod linger;
 pub(crate) mod queue;
+pub(crate) mod renew;
 pub(crate) mod request;
 pub(crate) mod sequencer;

@@ -95,6 +95,8 @@ struct Plan {
     view_reads: Option<u32>,
     /// The delay of scans and usage queries.
     delay: Duration,
+    /// The delay before each batch is applied.
+    commit_delay: Duration,
     /// The size estimate to report.
     estimated_bytes: Option<u64>,
     /// The previous serializable view.
@@ -159,6 +161,7 @@ impl Faulty {
             failing_key: None,
             view_reads: None,
             delay: Duration::ZERO,
+            commit_delay: Duration::ZERO,
             estimated_bytes: None,
             stale: None,
             views: 0,
@@ -215,6 +218,11 @@ impl Faulty {
     /// Delays each scan page and each usage query.
     pub fn slow_down(&self, delay: Duration) {
         self.plan.lock().delay = delay;
+    }
+
+    /// Delays each batch before it is applied, as a slow disk does.
+    pub fn delay_commits(&self, delay: Duration) {
+        self.plan.lock().commit_delay = delay;
     }
 
     /// Makes the store report a fixed size estimate.
@@ -279,6 +287,10 @@ impl Faulty {
         batch: Batch,
         packing: Packing,
     ) -> Result<(), ApplyError> {
+        let delay = self.plan.lock().commit_delay;
+        if !delay.is_zero() {
+            tokio::time::sleep(delay).await;
+        }
         self.apply_due_zombies().await;
         let fault = self.plan.lock().next_fault(batch.ops.len());
         match fault {

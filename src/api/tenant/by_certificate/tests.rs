@@ -249,7 +249,8 @@ async fn idle_tenants_cause_no_periodic_work_and_their_leases_expire_in_time() {
             tenant.lease_grant(grant).await.unwrap();
             open.push(tenant);
         }
-        sleep(Duration::from_secs(10)).await;
+        // By then, the deadlines have been written.
+        sleep(Duration::from_secs(15)).await;
         let before = (faulty.views(), open[0].state());
         sleep(Duration::from_secs(100)).await;
         views.push(faulty.views() - before.0);

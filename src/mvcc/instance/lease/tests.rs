@@ -7,7 +7,6 @@ use crate::mvcc::keyspace::lease_clock::Stamp;
 use crate::mvcc::tests::auth::{log_in, open, set_up};
 use crate::mvcc::tests::servers;
 use crate::mvcc::tests::servers::{FOLLOWS, FOREVER, LEADS, Server};
-use crate::mvcc::write::request::Call;
 use crate::store::raft::tests::alone;
 use crate::store::testing::faulty::Rates;
 use crate::store::{Store, memory::Memory};
@@ -60,7 +59,8 @@ async fn time_to_live(server: &Server, id: i64) -> i64 {
 /// Time passes while no server runs, or the next server's wall clock is ahead.
 #[tokio::test(start_paused = true)]
 async fn lease_keeps_its_remaining_time_across_a_restart() {
-    for (memory, is_crash) in [(Memory::new(), false), (Memory::shared(), true)] {
+    // A crash loses the time since the clock was last recorded.
+    for (memory, is_crash, most) in [(Memory::new(), false, 71), (Memory::shared(), true, 85)] {
         let first = Server::open(&memory, "one", LEADS).await;
         let id = first.grant(100).await;
         sleep(Duration::from_millis(30_200)).await;
@@ -75,8 +75,8 @@ async fn lease_keeps_its_remaining_time_across_a_restart() {
         sleep(Duration::from_secs(600)).await;
         let second = Server::open(&memory, "one", LEADS).await;
         let left = time_to_live(&second, id).await;
-        assert!((69..=71).contains(&left), "{left}");
-        sleep(Duration::from_secs(69)).await;
+        assert!((69..=most).contains(&left), "{left}");
+        sleep(Duration::from_secs(left as u64 - 1)).await;
         assert_eq!(servers::keys(&memory, b'l').await.len(), 1);
         sleep(Duration::from_secs(3)).await;
         assert!(servers::keys(&memory, b'l').await.is_empty());
@@ -207,11 +207,12 @@ async fn keep_alive_of_large_lease_needs_few_reads() {
     assert!(begin.elapsed() < 5 * READ_TIME);
     // A key that alice may not write counts wherever it sorts, even if the same batch attaches or
     // detaches it.
+    let written = || alice.submit(Request::LeaseKeepAlive(LeaseKeepAliveRequest { id: 1 }));
     for key in ["Z", "b"] {
-        let (_, refused) = tokio::join!(server.put(key, "", 1), renew());
+        let (_, refused) = tokio::join!(server.put(key, "", 1), async { written().await });
         assert_eq!(refused.err(), Some(Error::PermissionDenied));
         assert_eq!(renew().await.err(), Some(Error::PermissionDenied));
-        let (_, renewed) = tokio::join!(server.put(key, "", 0), renew());
+        let (_, renewed) = tokio::join!(server.put(key, "", 0), async { written().await });
         renewed.unwrap();
     }
 }

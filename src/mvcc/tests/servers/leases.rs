@@ -64,12 +64,13 @@ async fn lease_can_be_renewed_on_any_server() {
     let id = a.grant(2).await;
     let granted = keys(&memory, b'd').await;
     sleep(Duration::from_millis(1900)).await;
-    assert_eq!(b.keep_alive(id).await, 2);
+    assert_eq!(a.keep_alive(id).await, 2);
     // The expiry index entry moves only when it becomes due.
     assert_eq!(keys(&memory, b'd').await, granted);
     sleep(Duration::from_millis(700)).await;
     let moved = keys(&memory, b'd').await;
     assert!(moved > granted);
+    assert_eq!(b.keep_alive(id).await, 2);
     sleep(Duration::from_millis(1100)).await;
     assert_eq!(a.keep_alive(id).await, 2);
     sleep(Duration::from_millis(2600)).await;

@@ -6,7 +6,12 @@ use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
 use crate::mvcc::write::forward::{self, ForwardOutcome};
 use crate::mvcc::write::request::{Call, Response};
+use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
+use tokio::time::timeout;
+
+/// How long [`Handle::ask_leader`] waits.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A request that was forwarded to the leader. If the leader refuses it, this server executes it.
 pub(super) struct Forwarded {
@@ -40,6 +45,15 @@ impl Handle {
             // All forwarding slots are in use, so execute the keep-alive locally.
             Err(_) if waits_for_capacity(call) => Ok(None),
             Err(_) => Err(Error::TooManyRequests),
+        }
+    }
+
+    /// Sends a call that only the leader can answer. Returns `None` if it does not.
+    pub(crate) async fn ask_leader(&self, call: Call) -> Option<Response> {
+        let forwarded = self.try_forward(&call).ok()??;
+        match timeout(ANSWER_TIMEOUT, forwarded.outcome).await {
+            Ok(Ok(ForwardOutcome::Answered(response, _))) => response.ok(),
+            _ => None,
         }
     }
 

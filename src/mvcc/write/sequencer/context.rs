@@ -87,7 +87,9 @@ impl Context {
         options.kept_bytes_max = self.kept.available_bytes();
         options.count_loader = Some(self.count_loader.clone());
         options.response_bytes_max = options.response_bytes_max.min(self.response_bytes_max);
-        if self.tailer.is_some() && !self.job.leadership.borrow().is_leader {
+        let leadership = *self.job.leadership.borrow();
+        (options.is_leader, options.term) = (leadership.is_leader, leadership.term);
+        if self.tailer.is_some() && !leadership.is_leader {
             let keyspace_ms = self.publisher.clock.now_ms();
             options.lease_margin_ms = self.publisher.lease_clock.margin_ms(keyspace_ms);
         }

@@ -4,6 +4,7 @@ use super::attempt::Attempt;
 use super::{Context, respond};
 use crate::mvcc::keyspace::State;
 use crate::mvcc::write::queue::Pending;
+use crate::mvcc::write::request::Request;
 use std::collections::VecDeque;
 
 /// A committed batch and the requests that are waiting for its responses.
@@ -37,11 +38,37 @@ impl Unpublished {
         stats.count(&attempt.tally);
         context.kept.count(attempt.tally.kept_bytes);
         stats.batch_requests.note(attempt.responses.len() as u64);
+        if let Some(time_ms) = attempt.tally.set_back_ms {
+            context.publisher.lease_clock.set_back(time_ms);
+        }
         context.publisher.publish(attempt.committed);
         if let Some(report) = attempt.report {
             let version = context.job.store.newest_version();
             context.relay.send(report, version);
         }
+        if attempt.tally.granted + attempt.tally.renewed + attempt.tally.revoked > 0 {
+            let requests = waiting.iter().zip(&attempt.responses);
+            for (pending, _) in requests.filter(|(_, response)| response.is_ok()) {
+                update_renewals(context, &pending.call.request);
+            }
+        }
         respond(attempt.responses, &mut waiting);
+    }
+}
+
+/// Tells the leases in memory that a request has been committed.
+fn update_renewals(context: &Context, request: &Request) {
+    let publisher = &context.publisher;
+    let (renewals, now_ms) = (&publisher.renewals, publisher.lease_clock.counted_ms());
+    match request {
+        Request::LeaseGrant(grant) => renewals.acknowledge(grant.id, now_ms),
+        Request::LeaseKeepAlive(renewal) => {
+            renewals.acknowledge(renewal.id, now_ms);
+            if !context.job.leadership.borrow().is_leader {
+                publisher.leader_wanted.notify_one();
+            }
+        }
+        Request::LeaseRevoke(id) => renewals.forget_if_left(*id),
+        _ => {}
     }
 }

@@ -1,19 +1,17 @@
-//! The leader's background task that revokes expired leases, and keeps the lease clock running.
+//! The leader's scan that revokes expired leases, and records the lease clock.
 
+use super::POLL_INTERVAL;
+use super::primary::Duties;
+use super::writer::Writer;
 use crate::error::{Error, Result};
-use crate::mvcc::cluster::host::Host;
 use crate::mvcc::keyspace::Due;
 use crate::mvcc::keyspace::background::{Job, pause_after};
-use crate::mvcc::keyspace::lease_clock::{CHECKPOINT_INTERVAL, LeaseClock};
-use crate::mvcc::lease::{
-    FULL_SCAN_INTERVAL, LEADER_CHANGE_GRACE, LOST_LEADER_GRACE, MAX_EXPIRING_LEASES,
-};
+use crate::mvcc::keyspace::lease_clock::LeaseClock;
+use crate::mvcc::keyspace::renewals::{self, Primary};
+use crate::mvcc::lease::{FULL_SCAN_INTERVAL, LOST_LEADER_GRACE, MAX_EXPIRING_LEASES};
 use crate::mvcc::publish::Publisher;
-use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request, Response};
-use crate::store::{BatchId, Consistency, Direction, Leadership, PageLimit, StoreError};
-use futures_util::future::join_all;
-use std::sync::Arc;
+use crate::store::{BatchId, Consistency, Direction, PageLimit, StoreError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -22,10 +20,6 @@ const PAGE: PageLimit = PageLimit {
     items: MAX_EXPIRING_LEASES,
     bytes: 1 << 20,
 };
-/// How often the leader looks for new leases and confirms the lease clock. A fraction of
-/// [`MIN_TTL_SECONDS`](crate::mvcc::lease::MIN_TTL_SECONDS), so that it sees every lease before it
-/// expires.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How far before the previous scan's position a scan starts, in milliseconds. An entry may be
 /// committed late, or by a server whose clock is behind.
 const LATE_MS: i64 = 10_000;
@@ -35,52 +29,20 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// ones, and an intermittently failing store must not keep the leases of dead clients alive.
 const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
-/// A tenant records its lease clock only after this fraction of the time until its next expiry.
-const TENANT_CHECKPOINT_DIVISOR: u64 = 4;
-
-/// Revokes expired leases while this server is the leader, and suspends expiry after every leader
-/// change.
-pub(crate) async fn expire_forever(
-    job: Job,
-    publisher: Arc<Publisher>,
-    sequencer: Handle,
-    host: Option<Arc<Host>>,
-) {
-    let (mut leadership, mut leader) = (job.leadership.clone(), None);
-    loop {
-        let leader_change = async {
-            let is_new_leader = |now: &Leadership| {
-                let before = std::mem::replace(&mut leader, now.leader);
-                leader.is_some() && leader != before && job.has_peers()
-            };
-            leadership.wait_for(is_new_leader).await.is_ok()
-        };
-        let expiry = Expiry::new(job.clone(), &publisher, &sequencer, host.as_deref());
-        tokio::select! {
-            // A new leader must see the leader change before it expires anything.
-            biased;
-            true = leader_change => {}
-            () = expiry.run() => return,
-            // A standalone server needs no grace after a stall, because no client has given up on
-            // it for another server.
-            () = publisher.lease_clock.tick_forever(), if job.store.is_shared() => {}
-        }
-        // This applies to every server, since non-leaders can renew leases too.
-        publisher.lease_clock.suspend_expiry(LEADER_CHANGE_GRACE);
-        publisher.lease_clock.discard_unconfirmed();
-    }
-}
+/// The shortest interval at which an otherwise idle leader records the lease clock.
+const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The state of the periodic scan for expired leases.
-struct Expiry<'a> {
-    job: Job,
+pub(super) struct Expiry<'a> {
+    job: &'a Job,
     publisher: &'a Publisher,
     clock: &'a LeaseClock,
-    sequencer: &'a Handle,
-    /// The server's own instance, if this one is a tenant.
-    host: Option<&'a Host>,
+    writer: Writer<'a>,
+    duties: Duties,
+    /// When the instance was opened, or the leader last changed.
+    began: Instant,
     /// The result of the last scan that found nothing due: the newest batch at that time, and when
-    /// the next lease expires.
+    /// the next written deadline is.
     scanned: Option<(BatchId, Option<i64>)>,
     /// Where the next scan starts.
     from: Due,
@@ -91,18 +53,15 @@ struct Expiry<'a> {
 }
 
 impl<'a> Expiry<'a> {
-    fn new(
-        job: Job,
-        publisher: &'a Publisher,
-        sequencer: &'a Handle,
-        host: Option<&'a Host>,
-    ) -> Self {
+    pub(super) fn new(writer: Writer<'a>) -> Self {
+        let Writer { job, publisher, .. } = writer;
         Self {
             job,
             publisher,
             clock: &publisher.lease_clock,
-            sequencer,
-            host,
+            writer,
+            duties: Duties::new(),
+            began: Instant::now(),
             scanned: None,
             from: shortly_before(0),
             last_full_scan: Instant::now(),
@@ -111,19 +70,20 @@ impl<'a> Expiry<'a> {
     }
 
     /// Revokes expired leases while this server is the leader, until the store is dropped.
-    async fn run(mut self) {
-        while self.job.wait_to_lead().await {
+    pub(super) async fn run(mut self) {
+        while self.wait_to_lead().await {
             if self.last_full_scan.elapsed() >= FULL_SCAN_INTERVAL {
                 (self.from, self.last_full_scan) = (shortly_before(0), Instant::now());
             }
+            let pause = self.duties.write(&mut self.writer).await.min(POLL_INTERVAL);
             let begin = Instant::now();
             let pause = match self.check().await {
-                Ok(pause) => pause.min(POLL_INTERVAL),
+                Ok(until_due) => until_due.min(pause),
                 Err(Error::Stopped) => return,
                 Err(error) => {
                     let is_outage = matches!(error, Error::Store(StoreError::Unavailable(_)));
                     // The server's own instance reports an outage for all tenants.
-                    if !is_outage || self.host.is_none() {
+                    if !is_outage || self.writer.host.is_none() {
                         tracing::warn!(%error, "could not scan for expired leases");
                     }
                     if is_outage {
@@ -138,6 +98,19 @@ impl<'a> Expiry<'a> {
         }
     }
 
+    /// Runs the lease clock until this server leads. Returns `false` if the store was dropped.
+    async fn wait_to_lead(&self) -> bool {
+        if self.job.leads() {
+            return true;
+        }
+        let mut job = self.job.clone();
+        tokio::select! {
+            biased;
+            leads = job.wait_to_lead() => leads,
+            never = self.writer.run_clock() => match never {},
+        }
+    }
+
     /// Suspends expiry briefly after a long outage, during which clients could not renew their
     /// leases.
     fn suspend_after_outage(&self, since: Instant) {
@@ -149,7 +122,7 @@ impl<'a> Expiry<'a> {
     /// Like [`scan`](Self::scan), but a tenant does not read a schedule that it already knows.
     async fn check(&mut self) -> Result<Duration> {
         let (batch, now_ms) = (self.publisher.state().batch, self.clock.now_ms());
-        if let (Some(host), Some((scanned, next_ms))) = (self.host, self.scanned)
+        if let (Some(host), Some((scanned, next_ms))) = (self.writer.host, self.scanned)
             && scanned == batch
             && next_ms.is_none_or(|next_ms| next_ms > now_ms)
         {
@@ -168,17 +141,22 @@ impl<'a> Expiry<'a> {
         }
     }
 
-    /// Records the lease clock if that is due. `next_ms` is the first entry of the schedule. Returns
-    /// the longest time until the next scan.
-    async fn record_clock(&self, next_ms: Option<i64>) -> Duration {
+    /// Records the lease clock if that is due. `next_ms` is the first written deadline in the
+    /// schedule. Returns the longest time until the next scan.
+    async fn record_clock(&mut self, next_ms: Option<i64>) -> Duration {
         let Some(next_ms) = next_ms else {
             return POLL_INTERVAL;
         };
-        let left_ms = || u64::try_from(next_ms - self.clock.now_ms()).ok();
-        let interval_ms = self.host.and(left_ms()).unwrap_or(0) / TENANT_CHECKPOINT_DIVISOR;
-        let (begin, left) = (Instant::now(), left_ms().filter(|it| *it > 0));
-        if self.clock.since_stamp() >= CHECKPOINT_INTERVAL.max(Duration::from_millis(interval_ms))
-            && let Err(error) = self.sequencer.submit(Call::no_op()).await
+        let left = u64::try_from(next_ms - self.clock.now_ms()).ok();
+        // Many tenants open together, so they do not begin with short intervals.
+        let age = self.writer.host.is_none().then(|| self.began.elapsed());
+        let interval = match self.clock.is_stamp_wanted() {
+            true => Duration::ZERO,
+            false => checkpoint_interval(left.unwrap_or(0), age, self.writer.write_time),
+        };
+        let (begin, left) = (Instant::now(), left.filter(|it| *it > 0));
+        if self.clock.since_stamp() >= interval
+            && let Err(error) = self.writer.submit(Call::no_op()).await
         {
             tracing::debug!(%error, "could not record the lease clock");
         }
@@ -193,7 +171,7 @@ impl<'a> Expiry<'a> {
     async fn scan(&mut self, batch: BatchId) -> Result<Duration> {
         if self.publisher.state().is_partial() {
             // Any write waits for the large transaction, or undoes it if its server is gone.
-            self.sequencer.submit(Call::no_op()).await?;
+            self.writer.submit(Call::no_op()).await?;
         }
         let view = self.job.store.view(Consistency::Linearizable).await?;
         if self.from.due_ms > self.clock.now_ms() {
@@ -203,37 +181,44 @@ impl<'a> Expiry<'a> {
         let start = self.job.layout.due(self.from);
         let (_, end) = self.job.layout.subspace(b'd');
         let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
+        let primary = view.get(&self.job.layout.meta(renewals::META)).await?;
         self.confirm();
         self.clock.set_has_leases(!page.items.is_empty());
         let (now_ms, mut due) = (self.clock.now_ms(), Vec::new());
         let mut next_ms = None;
         for (key, _) in &page.items {
             let entry = self.job.layout.due_entry(key)?;
-            if entry.due_ms > now_ms {
+            if entry.due_ms <= now_ms {
+                due.push(entry);
+            } else if !self.publisher.renewals.contains(entry.lease) {
                 next_ms = Some(entry.due_ms);
                 break;
             }
-            due.push(entry);
         }
         self.from = shortly_before(due.first().map_or(now_ms, |first| first.due_ms));
         if !self.job.leads() {
             return Ok(POLL_INTERVAL);
         }
+        let again = match primary.map(Primary::decode) {
+            Some(primary) => self.duties.follow(&mut self.writer, primary).await?,
+            None => None,
+        };
         match due.first() {
+            None if again.is_some() => return Ok(again.unwrap_or_default()),
             None => self.scanned = Some((batch, next_ms)),
             Some(first) if self.clock.is_expiry_suspended() => next_ms = Some(first.due_ms),
             Some(_) => return self.expire_due(&due, now_ms).await,
         }
-        Ok(self.record_clock(next_ms).await)
+        let pause = self.record_clock(next_ms).await;
+        Ok(again.map_or(pause, |again| again.min(pause)))
     }
 
     /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.
     async fn expire_due(&mut self, due: &[Due], now_ms: i64) -> Result<Duration> {
-        let expiries = due.iter().map(|entry| {
-            let call = Call::internal(Request::LeaseExpire(*entry));
-            self.sequencer.submit(call)
-        });
-        let outcomes = join_all(expiries).await;
+        let calls = due
+            .iter()
+            .map(|it| Call::internal(Request::LeaseExpire(*it)));
+        let outcomes = self.writer.submit_all(calls.collect()).await;
         // `first_ms` is the due time of the first entry that the next scan must see again.
         let (mut pause, mut first_ms) = (Duration::ZERO, None);
         for (entry, outcome) in due.iter().zip(outcomes) {
@@ -270,4 +255,16 @@ fn shortly_before(time_ms: i64) -> Due {
         due_ms: time_ms.saturating_sub(LATE_MS).max(0),
         lease: 0,
     }
+}
+
+/// Returns the interval at which an idle leader records the lease clock. If all servers crash, a
+/// lease gains at most that much.
+///
+/// The interval is a quarter of the time until the next deadline. It is at most half of the
+/// leader's `age`, so that half of every term counts however often the servers restart. A slow disk
+/// spends at most a tenth of its time on these writes.
+fn checkpoint_interval(left_ms: u64, age: Option<Duration>, write_time: Duration) -> Duration {
+    let interval = Duration::from_millis(left_ms / 4);
+    let interval = age.map_or(interval, |age| interval.min(age / 2));
+    interval.max(CHECKPOINT_INTERVAL).max(10 * write_time)
 }

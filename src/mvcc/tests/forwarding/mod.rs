@@ -1,5 +1,7 @@
 //! Tests of servers that share a store and forward their writes to the leader.
 
+mod renewals;
+
 use super::servers::{FOLLOWS, FOREVER, LEADS, Server, at, keys, layout, put};
 use crate::error::Error;
 use crate::mvcc::auth::Change;

@@ -1,0 +1,306 @@
+//! The renewals that the primary has acknowledged without writing them (ADR 40).
+//!
+//! The *primary* is the server that the [`Primary`] record names, which is normally the leader. The
+//! record of a lease that it [renews in memory](super::LeaseRecord::is_in_memory) has only an upper
+//! bound of the deadline. [`Renewals`] has the real one.
+//!
+//! All times in [`Renewals`] are [`LeaseClock::counted_ms`](super::lease_clock::LeaseClock).
+
+use bytes::{Buf, Bytes};
+use foldhash::HashMap;
+use parking_lot::Mutex;
+use std::time::Duration;
+
+/// The name of the [`Primary`] record.
+pub(crate) const META: &str = "primary";
+/// Maximum number of leases that an instance renews in memory, at about 80 bytes each. The renewals
+/// of further leases are written.
+const LEASES_MAX: usize = 1_000_000;
+/// How long a renewed lease stays in memory without another renewal.
+pub(crate) const AFTER_RENEWAL: Duration = Duration::from_secs(60);
+
+/// The record that names the only server that may renew leases in memory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Primary {
+    /// A random number, which a server draws each time that it takes over.
+    pub(crate) id: u64,
+    /// The election term in which it took over.
+    pub(crate) term: u64,
+    /// When it took over, on the lease clock.
+    pub(crate) since_ms: i64,
+}
+
+impl Primary {
+    pub(crate) fn encode(&self) -> Bytes {
+        let fields = [self.id, self.term, self.since_ms as u64];
+        fields.map(u64::to_be_bytes).concat().into()
+    }
+
+    /// Decodes the record. A corrupt one names no running server, so the leader replaces it.
+    pub(crate) fn decode(mut record: Bytes) -> Self {
+        let mut field = || record.try_get_u64().unwrap_or_default();
+        Self {
+            id: field(),
+            term: field(),
+            since_ms: field() as i64,
+        }
+    }
+}
+
+/// A lease that is renewed in memory.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Renewal {
+    ttl_ms: i64,
+    /// When the TTL last started.
+    renewed_ms: i64,
+    /// How long after that the deadline is written, so that the lease leaves memory.
+    stays_ms: i64,
+    /// The first batch whose state shows the outcome of every batch in which this server has
+    /// changed the lease's record. A view of an older state must not be used for a renewal.
+    min_sequence: u64,
+    /// Whether such a batch takes the lease out of memory.
+    is_leaving: bool,
+}
+
+impl Renewal {
+    /// Starts a TTL at `now_ms`. The lease `stays` in memory for that long without a renewal.
+    pub(crate) fn new(ttl_seconds: i64, now_ms: i64, stays: Duration, min_sequence: u64) -> Self {
+        let ttl_ms = ttl_seconds.saturating_mul(1000);
+        Self {
+            ttl_ms,
+            renewed_ms: now_ms,
+            stays_ms: ttl_ms.min(stays.as_millis() as i64),
+            min_sequence,
+            is_leaving: false,
+        }
+    }
+
+    fn left_ms(&self, now_ms: i64) -> i64 {
+        self.ttl_ms.saturating_sub(now_ms - self.renewed_ms)
+    }
+
+    fn due_ms(&self) -> i64 {
+        self.renewed_ms + self.stays_ms
+    }
+
+    fn leave(&mut self, base_sequence: u64) {
+        (self.min_sequence, self.is_leaving) = (base_sequence + 1, true);
+    }
+}
+
+/// What a check of a lease finds in memory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Checked {
+    /// This server does not renew the lease in memory.
+    Absent,
+    /// The lease is being renewed.
+    Stays,
+    /// The lease leaves memory with this many milliseconds left.
+    Leaves(i64),
+}
+
+/// The leases that this server renews in memory. They count only while the [`Primary`] record has
+/// this table's ID.
+#[derive(Debug)]
+pub(crate) struct Renewals(Mutex<Inner>);
+
+#[derive(Debug)]
+struct Inner {
+    id: u64,
+    leases: HashMap<i64, Renewal>,
+}
+
+impl Inner {
+    fn new() -> Self {
+        Self {
+            id: rand::random::<u64>().max(1),
+            leases: HashMap::default(),
+        }
+    }
+
+    fn get(&mut self, primary: u64, lease: i64) -> Option<&mut Renewal> {
+        self.leases.get_mut(&lease).filter(|_| self.id == primary)
+    }
+}
+
+impl Default for Renewals {
+    fn default() -> Self {
+        Self(Mutex::new(Inner::new()))
+    }
+}
+
+impl Renewals {
+    /// Returns the ID with which this server appears in the [`Primary`] record.
+    pub(crate) fn id(&self) -> u64 {
+        self.0.lock().id
+    }
+
+    /// Forgets all leases and draws a new ID, because another server may have renewed them.
+    pub(crate) fn reset(&self) {
+        *self.0.lock() = Inner::new();
+    }
+
+    pub(crate) fn contains(&self, lease: i64) -> bool {
+        self.0.lock().leases.contains_key(&lease)
+    }
+
+    pub(crate) fn ids(&self) -> Vec<i64> {
+        self.0.lock().leases.keys().copied().collect()
+    }
+
+    /// Returns the remaining time of a lease, in milliseconds.
+    pub(crate) fn left_ms(&self, primary: u64, lease: i64, now_ms: i64) -> Option<i64> {
+        Some(self.0.lock().get(primary, lease)?.left_ms(now_ms))
+    }
+
+    /// Adds or replaces a lease. Returns `false` if this server is not `primary`, or has no room.
+    pub(crate) fn insert(&self, primary: u64, lease: i64, renewal: Renewal) -> bool {
+        let mut inner = self.0.lock();
+        let has_room = inner.leases.len() < LEASES_MAX || inner.leases.contains_key(&lease);
+        let is_taken = inner.id == primary && has_room;
+        if is_taken {
+            inner.leases.insert(lease, renewal);
+        }
+        is_taken
+    }
+
+    /// Adds a lease of an earlier primary, unless it is already known.
+    pub(crate) fn adopt(&self, primary: u64, lease: i64, renewal: Renewal) {
+        let mut inner = self.0.lock();
+        if inner.id == primary && inner.leases.len() < LEASES_MAX {
+            inner.leases.entry(lease).or_insert(renewal);
+        }
+    }
+
+    /// Renews a lease that a view at batch `sequence` shows as in memory. Returns whether it did.
+    pub(crate) fn renew(&self, primary: u64, lease: i64, sequence: u64, now_ms: i64) -> bool {
+        let mut inner = self.0.lock();
+        let found = inner.get(primary, lease);
+        let Some(known) = found.filter(|it| it.min_sequence <= sequence) else {
+            return false;
+        };
+        *known = Renewal {
+            renewed_ms: now_ms.max(known.renewed_ms),
+            stays_ms: known.ttl_ms.min(AFTER_RENEWAL.as_millis() as i64),
+            is_leaving: false,
+            ..*known
+        };
+        true
+    }
+
+    /// Starts a lease's TTL again once its grant or renewal is committed, so that the commit costs
+    /// the holder no time.
+    pub(crate) fn acknowledge(&self, lease: i64, now_ms: i64) {
+        if let Some(known) = self.0.lock().leases.get_mut(&lease) {
+            known.renewed_ms = now_ms.max(known.renewed_ms);
+        }
+    }
+
+    /// Returns up to `limit` leases that are due to leave memory, and when the next one is due.
+    pub(crate) fn due(&self, now_ms: i64, limit: usize) -> (Vec<i64>, Option<i64>) {
+        let (mut due, mut next_ms) = (Vec::new(), None::<i64>);
+        for (lease, known) in &self.0.lock().leases {
+            match known.due_ms() {
+                due_ms if due_ms <= now_ms && due.len() < limit => due.push(*lease),
+                due_ms => next_ms = Some(next_ms.map_or(due_ms, |it| it.min(due_ms))),
+            }
+        }
+        (due, next_ms)
+    }
+
+    /// Makes every lease due.
+    pub(crate) fn make_all_due(&self) {
+        for known in self.0.lock().leases.values_mut() {
+            known.stays_ms = 0;
+        }
+    }
+
+    /// Checks a lease for a batch that follows batch `base_sequence`. A lease that is due is not
+    /// renewed in memory until the outcome of that batch is known.
+    pub(crate) fn check(
+        &self,
+        primary: u64,
+        lease: i64,
+        base_sequence: u64,
+        now_ms: i64,
+    ) -> Checked {
+        match self.0.lock().get(primary, lease) {
+            None => Checked::Absent,
+            Some(known) if known.due_ms() > now_ms => {
+                known.is_leaving = false;
+                Checked::Stays
+            }
+            Some(known) => {
+                known.leave(base_sequence);
+                Checked::Leaves(known.left_ms(now_ms))
+            }
+        }
+    }
+
+    /// Records that a lease is no longer in memory in a batch that follows batch `base_sequence`.
+    pub(crate) fn leave(&self, lease: i64, base_sequence: u64) {
+        if let Some(known) = self.0.lock().leases.get_mut(&lease) {
+            known.leave(base_sequence);
+        }
+    }
+
+    /// Forgets a lease after a commit that has taken it out of memory, unless it has come back.
+    pub(crate) fn forget_if_left(&self, lease: i64) {
+        self.forget_if(lease, |known| known.is_leaving);
+    }
+
+    /// Forgets a lease. It then lives until its stored deadline.
+    pub(crate) fn forget(&self, lease: i64) {
+        self.forget_if(lease, |_| true);
+    }
+
+    fn forget_if(&self, lease: i64, is_gone: impl Fn(&Renewal) -> bool) {
+        let leases = &mut self.0.lock().leases;
+        if leases.get(&lease).is_some_and(is_gone) {
+            leases.remove(&lease);
+        }
+        if leases.capacity() > 1024 + 8 * leases.len() {
+            leases.shrink_to_fit();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LEASE: i64 = 7;
+
+    fn with_lease() -> (Renewals, u64) {
+        let renewals = Renewals::default();
+        let id = renewals.id();
+        assert!(renewals.insert(id, LEASE, Renewal::new(10, 0, AFTER_RENEWAL, 1)));
+        (renewals, id)
+    }
+
+    /// The batch that writes the deadline may still be committed, although the view shows no change.
+    #[test]
+    fn leaving_lease_is_renewed_only_after_the_outcome_is_known() {
+        let (renewals, id) = with_lease();
+        assert_eq!(renewals.check(id, LEASE, 5, 9999), Checked::Stays);
+        assert_eq!(renewals.check(id, LEASE, 5, 10_000), Checked::Leaves(0));
+        assert!(!renewals.renew(id, LEASE, 5, 10_001));
+        // Another batch came first, so the lease stays.
+        assert!(renewals.renew(id, LEASE, 6, 10_002));
+        renewals.forget_if_left(LEASE);
+        assert_eq!(renewals.left_ms(id, LEASE, 10_002), Some(10_000));
+    }
+
+    #[test]
+    fn view_from_before_a_reset_changes_nothing() {
+        let (renewals, old) = with_lease();
+        renewals.reset();
+        let renewal = Renewal::new(10, 0, AFTER_RENEWAL, 1);
+        assert!(!renewals.insert(old, LEASE, renewal));
+        renewals.adopt(old, LEASE, renewal);
+        assert!(!renewals.contains(LEASE));
+        renewals.adopt(renewals.id(), LEASE, renewal);
+        assert!(!renewals.renew(old, LEASE, 9, 1));
+        assert_eq!(renewals.check(old, LEASE, 9, 20_000), Checked::Absent);
+    }
+}

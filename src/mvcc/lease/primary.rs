@@ -1,0 +1,108 @@
+//! The writes that move a lease into the primary's memory and out of it (ADR 40).
+
+use super::{deadline_ms, move_entry, reschedule};
+use crate::error::Result;
+use crate::mvcc::keyspace::LeaseRecord;
+use crate::mvcc::keyspace::renewals::{Checked, Primary, Renewal};
+use crate::mvcc::overlay::Overlay;
+use std::time::Duration;
+
+/// How far the stored deadline of a lease in memory is beyond the real one, when it is written.
+/// This is also the most that a lease gains if no server takes over from the primary.
+pub(crate) const HORIZON: Duration = Duration::from_secs(300);
+
+/// Starts the TTL of a lease in memory, if this server leads and is the primary. Returns whether it
+/// did. The caller must then write the lease with [`bounded`].
+pub(super) async fn admit(
+    overlay: &mut Overlay,
+    id: i64,
+    ttl_seconds: i64,
+    stays: Duration,
+) -> Result<bool> {
+    if !overlay.options.is_leader {
+        return Ok(false);
+    }
+    let primary = match overlay.primary().await? {
+        Some(primary) => primary,
+        // No earlier primary can be renewing a lease, so there is nothing to take over.
+        None => become_primary(overlay),
+    };
+    let min_sequence = overlay.state.batch.sequence + 1;
+    let now_ms = overlay.clock().counted_ms();
+    let renewal = Renewal::new(ttl_seconds, now_ms, stays, min_sequence);
+    Ok(overlay.renewals().insert(primary.id, id, renewal))
+}
+
+/// Returns the record of a lease in memory whose TTL starts now.
+pub(super) fn bounded(overlay: &Overlay, ttl_seconds: i64) -> LeaseRecord {
+    let bound_ms = deadline_ms(overlay, ttl_seconds).saturating_add(HORIZON.as_millis() as i64);
+    LeaseRecord::in_memory(ttl_seconds, bound_ms)
+}
+
+/// Rewrites a lease with [`bounded`].
+pub(super) fn extend(overlay: &mut Overlay, id: i64, lease: LeaseRecord) {
+    let bounded = bounded(overlay, lease.ttl_seconds);
+    move_entry(overlay, id, lease, bounded.due_ms);
+    overlay.set_lease(id, Some(bounded));
+}
+
+/// Makes this server the primary, if the record still has the ID `previous`.
+pub(crate) async fn take_over(overlay: &mut Overlay, previous: u64) -> Result<()> {
+    if overlay.primary().await?.is_some_and(|it| it.id == previous) {
+        become_primary(overlay);
+    }
+    Ok(())
+}
+
+fn become_primary(overlay: &mut Overlay) -> Primary {
+    let primary = Primary {
+        id: overlay.renewals().id(),
+        term: overlay.options.term,
+        since_ms: overlay.clock().now_ms(),
+    };
+    overlay.set_primary(primary);
+    primary
+}
+
+/// Writes the real deadline of a lease that is due to leave memory. Any other lease in memory gets
+/// a later bound.
+pub(crate) async fn check(overlay: &mut Overlay, id: i64) -> Result<()> {
+    let sequence = overlay.state.batch.sequence;
+    let lease = overlay.lease(id).await?.filter(LeaseRecord::is_in_memory);
+    let primary = overlay.primary().await?;
+    let (clock, renewals) = (overlay.clock(), overlay.renewals());
+    let (Some(lease), Some(primary)) = (lease, primary) else {
+        renewals.leave(id, sequence);
+        return Ok(());
+    };
+    match renewals.check(primary.id, id, sequence, clock.counted_ms()) {
+        Checked::Absent => renewals.leave(id, sequence),
+        Checked::Stays => extend(overlay, id, lease),
+        Checked::Leaves(left_ms) => {
+            let deadline_ms = deadline_ms(overlay, 0).saturating_add(left_ms.max(0));
+            let exact = LeaseRecord {
+                deadline_ms: deadline_ms.min(lease.deadline_ms),
+                ..lease
+            };
+            reschedule(overlay, id, exact);
+        }
+    }
+    Ok(())
+}
+
+/// Renews a lease without a write, and returns its TTL. Returns `None` if the renewal must be
+/// written. The overlay must be at a state that was read after the request arrived.
+pub(crate) async fn renew(overlay: &mut Overlay, id: i64) -> Result<Option<i64>> {
+    let lease = overlay.lease(id).await?.filter(LeaseRecord::is_in_memory);
+    let (Some(lease), Some(primary)) = (lease, overlay.primary().await?) else {
+        return Ok(None);
+    };
+    let clock = overlay.clock();
+    // Another server's clock can be ahead by the time since this server's last batch.
+    let ahead_ms = clock.since_stamp().as_millis() as i64;
+    let is_within_bound = deadline_ms(overlay, lease.ttl_seconds) <= lease.deadline_ms - ahead_ms;
+    let (renewals, sequence) = (overlay.renewals(), overlay.state.batch.sequence);
+    let is_renewed =
+        is_within_bound && renewals.renew(primary.id, id, sequence, clock.counted_ms());
+    Ok(is_renewed.then_some(lease.ttl_seconds))
+}

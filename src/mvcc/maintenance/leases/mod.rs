@@ -1,0 +1,66 @@
+//! The background task for leases.
+//!
+//! - `expiry`: revokes expired leases, and records the lease clock.
+//! - `primary`: takes over the leases in memory, and writes their deadlines.
+//! - `writer`: submits the writes of both, and keeps the lease clock running meanwhile.
+
+mod expiry;
+mod primary;
+mod writer;
+
+use crate::mvcc::cluster::host::Host;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::lease::LEADER_CHANGE_GRACE;
+use crate::mvcc::publish::Publisher;
+use crate::mvcc::write::queue::Handle;
+use crate::store::Leadership;
+use expiry::Expiry;
+use std::sync::Arc;
+use std::time::Duration;
+use writer::Writer;
+
+/// How often the leader looks for new leases, and every server confirms the lease clock. A fraction
+/// of [`MIN_TTL_SECONDS`](crate::mvcc::lease::MIN_TTL_SECONDS), so that the leader sees every lease
+/// before it expires.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Revokes expired leases while this server is the leader, and suspends expiry after every leader
+/// change.
+pub(crate) async fn expire_forever(
+    job: Job,
+    publisher: Arc<Publisher>,
+    sequencer: Handle,
+    host: Option<Arc<Host>>,
+) {
+    let (mut leadership, mut leader) = (job.leadership.clone(), None);
+    loop {
+        let leader_change = async {
+            let is_new_leader = |now: &Leadership| {
+                let before = std::mem::replace(&mut leader, now.leader);
+                leader.is_some() && leader != before && job.has_peers()
+            };
+            leadership.wait_for(is_new_leader).await.is_ok()
+        };
+        let expiry = Expiry::new(Writer::new(&job, &publisher, &sequencer, host.as_deref()));
+        tokio::select! {
+            // A new leader must see the leader change before it expires anything.
+            biased;
+            true = leader_change => {}
+            () = expiry.run() => return,
+            // A standalone server needs no grace after a stall, because no client has given up on
+            // it for another server.
+            () = publisher.lease_clock.tick_forever(), if job.store.is_shared() => {}
+        }
+        // This applies to every server, since non-leaders can renew leases too.
+        publisher.lease_clock.suspend_expiry(LEADER_CHANGE_GRACE);
+        publisher.lease_clock.discard_unconfirmed();
+    }
+}
+
+/// Writes the deadlines of all leases in memory, so that they keep their remaining time after this
+/// server has closed the instance.
+pub(crate) async fn write_deadlines(job: &Job, publisher: &Publisher, sequencer: &Handle) {
+    publisher.renewals.make_all_due();
+    let mut writer = Writer::new(job, publisher, sequencer, None);
+    while primary::write_due(&mut writer).await.is_zero() {}
+}

@@ -1,0 +1,93 @@
+//! Submits the writes of the lease task, and confirms the lease clock while the task waits.
+
+use super::POLL_INTERVAL;
+use crate::error::{Error, Result};
+use crate::mvcc::cluster::host::Host;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::lease::LOST_LEADER_GRACE;
+use crate::mvcc::publish::Publisher;
+use crate::mvcc::write::queue::Handle;
+use crate::mvcc::write::request::{Call, Response};
+use crate::store::Consistency;
+use futures_util::future::join_all;
+use std::convert::Infallible;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The parts of an instance that the lease task uses.
+pub(super) struct Writer<'a> {
+    pub(super) job: &'a Job,
+    pub(super) publisher: &'a Publisher,
+    /// The server's own instance, if this one is a tenant.
+    pub(super) host: Option<&'a Host>,
+    sequencer: &'a Handle,
+    /// How long the last write took.
+    pub(super) write_time: Duration,
+    /// Whether the last write timed out. The store then counts as unavailable.
+    has_timed_out: bool,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(
+        job: &'a Job,
+        publisher: &'a Publisher,
+        sequencer: &'a Handle,
+        host: Option<&'a Host>,
+    ) -> Self {
+        Self {
+            job,
+            publisher,
+            host,
+            sequencer,
+            write_time: Duration::ZERO,
+            has_timed_out: false,
+        }
+    }
+
+    /// Submits calls together, and returns their outcomes.
+    pub(super) async fn submit_all(&mut self, calls: Vec<Call>) -> Vec<Result<Response>> {
+        let (begin, sequencer) = (Instant::now(), self.sequencer);
+        let outcomes = tokio::select! {
+            biased;
+            outcomes = join_all(calls.into_iter().map(|call| sequencer.submit(call))) => outcomes,
+            never = self.run_clock(), if !self.has_timed_out => match never {},
+        };
+        self.write_time = begin.elapsed();
+        self.has_timed_out = outcomes.iter().any(|it| matches!(it, Err(Error::Timeout)));
+        outcomes
+    }
+
+    /// Submits a call that reads no keys, so that it times out only if the store does.
+    pub(super) async fn submit(&mut self, call: Call) -> Result<()> {
+        let outcomes = self.submit_all(vec![call]).await;
+        if self.has_timed_out {
+            // The keep-alives that have to be written cannot have got through either.
+            self.publisher.lease_clock.suspend_expiry(LOST_LEADER_GRACE);
+        }
+        outcomes.into_iter().try_for_each(|it| it.map(drop))
+    }
+
+    /// Confirms the lease clock for as long as the keyspace can take a keep-alive.
+    pub(super) async fn run_clock(&self) -> Infallible {
+        loop {
+            sleep(POLL_INTERVAL).await;
+            let has_leader = self.job.leadership.borrow().is_known();
+            // No renewal is written while a large transaction is.
+            if has_leader && self.is_readable().await && !self.publisher.state().is_partial() {
+                self.publisher.lease_clock.confirm();
+            }
+        }
+    }
+
+    async fn is_readable(&self) -> bool {
+        let Job { store, layout, .. } = self.job;
+        match self.host {
+            Some(host) => host.check_available(store).await.is_ok(),
+            None => {
+                let state = layout.state();
+                let read = store.view_and_get(&state, Consistency::Linearizable);
+                read.await.is_ok()
+            }
+        }
+    }
+}

@@ -1,0 +1,268 @@
+//! Tests of leases that the leader renews in memory, and a seeded simulation of failovers.
+
+use super::*;
+use crate::mvcc::lease::primary::HORIZON;
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+use tokio::time::Instant;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+async fn exists(memory: &Memory, id: i64) -> bool {
+    let key = layout(memory).await.lease(id);
+    memory.view().unwrap().get(&key).is_some()
+}
+
+async fn time_to_live(server: &Server, id: i64) -> i64 {
+    let request = LeaseTimeToLiveRequest { id, keys: false };
+    let response = server.instance.lease_time_to_live(request).await;
+    response.unwrap().ttl
+}
+
+fn batches(server: &Server) -> u64 {
+    server.instance.state().batch.sequence
+}
+
+/// Stops a server without letting it write anything more.
+async fn crash(server: &Server) {
+    server.store.set_rates(Rates {
+        unavailable: 1.0,
+        unknown_lost: 1.0,
+        ..Rates::default()
+    });
+    server.instance.close().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn renewals_do_not_wait_for_commits() {
+    let memory = Memory::shared();
+    let (_wire, leader, other) = pair(&memory).await;
+    leader.store.delay_commits(6 * SECOND);
+    // The commit of the grant takes longer than the TTL.
+    let (id, before) = (other.grant(3).await, batches(&leader));
+    for round in 0..1000 {
+        sleep(SECOND).await;
+        let (server, begin) = ([&leader, &other][round % 2], Instant::now());
+        assert_eq!(server.keep_alive(id).await, 3);
+        assert_eq!(begin.elapsed(), Duration::ZERO, "round {round}");
+    }
+    // Only the stored bound has moved.
+    assert!(batches(&leader) - before <= 12);
+    sleep(3 * SECOND + 2 * 6 * SECOND + SECOND).await;
+    assert!(!exists(&memory, id).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn every_server_reports_the_remaining_time() {
+    let memory = Memory::shared();
+    let (_wire, leader, other) = pair(&memory).await;
+    let id = other.grant(1000).await;
+    sleep(Duration::from_millis(5500)).await;
+    other.keep_alive(id).await;
+    // The lease is in memory at first, and later its deadline is written.
+    for (pause_ms, expected) in [(20_500, 979), (500_000, 479)] {
+        sleep(Duration::from_millis(pause_ms)).await;
+        for server in [&leader, &other] {
+            assert_eq!(time_to_live(server, id).await, expected);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn idle_server_with_a_long_lease_rarely_writes() {
+    let server = Server::open(&Memory::new(), "a", LEADS).await;
+    server.grant(86_400).await;
+    let before = batches(&server);
+    sleep(3600 * SECOND).await;
+    assert!(batches(&server) - before <= 10);
+}
+
+#[tokio::test(start_paused = true)]
+async fn server_that_cannot_confirm_its_role_acknowledges_nothing() {
+    let memory = Memory::shared();
+    let server = Server::open(&memory, "a", LEADS).await;
+    let id = server.grant(60).await;
+    server.store.set_rates(Rates {
+        unavailable: 1.0,
+        ..Rates::default()
+    });
+    let renewal = LeaseKeepAliveRequest { id };
+    let renewed = server.instance.lease_keep_alive(renewal).await;
+    assert_eq!(renewed.err(), Some(Error::Timeout));
+}
+
+/// Each restart would give the lease a new TTL if nothing recorded the last one.
+#[tokio::test(start_paused = true)]
+async fn crashes_do_not_keep_a_lease_alive() {
+    for uptime in [2 * SECOND, 15 * SECOND] {
+        let memory = Memory::new();
+        let mut server = Server::open(&memory, "a", LEADS).await;
+        let (id, mut served) = (server.grant(60).await, Duration::ZERO);
+        sleep(5 * SECOND).await;
+        server.keep_alive(id).await;
+        while exists(&memory, id).await && served < HORIZON {
+            crash(&server).await;
+            server = Server::open(&memory, "a", LEADS).await;
+            sleep(uptime).await;
+            served += uptime;
+        }
+        assert!((60..=140).contains(&served.as_secs()), "{served:?}");
+    }
+}
+
+/// Three servers, of which the simulation can replace any.
+struct Cluster {
+    memory: Memory,
+    wire: Wire,
+    servers: Mutex<Vec<Arc<Server>>>,
+}
+
+impl Cluster {
+    fn server(&self, number: usize) -> Arc<Server> {
+        self.servers.lock()[number].clone()
+    }
+
+    /// Tells the `informed` servers of a new leader.
+    fn elect(&self, leader: usize, term: u64, informed: impl Iterator<Item = usize>) {
+        let id = self.server(leader).instance.member_id();
+        for number in informed {
+            self.server(number).store.elect(Leadership {
+                is_leader: number == leader,
+                leader: Some(id),
+                term,
+                ..LEADS
+            });
+        }
+    }
+
+    /// Injects random faults for a while, and then only elects a leader every four seconds.
+    async fn disturb(&self, mut random: StdRng, until: Instant) {
+        let (mut leader, mut term) = (0, 2);
+        while Instant::now() < until {
+            self.elect(leader, term, 0..3);
+            sleep(Duration::from_millis(random.random_range(100..12_000))).await;
+            let number = random.random_range(0..3);
+            let store = &self.server(number).store.clone();
+            match random.random_range(0..8) {
+                0 => store.delay_commits(Duration::from_millis(random.random_range(0..4000))),
+                1 => store.set_rates(Rates::ALL),
+                2 => {
+                    store.set_rates(Rates::default());
+                    store.delay_commits(Duration::ZERO);
+                }
+                3 => self.wire.set([LinkState::Open, LinkState::Cut][number % 2]),
+                4 | 5 => {
+                    // The old leader learns of the election much later.
+                    (leader, term) = (number, term + 1);
+                    self.elect(leader, term, [number].into_iter());
+                    sleep(Duration::from_millis(random.random_range(0..20_000))).await;
+                }
+                kind => {
+                    match kind {
+                        6 => crash(&self.server(leader)).await,
+                        _ => self.server(leader).instance.close().await,
+                    }
+                    let restarted = self.wire.open(&self.memory, &leader.to_string()).await;
+                    self.servers.lock()[leader] = Arc::new(restarted);
+                    (leader, term) = (number, term + 1);
+                }
+            }
+        }
+        for server in self.servers.lock().iter() {
+            server.store.set_rates(Rates::default());
+            server.store.delay_commits(Duration::ZERO);
+        }
+        loop {
+            (leader, term) = ((leader + 1) % 3, term + 1);
+            self.elect(leader, term, 0..3);
+            sleep(4 * SECOND).await;
+        }
+    }
+
+    /// Holds one lease after another, and checks that none ends early. Returns the number of
+    /// acknowledged renewals once the last lease has ended.
+    async fn hold(&self, mut random: StdRng, until: Instant, seed: u64) -> u32 {
+        let mut renewals = 0;
+        while Instant::now() < until {
+            let ttl = [2, 5, 10, 30][random.random_range(0..4)];
+            let (mut server, sent) = (random.random_range(0..3), Instant::now());
+            let instance = self.server(server).instance.clone();
+            let Ok(granted) = instance.lease_grant(LeaseGrantRequest { ttl, id: 0 }).await else {
+                sleep(SECOND).await;
+                continue;
+            };
+            let (id, ttl) = (granted.id, ttl as u32 * SECOND);
+            // The holder counts its TTL from the moment at which it sent the request.
+            let promised = Mutex::new(sent + ttl);
+            let renewing = async {
+                while Instant::now() < until && random.random_range(0..12) > 0 {
+                    sleep(ttl.mul_f64(random.random_range(0.1..1.05))).await;
+                    if random.random_range(0..5) == 0 {
+                        server = random.random_range(0..3);
+                    }
+                    let (instance, sent) = (self.server(server).instance.clone(), Instant::now());
+                    let renewed = instance
+                        .lease_keep_alive(LeaseKeepAliveRequest { id })
+                        .await;
+                    if renewed.is_ok_and(|it| it.ttl > 0) {
+                        *promised.lock() = sent + ttl;
+                        renewals += 1;
+                    }
+                }
+                // The elections are too frequent for any leader to see a whole TTL.
+                tokio::time::sleep_until(until.max(Instant::now()) + 3 * ttl + 15 * SECOND).await;
+            };
+            let ending = async {
+                while exists(&self.memory, id).await {
+                    sleep(Duration::from_millis(100)).await;
+                }
+            };
+            tokio::select! {
+                biased;
+                () = renewing => panic!("seed {seed}: a lease of {ttl:?} outlived its holder"),
+                () = ending => {}
+            }
+            let early = *promised.lock() - Instant::now();
+            assert!(
+                early.is_zero(),
+                "seed {seed}: {ttl:?} ended {early:?} early"
+            );
+        }
+        renewals
+    }
+}
+
+/// `KVTOOL_SIM_SEEDS=1000` runs more seeds, from `KVTOOL_SIM_FIRST_SEED` on.
+#[test]
+fn leases_outlast_their_renewals_but_not_their_holders() {
+    const FAULTS: Duration = Duration::from_secs(90);
+    // A lease must not merely have reached its stored bound.
+    assert!(2 * FAULTS + 15 * SECOND < HORIZON);
+    let number = |name| std::env::var(name).ok()?.parse::<u64>().ok();
+    let first = number("KVTOOL_SIM_FIRST_SEED").unwrap_or(0);
+    let (seeds, mut renewals) = (number("KVTOOL_SIM_SEEDS").unwrap_or(20), 0);
+    for seed in first..first + seeds {
+        let mut runtime = tokio::runtime::Builder::new_current_thread();
+        let runtime = runtime.enable_time().start_paused(true).build().unwrap();
+        renewals += runtime.block_on(async {
+            let cluster = Cluster {
+                memory: Memory::shared(),
+                wire: Wire::new(),
+                servers: Mutex::default(),
+            };
+            for name in ["0", "1", "2"] {
+                let server = cluster.wire.open(&cluster.memory, name).await;
+                cluster.servers.lock().push(Arc::new(server));
+            }
+            let random = |stream: u64| StdRng::seed_from_u64(seed << 8 | stream);
+            let until = Instant::now() + FAULTS;
+            let holders = (1..=5).map(|number| cluster.hold(random(number), until, seed));
+            tokio::select! {
+                biased;
+                () = cluster.disturb(random(0), until) => unreachable!("the elections never end"),
+                renewals = join_all(holders) => renewals.into_iter().sum::<u32>(),
+            }
+        });
+    }
+    assert!(u64::from(renewals) > 10 * seeds);
+}

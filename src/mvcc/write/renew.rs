@@ -1,0 +1,156 @@
+//! Answers keep-alives from memory, beside the sequencer, so that they do not wait for a commit.
+//!
+//! The keep-alives that arrive together share one linearizable view. It shows that this server is
+//! still the primary, and what the callers are permitted.
+
+use super::authorize;
+use super::queue::{Handle, QueueSlots, Taken};
+use super::request::{Call, Request, Response};
+use crate::error::Result;
+use crate::mvcc::auth::Caller;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::lookup;
+use crate::mvcc::lease;
+use crate::mvcc::overlay::Overlay;
+use crate::mvcc::overlay::base::Base;
+use crate::mvcc::publish::Publisher;
+use crate::mvcc::stats::Stats;
+use crate::pb::etcdserverpb::{LeaseKeepAliveRequest, LeaseKeepAliveResponse};
+use crate::store::Consistency;
+use foldhash::HashSet;
+use futures_util::FutureExt;
+use std::sync::Arc;
+use tokio::sync::{Semaphore, mpsc, oneshot};
+
+/// Maximum number of keep-alives that share a view, and that are queued for the next one.
+const ROUND_MAX: usize = 4096;
+/// Maximum number of this server's keep-alives that wait for the leader or for a commit. Further
+/// ones wait for a permit, so that the queues keep room for other writes.
+const SUBMITTED_MAX: usize = 2048;
+
+/// A queued keep-alive. Dropping it tells the caller to write the renewal.
+pub(crate) struct Queued {
+    caller: Caller,
+    lease: i64,
+    /// Receives the TTL.
+    reply: oneshot::Sender<i64>,
+}
+
+/// The sending end of the queue of keep-alives. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Renewer {
+    queue: mpsc::Sender<Queued>,
+    submitted: Arc<Semaphore>,
+    publisher: Arc<Publisher>,
+}
+
+impl Renewer {
+    /// Creates a queue. Returns its handle and the receiver to pass to [`run`].
+    pub(crate) fn open(publisher: Arc<Publisher>) -> (Self, mpsc::Receiver<Queued>) {
+        let (queue, receiver) = mpsc::channel(ROUND_MAX);
+        let renewer = Self {
+            queue,
+            submitted: Arc::new(Semaphore::new(SUBMITTED_MAX)),
+            publisher,
+        };
+        (renewer, receiver)
+    }
+
+    /// Renews a lease in memory. Returns `None` if the keep-alive must be submitted instead, which
+    /// also reports any error.
+    pub(crate) async fn renew(&self, caller: &Caller, id: i64) -> Option<LeaseKeepAliveResponse> {
+        if !self.publisher.renewals.contains(id) {
+            return None;
+        }
+        let (reply, ttl) = oneshot::channel();
+        let queued = Queued {
+            caller: caller.clone(),
+            lease: id,
+            reply,
+        };
+        self.queue.send(queued).await.ok()?;
+        Some(LeaseKeepAliveResponse {
+            id,
+            ttl: ttl.await.ok()?,
+            header: None,
+        })
+    }
+
+    /// Starts `submission` once fewer than [`SUBMITTED_MAX`] others are running.
+    pub(crate) async fn in_turn<F: Future>(&self, submission: impl FnOnce() -> F) -> F::Output {
+        let _permit = self.submitted.acquire().await;
+        Box::pin(submission()).await
+    }
+
+    /// Like [`Handle::accept_forwarded`], but renews a lease in memory if possible.
+    pub(crate) fn accept_forwarded(&self, queue: &Handle, call: Call, slots: &QueueSlots) -> Taken {
+        let id = match call.request {
+            Request::LeaseKeepAlive(it) if self.publisher.renewals.contains(it.id) => it.id,
+            _ => return queue.accept_forwarded(call, slots),
+        };
+        let (renewer, queue, slots) = (self.clone(), queue.clone(), slots.clone());
+        let response = async move {
+            if let Some(renewed) = renewer.renew(&call.caller, id).await {
+                return Some(Ok(Response::LeaseKeepAlive(renewed)));
+            }
+            match queue.accept_forwarded(call, &slots) {
+                Taken::Queued(queued) => queued.await,
+                Taken::Later(later) => later.await,
+            }
+        };
+        Taken::Later(response.boxed())
+    }
+}
+
+/// Answers queued keep-alives until all handles are dropped.
+pub(crate) async fn run(
+    job: Job,
+    publisher: Arc<Publisher>,
+    stats: Arc<Stats>,
+    mut queue: mpsc::Receiver<Queued>,
+) {
+    loop {
+        let mut round = Vec::new();
+        if queue.recv_many(&mut round, ROUND_MAX).await == 0 {
+            return;
+        }
+        let leadership = *job.leadership.borrow();
+        // A leader whose heartbeat is late goes on, because the view shows whether it was replaced.
+        let has_other_leader = !leadership.is_leader && leadership.leader.is_some();
+        if !has_other_leader && let Err(error) = answer(&job, &publisher, &stats, round).await {
+            tracing::debug!(%error, "could not renew leases in memory");
+        }
+    }
+}
+
+async fn answer(
+    job: &Job,
+    publisher: &Arc<Publisher>,
+    stats: &Stats,
+    round: Vec<Queued>,
+) -> Result<()> {
+    let (view, state) =
+        lookup::open_view(&job.store, &job.layout, Consistency::Linearizable).await?;
+    let base = Base::from_view(view, publisher.clone(), job.layout.clone(), state);
+    let mut overlay = Overlay::new(base, state);
+    let leases = round.iter().map(|it| it.lease);
+    overlay.prefetch(Vec::new(), leases.collect()).await?;
+    if state.auth.enabled {
+        let rules = overlay.rules().await?;
+        let limited = (round.iter()).filter(|it| rules.check_admin(&it.caller).is_err());
+        let (leases, revoked) = (limited.map(|it| it.lease).collect(), HashSet::default());
+        overlay.prefetch_attached(&leases, &revoked).await?;
+    }
+    for queued in round {
+        let request = Request::LeaseKeepAlive(LeaseKeepAliveRequest { id: queued.lease });
+        let permitted = authorize::check(&mut overlay, &queued.caller, &request).await;
+        if permitted.is_ok()
+            && let Some(ttl) = lease::primary::renew(&mut overlay, queued.lease).await?
+        {
+            stats.renewed.add(1);
+            // The client may have cancelled the request.
+            let _ = queued.reply.send(ttl);
+        }
+    }
+    Ok(())
+}
