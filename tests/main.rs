@@ -50,6 +50,7 @@ mod released;
 mod repair;
 mod serve;
 mod shard;
+mod slow_disk;
 mod slow_link;
 mod snapshots;
 mod space;

@@ -1,0 +1,309 @@
+//! Delays the syncs of one of three members, and checks that kvtool serves whatever etcd serves.
+#![allow(clippy::unwrap_used)]
+
+use crate::support::client::{Client, get};
+use crate::support::raft_cluster::RaftCluster;
+use crate::support::server::Etcd;
+use crate::support::{long, note, skip};
+use futures_util::future::join_all;
+use futures_util::{StreamExt, stream};
+use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
+use kvtool::pb::etcdserverpb::*;
+use kvtool::pb::v3electionpb::election_client::ElectionClient;
+use kvtool::pb::v3electionpb::{CampaignRequest, ResignRequest};
+use kvtool::pb::v3lockpb::lock_client::LockClient;
+use kvtool::pb::v3lockpb::{LockRequest, UnlockRequest};
+use std::collections::BTreeMap;
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+use tokio::time::{sleep, timeout};
+use tonic::transport::{Channel, Endpoint};
+use tonic::{Request, Status};
+
+const TEST: &str = "a slow disk";
+/// The TTL of the lease that is renewed while nobody writes, in seconds.
+const TTL: i64 = 10;
+/// How long an operation may take apart from its syncs. This is etcdctl's timeout.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Operation {
+    Read,
+    SerializableRead,
+    Progress,
+    Probes,
+    Renewal,
+    Login,
+    WatchedPut,
+    Lock,
+    Election,
+}
+use Operation::*;
+
+/// Each group runs concurrently. The first needs no sync, and each of the others up to that many.
+const GROUPS: [(u32, &[Operation]); 2] = [
+    (0, &[Read, SerializableRead, Progress, Probes, Renewal]),
+    (8, &[Login, WatchedPut, Lock, Election]),
+];
+
+/// Delays the syncs of a process until it is dropped.
+struct Delay(Child);
+
+impl Delay {
+    /// Returns `None` if strace cannot attach.
+    async fn of(pid: u32, delay: Duration) -> Option<Self> {
+        let inject = format!("inject=fsync,fdatasync:delay_enter={}ms", delay.as_millis());
+        let mut command = Command::new("strace");
+        command.args(["-f", "-qq", "-o", "/dev/null", "-p", &pid.to_string()]);
+        command.args(["-e", "trace=fsync,fdatasync", "-e", &inject]);
+        let mut delay = Self(command.stderr(Stdio::null()).spawn().ok()?);
+        let is_traced = |task: std::fs::DirEntry| {
+            let status = std::fs::read_to_string(task.path().join("status"));
+            !status.is_ok_and(|status| status.contains("TracerPid:\t0\n"))
+        };
+        let tasks = || std::fs::read_dir(format!("/proc/{pid}/task")).unwrap();
+        while !tasks().flatten().all(is_traced) {
+            delay.0.try_wait().ok()?.is_none().then_some(())?;
+            sleep(Duration::from_millis(20)).await;
+        }
+        Some(delay)
+    }
+}
+
+impl Drop for Delay {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// A logged-in client of one member.
+struct User {
+    channel: Channel,
+    port: u16,
+    token: String,
+    /// A lease of [`TTL`] seconds, and one that outlasts the test.
+    leases: [i64; 2],
+}
+
+impl User {
+    fn signed<T>(&self, message: T) -> Request<T> {
+        let mut request = Request::new(message);
+        let token = self.token.parse().unwrap();
+        request.metadata_mut().insert("token", token);
+        request
+    }
+
+    fn client(&self) -> Client {
+        Client::over(self.channel.clone())
+    }
+
+    async fn log_in(&self) -> Result<String, Status> {
+        let (name, password) = ("root".to_owned(), "secret".to_owned());
+        let mut auth = self.client().auth;
+        let login = auth.authenticate(AuthenticateRequest { name, password });
+        Ok(login.await?.into_inner().token)
+    }
+
+    /// Returns whether the operation succeeded.
+    async fn attempt(&self, operation: Operation) -> Result<bool, Status> {
+        let (mut client, lease) = (self.client(), self.leases[1]);
+        let key = bytes::Bytes::from(format!("{operation:?}/{}", self.port));
+        match operation {
+            Read | SerializableRead => {
+                let range = RangeRequest {
+                    key,
+                    serializable: operation == SerializableRead,
+                    ..Default::default()
+                };
+                client.kv.range(self.signed(range)).await?;
+            }
+            Progress | WatchedPut => return self.watch(key, operation == WatchedPut).await,
+            Probes => {
+                let probes = ["/health", "/livez", "/readyz"].map(|path| get(self.port, path));
+                let responses = join_all(probes).await;
+                return Ok(responses.iter().all(|it| it.starts_with("HTTP/1.1 200")));
+            }
+            Renewal => {
+                let requests = stream::iter([LeaseKeepAliveRequest { id: self.leases[0] }]);
+                let responses = client.lease.lease_keep_alive(self.signed(requests)).await?;
+                let response = responses.into_inner().message().await?;
+                return Ok(response.is_some_and(|it| it.ttl == TTL));
+            }
+            Login => drop(self.log_in().await?),
+            Lock => {
+                let mut locks = LockClient::new(self.channel.clone());
+                let locked = locks.lock(self.signed(LockRequest { name: key, lease }));
+                let key = locked.await?.into_inner().key;
+                locks.unlock(self.signed(UnlockRequest { key })).await?;
+            }
+            Election => {
+                let mut elections = ElectionClient::new(self.channel.clone());
+                let campaign = CampaignRequest {
+                    name: key,
+                    lease,
+                    ..Default::default()
+                };
+                let elected = elections.campaign(self.signed(campaign)).await?;
+                let leader = elected.into_inner().leader;
+                let resignation = self.signed(ResignRequest { leader });
+                elections.resign(resignation).await?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Watches a key until it has the event of a put, or else a progress notification.
+    async fn watch(&self, key: bytes::Bytes, puts: bool) -> Result<bool, Status> {
+        let create = RequestUnion::CreateRequest(WatchCreateRequest {
+            key: key.clone(),
+            ..Default::default()
+        });
+        let progress = stream::repeat(()).then(|()| async {
+            sleep(Duration::from_millis(100)).await;
+            RequestUnion::ProgressRequest(WatchProgressRequest {})
+        });
+        let requests = (stream::iter([create]).chain(progress)).map(|request| WatchRequest {
+            request_union: Some(request),
+        });
+        let mut client = self.client();
+        let responses = client.watch.watch(self.signed(requests)).await?;
+        let mut responses = responses.into_inner();
+        responses.message().await?;
+        if puts {
+            let put = PutRequest {
+                key,
+                ..Default::default()
+            };
+            client.kv.put(self.signed(put)).await?;
+        }
+        while let Some(response) = responses.message().await? {
+            if response.canceled || puts != response.events.is_empty() {
+                return Ok(!response.canceled);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Repeats an operation until it succeeds. Returns how long that took, or `None` after `limit`.
+    async fn time(&self, operation: Operation, limit: Duration) -> Option<Duration> {
+        let begin = Instant::now();
+        let attempts = async {
+            while !matches!(self.attempt(operation).await, Ok(true)) {
+                sleep(Duration::from_millis(100)).await;
+            }
+        };
+        timeout(limit, attempts).await.ok()?;
+        Some(begin.elapsed())
+    }
+}
+
+/// Starts three members of etcd, or else of kvtool.
+fn start(etcd: Option<&Etcd>) -> RaftCluster {
+    let mut cluster = RaftCluster::new(3, &["--bcrypt-cost=4"]);
+    for number in 0..3 {
+        let mut command = cluster.command(number);
+        if let Some(etcd) = etcd {
+            let flags = Vec::from_iter(command.get_args().skip(1).map(ToOwned::to_owned));
+            command = Command::new(&etcd.path);
+            command.args(flags);
+            command.args(["--advertise-client-urls", &cluster.endpoint(number)]);
+            command.args(["--initial-advertise-peer-urls", cluster.peer_url(number)]);
+        }
+        cluster.start_as(number, command);
+    }
+    cluster
+}
+
+/// The longest time of each operation, through the slow member (`true`) and through another.
+type Times = BTreeMap<(Operation, bool), Option<Duration>>;
+
+/// Returns `None` if the syncs cannot be delayed.
+async fn measure(etcd: Option<&Etcd>, is_leader: bool, delay: Duration) -> Option<Times> {
+    let mut cluster = start(etcd);
+    let leader = cluster.leader(&[0, 1, 2]).await;
+    let slow = (leader + usize::from(!is_leader)) % 3;
+    cluster.client(leader).await.enable_auth().await;
+    let mut users = Vec::new();
+    for number in [slow, (slow + 1) % 3] {
+        let endpoint = Endpoint::from_shared(cluster.endpoint(number)).unwrap();
+        let mut user = User {
+            channel: endpoint.connect_lazy(),
+            port: cluster.server(number).port(),
+            token: String::new(),
+            leases: [0; 2],
+        };
+        user.time(Login, 12 * TIMEOUT).await.unwrap();
+        user.token = user.log_in().await.unwrap();
+        for (index, ttl) in [TTL, 3600].into_iter().enumerate() {
+            let grant = user.signed(LeaseGrantRequest { ttl, id: 0 });
+            let granted = user.client().lease.lease_grant(grant).await;
+            user.leases[index] = granted.unwrap().into_inner().id;
+        }
+        users.push(user);
+    }
+    // The long leases are renewed too, as those of locks are.
+    for user in &users {
+        let requests = stream::iter(user.leases.map(|id| LeaseKeepAliveRequest { id }));
+        let mut leases = user.client().lease;
+        let responses = leases.lease_keep_alive(user.signed(requests)).await;
+        assert_eq!(responses.unwrap().into_inner().count().await, 2);
+    }
+    let _delay = Delay::of(cluster.server(slow).pid(), delay).await?;
+    let mut times = Times::new();
+    for (syncs, operations) in GROUPS {
+        let limit = TIMEOUT + syncs * delay;
+        // Without writes, the rounds go on until a lease that is not renewed would have ended.
+        for round in 0..if syncs == 0 { TTL / 2 + 2 } else { 1 } {
+            sleep(Duration::from_secs(2 * u64::from(round > 0))).await;
+            let cases = operations.iter().flat_map(|it| [(*it, true), (*it, false)]);
+            let timed = cases.map(|case| {
+                let user = &users[usize::from(!case.1)];
+                async move { (case, user.time(case.0, limit).await) }
+            });
+            for (case, time) in join_all(timed).await {
+                let longest = times.entry(case).or_insert(time);
+                *longest = longest.zip(time).map(|(one, other)| one.max(other));
+            }
+        }
+    }
+    Some(times)
+}
+
+async fn compare(is_leader: bool, delays_ms: &[u64]) {
+    let Some(etcd) = Etcd::reference(TEST) else {
+        return;
+    };
+    for &delay_ms in delays_ms {
+        let delay = Duration::from_millis(delay_ms);
+        let of_etcd = measure(Some(&etcd), is_leader, delay);
+        let (Some(of_etcd), Some(own)) = tokio::join!(of_etcd, measure(None, is_leader, delay))
+        else {
+            return skip(TEST, "strace is missing or cannot attach");
+        };
+        let case = format!("syncs of {delay_ms} ms, on the leader: {is_leader}");
+        if long() {
+            let millis = |time: &Option<Duration>| time.map(|it| it.as_millis());
+            let both = own
+                .iter()
+                .map(|(it, time)| (it, millis(time), millis(&of_etcd[it])));
+            note(TEST, &format!("{case}: {:?}", Vec::from_iter(both)));
+        }
+        assert!(of_etcd.values().any(Option::is_some), "{case}");
+        let missing = own
+            .iter()
+            .filter(|(it, time)| time.is_none() && of_etcd[*it].is_some());
+        let missing = Vec::from_iter(missing.map(|(it, _)| it));
+        assert!(missing.is_empty(), "{case}: only etcd serves {missing:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slow_leader_serves_what_etcd_serves() {
+    compare(true, if long() { &[10, 50, 500, 5000] } else { &[500] }).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slow_follower_serves_what_etcd_serves() {
+    compare(false, if long() { &[10, 50, 500, 5000] } else { &[500] }).await;
+}
