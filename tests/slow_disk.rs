@@ -21,7 +21,7 @@ use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 
 const TEST: &str = "a slow disk";
-/// The TTL of the lease that is renewed while nobody writes, in seconds.
+/// The TTL of the lease that is renewed while no client writes, in seconds.
 const TTL: i64 = 10;
 /// How long an operation may take apart from its syncs. This is etcdctl's timeout.
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -2,7 +2,7 @@
 //!
 //! hyper either takes the end of the input for a disconnect, or never notices a disconnect during a
 //! request. A watch needs the first and a short request the second, so this hides the end of the
-//! input until a short request has been answered.
+//! input until a short request has its response.
 
 use futures_util::FutureExt;
 use std::io::{self, IoSlice};

@@ -131,12 +131,12 @@ impl Instance {
                 }
             }
             if primary.is_some_and(|id| id != self.inner.publisher.renewals.id()) {
-                let answer = self
+                let asked = self
                     .inner
                     .sequencer
                     .ask_leader(Call::ask_time_left(request.id));
-                if let Some(Response::LeaseGrant(answer)) = answer.await {
-                    left_ms = answer.ttl;
+                if let Some(Response::LeaseGrant(left)) = asked.await {
+                    left_ms = left.ttl;
                 }
             }
             // A lease that is being revoked over several revisions has a deadline far in the past.
@@ -207,8 +207,8 @@ impl Instance {
         stored_ms.min(known.map_or(lease.ttl_seconds.saturating_mul(1000), |it| it.max(0)))
     }
 
-    /// Answers [`Call::ask_time_left`].
-    pub(super) fn tell_time_left(&self, id: i64) -> Result<Response> {
+    /// Responds to [`Call::ask_time_left`].
+    pub(super) fn report_time_left(&self, id: i64) -> Result<Response> {
         let renewals = &self.inner.publisher.renewals;
         let left_ms = renewals.left_ms(renewals.id(), id, self.lease_times().1);
         Ok(Response::LeaseGrant(LeaseGrantResponse {

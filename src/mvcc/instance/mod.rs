@@ -343,7 +343,7 @@ impl Instance {
             return Taken::Later(ready(None).boxed());
         }
         if let Some(id) = call.asks_time_left() {
-            return Taken::Later(ready(Some(self.tell_time_left(id))).boxed());
+            return Taken::Later(ready(Some(self.report_time_left(id))).boxed());
         }
         (self.inner.renewer).accept_forwarded(&self.inner.sequencer, call, slots)
     }

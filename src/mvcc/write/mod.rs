@@ -10,7 +10,7 @@
 //! 5. `mvcc::publish` passes the committed batch to the cache and the watchers, and then the
 //!    clients get their responses.
 //!
-//! Most keep-alives need no write, and `renew` answers them.
+//! Most keep-alives need no write, and `renew` responds to them.
 //!
 //! A write that older servers would misread first raises the keyspace's `format`.
 //!

@@ -1,4 +1,4 @@
-//! Answers keep-alives from memory, beside the sequencer, so that they do not wait for a commit.
+//! Renews leases in memory, beside the sequencer, so that keep-alives do not wait for a commit.
 //!
 //! The keep-alives that arrive together share one linearizable view. It shows that this server is
 //! still the primary, and what the callers are permitted.
@@ -21,6 +21,7 @@ use foldhash::HashSet;
 use futures_util::FutureExt;
 use std::sync::Arc;
 use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::task::coop::unconstrained;
 
 /// Maximum number of keep-alives that share a view, and that are queued for the next one.
 const ROUND_MAX: usize = 4096;
@@ -28,7 +29,7 @@ const ROUND_MAX: usize = 4096;
 /// ones wait for a permit, so that the queues keep room for other writes.
 const SUBMITTED_MAX: usize = 2048;
 
-/// A queued keep-alive. Dropping it tells the caller to write the renewal.
+/// A queued keep-alive. If it is dropped, the caller writes the renewal.
 pub(crate) struct Queued {
     caller: Caller,
     lease: i64,
@@ -68,10 +69,12 @@ impl Renewer {
             lease: id,
             reply,
         };
-        self.queue.send(queued).await.ok()?;
+        // One task polls thousands of these. Once tokio's cooperative budget is spent, it would poll
+        // all the others in vain.
+        unconstrained(self.queue.send(queued)).await.ok()?;
         Some(LeaseKeepAliveResponse {
             id,
-            ttl: ttl.await.ok()?,
+            ttl: unconstrained(ttl).await.ok()?,
             header: None,
         })
     }
@@ -102,7 +105,7 @@ impl Renewer {
     }
 }
 
-/// Answers queued keep-alives until all handles are dropped.
+/// Responds to queued keep-alives until all handles are dropped.
 pub(crate) async fn run(
     job: Job,
     publisher: Arc<Publisher>,
@@ -117,13 +120,13 @@ pub(crate) async fn run(
         let leadership = *job.leadership.borrow();
         // A leader whose heartbeat is late goes on, because the view shows whether it was replaced.
         let has_other_leader = !leadership.is_leader && leadership.leader.is_some();
-        if !has_other_leader && let Err(error) = answer(&job, &publisher, &stats, round).await {
+        if !has_other_leader && let Err(error) = renew_all(&job, &publisher, &stats, round).await {
             tracing::debug!(%error, "could not renew leases in memory");
         }
     }
 }
 
-async fn answer(
+async fn renew_all(
     job: &Job,
     publisher: &Arc<Publisher>,
     stats: &Stats,

@@ -2,7 +2,7 @@
 //!
 //! - `expiry`: revokes expired leases, and records the lease clock.
 //! - `primary`: takes over the leases in memory, and writes their deadlines.
-//! - `writer`: submits the writes of both, and keeps the lease clock running meanwhile.
+//! - `writer`: submits the writes of both, and keeps the lease clock running during them.
 
 mod expiry;
 mod primary;

@@ -122,7 +122,7 @@ impl Cluster {
         self.servers.lock()[number].clone()
     }
 
-    /// Tells the `informed` servers of a new leader.
+    /// Notifies the `informed` servers of a new leader.
     fn elect(&self, leader: usize, term: u64, informed: impl Iterator<Item = usize>) {
         let id = self.server(leader).instance.member_id();
         for number in informed {

@@ -11,7 +11,7 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::timeout;
 
 /// How long [`Handle::ask_leader`] waits.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
+const ASK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A request that was forwarded to the leader. If the leader refuses it, this server executes it.
 pub(super) struct Forwarded {
@@ -48,10 +48,10 @@ impl Handle {
         }
     }
 
-    /// Sends a call that only the leader can answer. Returns `None` if it does not.
+    /// Sends a call that only the leader can execute. Returns `None` without a response.
     pub(crate) async fn ask_leader(&self, call: Call) -> Option<Response> {
         let forwarded = self.try_forward(&call).ok()??;
-        match timeout(ANSWER_TIMEOUT, forwarded.outcome).await {
+        match timeout(ASK_TIMEOUT, forwarded.outcome).await {
             Ok(Ok(ForwardOutcome::Answered(response, _))) => response.ok(),
             _ => None,
         }

@@ -56,7 +56,7 @@ impl Unpublished {
     }
 }
 
-/// Tells the leases in memory that a request has been committed.
+/// Updates the leases in memory after a request has been committed.
 fn update_renewals(context: &Context, request: &Request) {
     let publisher = &context.publisher;
     let (renewals, now_ms) = (&publisher.renewals, publisher.lease_clock.counted_ms());
