@@ -4,22 +4,24 @@
 use super::other::IN_USE;
 use super::ownership::Source;
 use super::{Backup, Status, identify};
-use crate::backup::Time;
+use crate::backup::catalog::Catalog;
 use crate::backup::error::{Kind, Result};
 use crate::backup::tenants::Idle;
+use crate::backup::{Archive, ArchiveError, Time};
 use crate::error::UsageError;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::ListTenantsResponse;
 use crate::upstream::SourceError;
 use crate::upstream::tenants::{self, Manifest, Recorded, some_of};
-use anyhow::bail;
+use anyhow::{anyhow, bail};
 use futures_util::StreamExt;
 use futures_util::future::{AbortHandle, Abortable, abortable};
 use futures_util::stream::FuturesUnordered;
 use std::collections::{BTreeMap, HashSet};
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, interval, sleep, timeout};
 
 /// The instances are listed, and a failed backup is started again, after this many intervals.
@@ -29,6 +31,8 @@ const IDLE_INTERVALS: u32 = 60;
 /// The number of backups that start concurrently. Each opens its instance, and may download a
 /// snapshot.
 const STARTS_AT_ONCE: usize = 8;
+/// The number of idle instances whose archives are checked within [`IDLE_INTERVALS`].
+const IDLE_CHECKS_MAX: usize = 100;
 const SCHEDULE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The instances of the source at one time.
@@ -101,13 +105,38 @@ impl Backup {
                 }
             }
         };
+        let (lost_sender, lost) = mpsc::channel(1);
         let count = tokio::select! {
             error = listing => return Err(error),
-            count = self.schedule(receiver, &idle) => count?,
+            never = self.check_idle(&idle, lost_sender) => match never {},
+            count = self.schedule(receiver, &idle, lost) => count?,
         };
         let idle = idle.borrow().clone();
         self.archive.put_idle(&idle).await?;
         Ok(count)
+    }
+
+    /// Checks the archives of the idle instances in turn, since no backup watches them. Sends the
+    /// name of each whose latest state has lost an object.
+    async fn check_idle(
+        &self,
+        idle: &watch::Sender<Idle>,
+        lost: mpsc::Sender<String>,
+    ) -> Infallible {
+        let mut queue = Vec::new();
+        loop {
+            sleep(self.interval.saturating_mul(IDLE_INTERVALS)).await;
+            if queue.is_empty() {
+                queue.extend(idle.borrow().tenants.iter().cloned());
+            }
+            for name in queue.split_off(queue.len().saturating_sub(IDLE_CHECKS_MAX)) {
+                match has_latest_state(&self.archive.of_tenant(Some(&name))).await {
+                    Ok(true) => {}
+                    Err(error) if !error.is_data_loss() => self.status.report(error),
+                    _ => drop(lost.send(name).await),
+                }
+            }
+        }
     }
 
     /// Lists the instances, and brings the archive's `manifest` up to date.
@@ -175,6 +204,7 @@ impl Backup {
         &self,
         mut listings: watch::Receiver<Listing>,
         idle: &watch::Sender<Idle>,
+        mut lost: mpsc::Receiver<String>,
     ) -> anyhow::Result<usize> {
         let (mut parts, mut running) = (BTreeMap::new(), FuturesUnordered::new());
         let (mut ticks, mut failed) = (interval(SCHEDULE_INTERVAL), Vec::new());
@@ -208,6 +238,16 @@ impl Backup {
             }
             let (name, is_stored): (String, bool) = tokio::select! {
                 _ = ticks.tick() => continue,
+                Some(name) = lost.recv() => {
+                    if let Some(part) = parts.get_mut(&name).filter(|it| it.is_archived()) {
+                        let name = some_of(&[name]);
+                        let error = anyhow!("objects have disappeared from the archive of {name}");
+                        self.status.report(error);
+                        // The instance's own backup then stores a new base.
+                        part.archived = None;
+                    }
+                    continue;
+                }
                 Some(Ok(ended)) = running.next() => ended,
             };
             if let Some(part) = parts.get_mut(&name) {
@@ -306,6 +346,19 @@ impl Backup {
             abort,
         });
         running
+    }
+}
+
+/// Returns whether an archive has all objects of its latest state.
+async fn has_latest_state(archive: &Archive) -> Result<bool, ArchiveError> {
+    let catalog = Catalog::read(archive).await?;
+    match catalog.periods.last().filter(|it| it.lost_end.is_none()) {
+        Some(last) => {
+            archive
+                .has_all_from(last.newest_base(), last.end.number)
+                .await
+        }
+        None => Ok(false),
     }
 }
 

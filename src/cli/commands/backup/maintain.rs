@@ -2,10 +2,15 @@
 
 use super::ArchiveArgs;
 use crate::backup::catalog::{Catalog, Period};
+use crate::backup::verify::Verified;
 use crate::backup::{self, IdentityArgs, Time};
+use crate::cli::commands::all_tenants;
+use crate::client::tenant;
+use crate::error::UsageError;
 use crate::output::{OutputArgs, bytes, progress, table};
 use crate::units::duration;
 use crate::upstream::snapshot::corrupt;
+use crate::upstream::tenants::MANIFEST;
 use anyhow::{Result, ensure};
 use clap::Args;
 use serde::Serialize;
@@ -42,16 +47,23 @@ pub(super) struct ListArgs {
 Examples:
   kvtool backup verify /mnt/backup
   kvtool backup verify s3://backups/prod --identity backup.key -o json
+  kvtool backup verify /mnt/fleet --all-tenants
 
 The exit code is 5 if an object is missing or corrupt.
 
 JSON and YAML fields:
-  segments, bases, rebuilt_bases, problems (up to 1000), not_verified")]
+  segments, bases, rebuilt_bases, problems (up to 1000), not_verified
+  With --all-tenants: tenants (each with name, error and those fields)")]
 pub(super) struct VerifyArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
     #[command(flatten)]
     identities: IdentityArgs,
+    /// Verify the archive of each instance that `backup run --all-tenants` has recorded
+    ///
+    /// Deleted tenants are left out. A failure does not keep the command from the other instances.
+    #[arg(long)]
+    all_tenants: bool,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -182,20 +194,39 @@ fn fail_on(problems: &BTreeSet<String>, printed: Result<()>) -> Result<()> {
 }
 
 pub(super) async fn verify(args: VerifyArgs) -> Result<()> {
-    let verified = backup::verify::verify(args.archive.open()?, args.identities.load()?).await?;
-    let printed = args.output.print(&verified, |verified| {
-        let columns = ["INTACT SEGMENTS", "INTACT BASES", "REBUILT BASES"];
-        let counts = [verified.segments, verified.bases, verified.rebuilt_bases];
-        format!(
-            "{}\n{}{}",
-            table(&columns, &columns)
-                .add_row(counts.map(|it| it.to_string()))
-                .draw(),
-            labelled("problem", &verified.problems),
-            labelled("not verified", &verified.not_verified),
-        )
-    });
-    fail_on(&verified.problems, printed)
+    let root = args.archive.open()?;
+    if !args.all_tenants {
+        let verified = backup::verify::verify(root, args.identities.load()?).await?;
+        let printed = args.output.print(&verified, draw_verified);
+        return fail_on(&verified.problems, printed);
+    }
+    let conflict = "--all-tenants conflicts with --tenant";
+    ensure!(tenant::selected().is_none(), UsageError::new(conflict));
+    let missing = format!("the archive has no {MANIFEST}, so it was not made with --all-tenants");
+    let mut manifest = root.manifest().await?.ok_or(UsageError::new(missing))?;
+    manifest.tenants.retain(|_, it| it.deleted_ms.is_none());
+    let verify_one = async |name: &str| {
+        let archive = root.of_tenant(Some(name));
+        let has_backup = backup::restore::latest(&archive).await?.is_some();
+        ensure!(has_backup, corrupt("the instance has no backup"));
+        let verified = backup::verify::verify(archive, args.identities.load()?).await?;
+        let outcome = fail_on(&verified.problems, Ok(()));
+        Ok((verified, outcome))
+    };
+    all_tenants::each(&manifest, &args.output, draw_verified, verify_one).await
+}
+
+fn draw_verified(verified: &Verified) -> String {
+    let columns = ["INTACT SEGMENTS", "INTACT BASES", "REBUILT BASES"];
+    let counts = [verified.segments, verified.bases, verified.rebuilt_bases];
+    format!(
+        "{}\n{}{}",
+        table(&columns, &columns)
+            .add_row(counts.map(|it| it.to_string()))
+            .draw(),
+        labelled("problem", &verified.problems),
+        labelled("not verified", &verified.not_verified),
+    )
 }
 
 pub(super) async fn prune(args: PruneArgs) -> Result<()> {
