@@ -56,6 +56,7 @@ fdb\t''
 memory\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance -d 'Instance (isolated keyspace) to serve [default: default]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance-from -d 'Select each connection\'s instance by client certificate' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance-from-change -d 'Change --instance-from for the whole cluster [default: 0]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instances-operators -d 'Names of the certificates that belong to operators' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instances-create -d 'Create a tenant\'s instance on its first request [default: true]' -r -f -a "true\t''
 false\t''"
@@ -655,6 +656,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l skip-hash-check -d 'Accept a snapshot file that has no integrity hash'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l replace -d 'Discard the data of an instance that has been written to'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l all-tenants -d 'Cover all instances of a server that has tenants'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
@@ -959,6 +961,7 @@ json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l all-tenants -d 'Verify the archive of each instance that `backup run --all-tenants` has recorded'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l keep -d 'How far back restores must still reach' -r

@@ -5,6 +5,7 @@
 mod kamaji;
 mod operators;
 mod recovery;
+mod switch;
 
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
@@ -395,6 +396,8 @@ async fn tenant_limits_are_independent() {
             assert!(status.errors[0].contains("NOSPACE"), "{:?}", status.errors);
             let of_two = two.maintenance.status(StatusRequest {}).await.unwrap();
             assert!(of_two.into_inner().errors.is_empty());
+            assert_eq!(site.listed("one")["alarms"][0], "NOSPACE");
+            assert!(site.listed("two")["alarms"][0].is_null());
             // Writes succeed again after deleting, compacting and disarming the alarm.
             let delete = DeleteRangeRequest {
                 key: "\0".into(),

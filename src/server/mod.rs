@@ -51,6 +51,7 @@ pub(crate) mod signals;
 mod storage;
 pub(crate) mod systemd;
 pub(crate) mod takeover;
+mod tenancy_record;
 
 pub use embedded::{EmbeddedError, EmbeddedServer};
 pub(crate) use storage::open_store;
@@ -199,6 +200,7 @@ async fn serve_store(
         memory_plan: extras.memory,
         standby: extras.standby,
         access: extras.access,
+        tenancy_change: extras.tenancy_change,
         manager,
         host,
     };

@@ -8,6 +8,7 @@ use super::settings::memory::MemoryPlan;
 use super::settings::{Settings, Tenants};
 use super::shard;
 use super::systemd::extend_start;
+use super::tenancy_record::{self, Wish};
 use crate::api::limits::Limits;
 use crate::api::metrics::Metrics;
 use crate::api::probes::Starting;
@@ -15,7 +16,7 @@ use crate::api::raft::{PeerHashClient, PeerPort};
 use crate::api::server::{self, Ports, Surroundings};
 use crate::api::tenant::{Access, CertificateTenancy};
 use crate::api::transport::listener::Listener;
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::mvcc::{Instance, Options, Resources};
 use crate::standby;
 use crate::store::disk_cache::DiskCache;
@@ -48,6 +49,7 @@ pub(super) struct Serving<'a> {
     pub memory_plan: Option<MemoryPlan>,
     pub standby: Option<Arc<standby::Options>>,
     pub access: Access,
+    pub tenancy_change: u64,
     pub manager: Option<&'a Arc<Manager>>,
     pub host: Host<'a>,
 }
@@ -129,11 +131,12 @@ impl Serving<'_> {
         log_ready(&ports);
         let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
         (self.host.ready)(&ports.clients);
-        let mut failure = None;
+        let (mut failure, wish) = (None, self.wish(&options));
         let shutdown = async {
             tokio::select! {
                 reason = instance.failed() => failure = Some(reason),
                 reason = self.store.failed() => failure = Some(reason),
+                reason = tenancy_record::changed(&instance, &wish) => failure = Some(reason.into()),
                 () = &mut stop => {}
             }
             if bound.is_some() && instance.is_replaced().await {
@@ -230,6 +233,16 @@ impl Serving<'_> {
                 return outcome;
             }
         }
+        let wish = self.wish(options);
+        let agreed = tokio::select! {
+            agreed = extend_start(self.agree_on_tenants(&instance, &wish)) => agreed.map(Some),
+            never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
+            () = &mut stop => Ok(None),
+        };
+        if !matches!(agreed, Ok(Some(()))) {
+            instance.close().await;
+            return agreed.map(|_| None);
+        }
         if let (Some(cluster), Some(others)) = (&self.settings.group, &self.others)
             && cluster.audit.at_start
         {
@@ -245,6 +258,42 @@ impl Serving<'_> {
             }
         }
         Ok(Some(instance))
+    }
+
+    fn wish(&self, options: &Options) -> Wish {
+        let mut urls = options.advertised.client_urls.iter();
+        Wish {
+            rule: self.settings.tenants.map(|it| it.rule),
+            change: self.tenancy_change,
+            has_tls: urls.any(|url| url.starts_with("https:") || url.starts_with("unixs:")),
+        }
+    }
+
+    /// Returns once this server's `--instance-from` is the cluster's. A member that has peers waits
+    /// for that instead of failing, because they need its vote.
+    async fn agree_on_tenants(&self, own: &Instance, wish: &Wish) -> Result<()> {
+        let mut logged = None;
+        loop {
+            let member = self.store.member();
+            let has_peers = member.is_some_and(|it| it.members().borrow().members.len() > 1);
+            match tenancy_record::check(own, wish).await {
+                Ok(None) => return Ok(()),
+                Ok(Some(reason)) if !has_peers => return Err(UsageError::new(reason).into()),
+                Ok(Some(reason)) if logged.as_ref() != Some(&reason) => {
+                    tracing::error!("{reason}");
+                    logged = Some(reason);
+                }
+                Ok(Some(_)) | Err(Error::Store(StoreError::ViewExpired)) => {}
+                Err(error) if is_transient(&error) => {}
+                // The failed read has started a repair.
+                Err(Error::Store(StoreError::Unreadable(_)))
+                    if member.is_some_and(|it| it.can_repair()) => {}
+                Err(error) => {
+                    return Err(error).context("cannot read whether the cluster has tenants");
+                }
+            }
+            tokio::time::sleep(OPEN_PAUSE).await;
+        }
     }
 
     /// Finishes the forwarded requests, closes the keyspace and gives up the leadership.

@@ -21,6 +21,7 @@ use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{HashKvRequest, RangeRequest, RequestOp, TxnRequest};
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
 use crate::upstream::continuity::check_not_fenced;
+use crate::upstream::tenants::refuse_standby_of_tenants;
 use crate::upstream::verify::first_difference;
 use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result, bail, ensure};
@@ -53,6 +54,7 @@ pub(super) async fn check(
         !is_standby(&source.client).await?,
         "the source is itself a standby, so a fence would not stop its writes: promote it first"
     );
+    refuse_standby_of_tenants(&source.client).await?;
     check_standby(&standby.instance).await?;
     check_lag(standby, &mut source).await?;
     let warnings = &mut response.warnings;

@@ -8,6 +8,7 @@ use crate::mvcc::keyspace::{Layout, clock, identity};
 use crate::mvcc::snapshot::{Bump, Mirror, has_copy, restore};
 use crate::retry::Backoff;
 use crate::store::{Consistency, Store, StoreError};
+use crate::upstream::tenants::refuse_standby_of_tenants;
 use crate::upstream::{SourceError, Upstream};
 use anyhow::{Result, anyhow, ensure};
 use std::collections::HashSet;
@@ -80,6 +81,7 @@ async fn is_ready(store: &Store, name: &str) -> Result<bool, Error> {
 /// Restores a snapshot of the source, unless a migration or a restore has left a copy.
 async fn copy(options: &Options, store: &Store, name: &str, temp_dir: &Path) -> Result<()> {
     let mut source = Upstream::connect(&options.dialer).await?;
+    refuse_standby_of_tenants(&source.client).await?;
     let record = match has_copy(store, name).await? {
         // The age of an existing copy is unknown.
         true => StandbyRecord::new(source.cluster, 0),

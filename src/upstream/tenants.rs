@@ -176,6 +176,19 @@ pub(crate) async fn warn_of_others(dialer: &Dialer, client: &Client, copies: boo
     Ok(())
 }
 
+/// Fails if a standby of `client` would have only the operators' instance of a server with tenants.
+pub(crate) async fn refuse_standby_of_tenants(client: &Client) -> Result<()> {
+    // The standby's own requests report a server that refuses this one.
+    match client.selection().await {
+        Ok(Some(it)) if it.is_operator && !it.others.is_empty() => bail!(
+            "the source has tenants, and a standby would leave out the instances {}: use `kvtool \
+             backup run --all-tenants` for them, or follow with one tenant's certificate",
+            some_of(&it.others)
+        ),
+        _ => Ok(()),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -179,6 +179,29 @@ async fn lost_cluster_is_rebuilt_with_its_tenants_and_their_limits() {
             assert_eq!(new.listed("one")["quota_bytes"], 1 << 30, "{flag}");
             assert_eq!(new.listed("gone"), Value::Null, "{flag}");
         }
+
+        // A copy of the archive lacks one tenant.
+        std::fs::remove_dir_all(path("archive").join("tenants").join(old.name("one"))).unwrap();
+        let mut new = TenantServer::stopped(vec![
+            "--store=raft".to_owned(),
+            "--cluster-size=1".to_owned(),
+            format!("--restore-from={}", path("archive").display()),
+        ]);
+        new.mark = old.mark;
+        new.start();
+        assert!(new.server.as_ref().unwrap().wait_for_log("ready to serve"));
+        let refused = new.client("one").await.kv.range(everything()).await;
+        assert_eq!(refused.unwrap_err().code(), Code::FailedPrecondition);
+        // Its snapshot has lost the hash at its end, which etcd's own database file lacks too.
+        let (name, file) = (new.name("one"), path("db"));
+        let snapshot = std::fs::read(path("snapshots").join(format!("tenants/{name}.db"))).unwrap();
+        std::fs::write(&file, &snapshot[..snapshot.len() - 32]).unwrap();
+        let file = format!("--snapshot={}", file.display());
+        new.operate(
+            &["instance", "restore", &name, &file, "--skip-hash-check"],
+            0,
+        );
+        assert_eq!(value_in(&mut new.client("one").await).await, "one");
     }
 }
 
@@ -311,6 +334,7 @@ async fn restore_at_startup_takes_the_writes_from_after_tenants_were_turned_off(
         "--cluster-size=1".to_owned(),
         format!("--restore-from={}", archive.url),
         format!("--instance=own-{}", site.mark),
+        "--instance-from-change=1".to_owned(),
     ];
     let start = |data: &str| {
         let (address, mut command) = (
@@ -338,4 +362,28 @@ async fn restore_at_startup_takes_the_writes_from_after_tenants_were_turned_off(
         value_in(&mut Client::connect(&restored.endpoint()).await.unwrap()).await,
         "later"
     );
+}
+
+#[tokio::test]
+async fn lost_base_of_an_idle_tenant_is_reported_and_replaced() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let mut one = site.client("one").await;
+    one.kv.put(put("a", "kept".into())).await.unwrap();
+    let mut backup = start_backup(&site);
+    let archive = site.directory.path().join("operator/archive");
+    let is_idle = || std::fs::read_to_string(archive.join("idle.json"));
+    let is_idle = async || is_idle().is_ok_and(|it| it.contains(&site.name("one")));
+    eventually("the tenant is idle", is_idle).await;
+    let of_one = archive.join("tenants").join(site.name("one"));
+    std::fs::remove_dir_all(of_one.join("bases")).unwrap();
+    assert!(backup.wait_for_log("objects have disappeared from the archive of one"));
+    wait_for_archived(&site, "one", "kept").await;
+    assert!(backup.terminate().success(), "{}", backup.log());
+
+    std::fs::remove_dir_all(of_one).unwrap();
+    let verify = ["backup", "verify", "archive", "--all-tenants", "-ojson"];
+    let report: Value = serde_json::from_str(&site.operate(&verify, 5).0).unwrap();
+    let tenants = report["tenants"].as_array().unwrap().iter();
+    let failed = tenants.map(|it| (it["name"] == site.name("one"), it["error"].is_string()));
+    assert_eq!(Vec::from_iter(failed), [(true, true), (false, false)]);
 }

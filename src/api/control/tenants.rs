@@ -69,6 +69,7 @@ impl Control {
             entry,
             suspension,
             version,
+            alarms,
             ..
         } = details;
         let stats = open.get(&entry.name).map(Instance::stats);
@@ -84,6 +85,7 @@ impl Control {
             }),
             is_own: entry.name == self.own.name(),
             version,
+            alarms,
             requests: stats.map_or(0, |it| it.asked.get()),
             written_bytes: stats.map_or(0, |it| it.write_bytes.get()),
             refusals: stats.map_or(0, |it| it.refused_rate.get() + it.refused_space.get()),
@@ -139,6 +141,7 @@ fn unread(name: &str) -> Details {
     };
     Details {
         is_written: false,
+        alarms: Vec::new(),
         entry,
         suspension: None,
         version: String::new(),

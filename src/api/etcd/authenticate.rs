@@ -107,6 +107,11 @@ impl Authenticator {
         self.instance.txn(request).await
     }
 
+    /// Returns whether the callers are operators of a server with tenants.
+    pub(crate) fn is_for_operators(&self) -> bool {
+        self.instance.is_for_operators()
+    }
+
     /// Returns a receiver of leadership changes.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.instance.leadership()

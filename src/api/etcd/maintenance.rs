@@ -1,8 +1,10 @@
 //! `etcdserverpb.Maintenance`.
 
 use super::authenticate::Authenticator;
+use crate::api::origin::Origin;
 use crate::api::version::EtcdVersion;
 use crate::error::Error;
+use crate::mvcc::Instance;
 use crate::mvcc::snapshot::Part;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
@@ -13,6 +15,7 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use prost::Message as _;
 use serde_json::json;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::codegen::BoxStream;
@@ -200,6 +203,11 @@ impl maintenance_server::Maintenance for Maintenance {
         request: Request<SnapshotRequest>,
     ) -> Result<Response<Self::SnapshotStream>, Status> {
         let instance = self.authenticator.open(&request).await?;
+        let origin = request.extensions().get::<Arc<Origin>>();
+        if self.authenticator.is_for_operators() && origin.is_some_and(|it| it.selected().is_none())
+        {
+            check_no_tenants(&instance).await?;
+        }
         let version = self.version.cluster_during(&instance.downgrade().await?);
         let starting = instance.stream_snapshot(version.storage().to_string());
         let line = json!({"action": "snapshot"});
@@ -239,13 +247,30 @@ impl maintenance_server::Maintenance for Maintenance {
     }
 }
 
+/// Refuses a snapshot of the operators' instance if all keys are in tenants, and warns if some are.
+async fn check_no_tenants(own: &Instance) -> Result<(), Status> {
+    const FIX: &str = "use `kvtool snapshot save --all-tenants`";
+    match own.store().instances().await.map_err(Error::from)?.len() {
+        0 | 1 => {}
+        _ if own.state().revision > 1 => {
+            tracing::warn!("the snapshot leaves out the tenants: {FIX}");
+        }
+        _ => {
+            return Err(Status::failed_precondition(format!(
+                "kvtool: the server's own instance is empty, and the snapshot would leave out the \
+                 tenants: {FIX}"
+            )));
+        }
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::mvcc::{Instance, Options};
+    use crate::mvcc::Options;
     use crate::store::{Store, memory::Memory};
-    use std::sync::Arc;
     use tokio::sync::Semaphore;
 
     #[tokio::test(start_paused = true)]

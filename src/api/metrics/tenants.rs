@@ -70,7 +70,12 @@ const COUNTERS: [(&str, &str, Count); 4] = [
 ];
 
 type Read = fn(&Instance) -> Option<u64>;
-const GAUGES: [(&str, &str, Read); 4] = [
+const GAUGES: [(&str, &str, Read); 5] = [
+    (
+        "kvtool_instance_alarm",
+        "Whether the instance has a NOSPACE or CORRUPT alarm.",
+        |instance| Some((instance.state().no_space || instance.state().corrupt).into()),
+    ),
     (
         "kvtool_instance_size_bytes",
         "Estimated size of the instance in bytes.",

@@ -302,6 +302,7 @@ impl Instance {
     async fn reject_no_space(&self, reason: &str) -> Result<()> {
         if !self.state().no_space {
             tracing::warn!(
+                instance = self.name(),
                 reason,
                 "raising the NOSPACE alarm; writes are rejected until space is freed and the \
                  alarm is disarmed"

@@ -39,7 +39,7 @@ use tokio::sync::{Semaphore, mpsc, watch};
 /// server's permits.
 const OWN_SNAPSHOTS_MAX: usize = 4;
 /// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
-/// keys.
+/// keys. A tenant also gets at most a quarter of the server's memory for clients.
 pub(super) const TENANT_WATCH_BYTES: usize = 256 << 20;
 /// Attempts to open an instance that is being deleted concurrently.
 const OPEN_ATTEMPTS: u32 = 10;
@@ -209,7 +209,7 @@ impl Inner {
             rates: Rates::default(),
             watch_rates: Rates::default(),
             watch_budget: Arc::new(Semaphore::new(match options.is_tenant {
-                true => TENANT_WATCH_BYTES,
+                true => TENANT_WATCH_BYTES.min(loaded.resources.memory.pool_bytes() / 4),
                 false => Semaphore::MAX_PERMITS,
             })),
             name: name.to_owned(),

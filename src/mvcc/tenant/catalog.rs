@@ -34,6 +34,8 @@ pub(crate) struct Details {
     pub(crate) suspension: Option<Suspension>,
     /// Whether a client has changed the keys or the users.
     pub(crate) is_written: bool,
+    /// The names of the active alarms.
+    pub(crate) alarms: Vec<String>,
     /// Changes whenever the keys or the users change, or the instance is replaced. It is empty while
     /// the instance only reserves its name for a restore, so that no backup takes it for the tenant.
     pub(crate) version: String,
@@ -151,7 +153,13 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
     // The first open changes nothing that a client can see.
     let (revision, auth) = state.map_or((1, 0), |it| (it.revision, it.auth.revision));
     let suspension = Suspension::load(&view, &layout).await?;
+    let alarms = state.map(|it| [(it.no_space, "NOSPACE"), (it.corrupt, "CORRUPT")]);
+    let alarms = alarms
+        .into_iter()
+        .flatten()
+        .filter(|(is_active, _)| *is_active);
     Ok(Details {
+        alarms: alarms.map(|(_, name)| name.to_owned()).collect(),
         entry,
         suspension,
         is_written: revision > 1 || auth > 1,

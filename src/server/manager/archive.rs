@@ -9,7 +9,9 @@ use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::State;
 use crate::mvcc::keyspace::clock::{now_ms, revision_floor};
 use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, restore_with_progress, revision_after};
+use crate::mvcc::tenant::catalog;
 use crate::mvcc::tenant::restore::Settings as TenantSettings;
+use crate::mvcc::tenant::suspension::Suspension;
 use crate::server::settings::Backend;
 use crate::server::settings::membership::Restore;
 use crate::server::storage::open_store;
@@ -337,16 +339,30 @@ async fn load(
                 let bump = (revision_after(highest) - 1, 1);
                 load_instance(store, name, data, bump, &shown).await?;
             } else {
-                tracing::warn!(
-                    instance = name,
-                    "the instance has no backup yet, so it starts empty"
-                );
                 store.instance_prefix(name).await.map_err(Error::from)?;
             }
             if let Some(recorded) = recorded {
                 TenantSettings::from(recorded.settings())
                     .save(store, name)
                     .await?;
+            }
+            match recorded.filter(|_| backup.is_none()).map(|it| it.is_own) {
+                Some(true) => tracing::warn!(
+                    instance = name,
+                    "the instance has no backup yet, so it starts empty"
+                ),
+                // The tenant's archive may be missing from a copy, and its clients would take an
+                // empty keyspace for the truth.
+                Some(false) => {
+                    let layout = catalog::layout(store, name).await?;
+                    Suspension::save(Some(Suspension::ByRestore), store, &layout).await?;
+                    tracing::error!(
+                        instance = name,
+                        "the tenant has no backup, so it is suspended: run `kvtool instance \
+                         restore`, or `kvtool instance resume` to serve it empty"
+                    );
+                }
+                None => {}
             }
             Ok(())
         };

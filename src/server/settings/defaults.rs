@@ -7,6 +7,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("data-dir", "./kvtool.data"),
     ("instance", "default"),
     ("instance-from", ""),
+    ("instance-from-change", "0"),
     ("instances-operators", ""),
     ("instances-create", "true"),
     ("instances-max", "1024"),

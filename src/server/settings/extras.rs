@@ -26,6 +26,8 @@ pub(crate) struct Extras {
     /// The source, if the server is a standby.
     pub(crate) standby: Option<Arc<crate::standby::Options>>,
     pub(crate) access: Access,
+    /// The number of the change of `--instance-from` that this server may make, or 0.
+    pub(crate) tenancy_change: u64,
     /// The desired members, if the cluster manages them.
     pub(crate) membership: Option<Membership>,
     /// The data directory of a server that runs under the name `etcd`.
@@ -43,6 +45,7 @@ impl Extras {
             etcd_dir: None,
             standby: standby(layers, settings)?.map(Arc::new),
             access: access(layers, settings)?,
+            tenancy_change: parse(layers.get("instance-from-change"), str::parse)?,
             membership: Membership::validate(layers, settings)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })

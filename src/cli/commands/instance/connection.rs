@@ -4,12 +4,13 @@ use crate::api::transport::dialer::error_chain;
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer, Token, Transport};
 use crate::error::UsageError;
-use crate::output::OutputArgs;
+use crate::output::{OutputArgs, progress};
 use crate::pb::kvtool::control::v1::instances_client::InstancesClient;
 use crate::server::settings::HostUrl;
 use crate::source::EndpointsFlag;
 use anyhow::{Result, bail};
 use clap::Args;
+use futures_util::future::join_all;
 use std::error::Error as _;
 use tonic::Request;
 use tonic::transport::Endpoint;
@@ -48,6 +49,32 @@ impl Common {
                 .await?
                 .transport),
         }
+    }
+
+    /// Connects to each of `--endpoints` that responds, or to the control port.
+    pub(super) async fn connect_all(&self) -> Result<Vec<Transport>> {
+        let is_control = self.control_url.is_some() && !self.endpoints_flag.0;
+        if is_control || self.client.cert.is_none() {
+            return Ok(vec![self.connect().await?]);
+        }
+        let dialer = Dialer::new(&self.client)?.for_tenant(None);
+        let clients = dialer.endpoints().iter().map(|it| dialer.connect_to(it));
+        let (mut transports, mut errors) = (Vec::new(), Vec::new());
+        for client in join_all(clients).await {
+            match client {
+                Ok(client) => transports.push(client.transport),
+                Err(error) => errors.push(error),
+            }
+        }
+        if transports.is_empty() && !errors.is_empty() {
+            return Err(errors.swap_remove(0));
+        }
+        for error in errors {
+            progress::warn(format_args!(
+                "the load of one server is left out: {error:#}"
+            ));
+        }
+        Ok(transports)
     }
 
     pub(super) async fn instances(&self) -> Result<InstancesClient<Transport>> {

@@ -2,20 +2,24 @@
 
 use super::connection::Common;
 use crate::cli::commands::tenant_load::Load;
-use crate::client::MESSAGE_LIMIT_BYTES;
 use crate::client::tenant::{explain, tenants_client};
+use crate::client::{MESSAGE_LIMIT_BYTES, Transport};
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
-use crate::output::{bytes, or_dash, table};
+use crate::output::{bytes, or_dash, progress, table};
 use crate::pb::kvtool::admin::v1::{ListTenantsRequest, Tenant};
 use crate::pb::kvtool::control::v1::{Instance, ListRequest};
 use anyhow::Result;
+use futures_util::future::join_all;
 use serde::Serialize;
+use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-use tonic::Code;
+use tonic::{Code, Status};
 
 /// The time over which the load is measured.
 const SAMPLE_TIME: Duration = Duration::from_secs(1);
+/// The longest error of a server that a warning shows.
+const REASON_CHARS_MAX: usize = 200;
 
 #[derive(Debug, Serialize)]
 struct Report {
@@ -34,38 +38,67 @@ struct Row {
     write_bytes_per_second: Option<u64>,
     suspended: Option<bool>,
     load: Option<Load>,
+    alarms: Vec<String>,
 }
 
 pub(super) async fn run(common: &Common) -> Result<()> {
-    let service = tenants_client(common.connect().await?);
-    let list = async |only_open| {
+    let servers = common.connect_all().await?;
+    let list = async |server: &Transport, only_open| {
         let request = common.request(ListTenantsRequest { only_open });
-        let listed = service.clone().list_tenants(request).await;
+        let listed = tenants_client(server.clone()).list_tenants(request).await;
         listed.map(|response| response.into_inner().tenants)
     };
-    let tenants = match list(false).await {
-        Err(status) if status.code() == Code::Unimplemented => return list_of_older(common).await,
-        tenants => tenants?,
+    // Each server lists all instances, but knows only its own load.
+    let sample = async |server: &Transport| {
+        let tenants = list(server, false).await?;
+        let (listed_at, mut loads) = (Instant::now(), HashMap::new());
+        if tenants.iter().any(is_open) {
+            sleep(SAMPLE_TIME).await;
+            let later = list(server, true).await?;
+            loads = Load::between(&tenants, &later, listed_at.elapsed().as_secs_f64());
+        }
+        Ok::<_, Status>((tenants, loads))
     };
-    let (listed_at, mut loads) = (Instant::now(), Default::default());
-    if tenants
-        .iter()
-        .any(|it| it.instance.as_ref().is_some_and(|it| it.open))
-    {
-        sleep(SAMPLE_TIME).await;
-        let later = list(true).await?;
-        loads = Load::between(&tenants, &later, listed_at.elapsed().as_secs_f64());
+    let (mut tenants, mut loads) = (BTreeMap::new(), HashMap::<String, Load>::new());
+    let mut failures = Vec::new();
+    for sample in join_all(servers.iter().map(sample)).await {
+        let Ok((listed, load)) = sample.map_err(|status| failures.push(status)) else {
+            continue;
+        };
+        for tenant in listed {
+            // A server that has an instance open knows more about it.
+            if !tenants.get(tenant.name()).is_some_and(is_open) {
+                tenants.insert(tenant.name().to_owned(), tenant);
+            }
+        }
+        for (name, load) in load {
+            loads.entry(name).or_default().add(load);
+        }
+    }
+    for status in failures {
+        match status.code() {
+            _ if !tenants.is_empty() => {
+                let reason = printable(status.message().as_bytes(), REASON_CHARS_MAX);
+                progress::warn(format_args!("the load of one server is left out: {reason}"));
+            }
+            Code::Unimplemented => return list_of_older(common).await,
+            _ => return Err(status.into()),
+        }
     }
     let row = |tenant: Tenant| {
         let (load, settings) = (loads.get(tenant.name()).copied(), tenant.settings);
-        row(
-            tenant.instance.unwrap_or_default(),
-            settings.map(|it| it.is_suspended),
-            load,
-        )
+        let suspended = settings.map(|it| it.is_suspended);
+        Row {
+            alarms: tenant.alarms,
+            ..row(tenant.instance.unwrap_or_default(), suspended, load)
+        }
     };
-    let instances = tenants.into_iter().map(row).collect();
+    let instances = tenants.into_values().map(row).collect();
     common.output.print(&Report { instances }, draw)
+}
+
+fn is_open(tenant: &Tenant) -> bool {
+    tenant.instance.as_ref().is_some_and(|it| it.open)
 }
 
 /// Lists the instances of a server that is older than 0.3.0.
@@ -102,6 +135,7 @@ fn row(instance: Instance, suspended: Option<bool>, load: Option<Load>) -> Row {
         write_bytes_per_second: limits.write_bytes_per_second,
         suspended,
         load,
+        alarms: Vec::new(),
     }
 }
 
@@ -133,7 +167,12 @@ fn draw(report: &Report) -> String {
         };
         table.add_row([
             printable(row.name.as_bytes(), NAME_CHARS_MAX),
-            state.to_owned(),
+            (row.alarms.iter()).fold(state.to_owned(), |state, alarm| {
+                format!(
+                    "{state}, alarm {}",
+                    printable(alarm.as_bytes(), NAME_CHARS_MAX)
+                )
+            }),
             or_dash(row.revision.map(|revision| revision.to_string())),
             or_dash(row.keys.map(|keys| keys.to_string())),
             limited(row.size_bytes.map(bytes), row.quota_bytes.map(bytes)),

@@ -41,7 +41,7 @@ Examples:
 
 JSON and YAML fields:
   instances (each with name, open, revision, keys, size_bytes, quota_bytes, requests_per_second,
-  write_bytes_per_second, suspended and load; null means unknown or unlimited)
+  write_bytes_per_second, suspended, load and alarms; null means unknown or unlimited)
   load: calls_per_second, written_bytes_per_second, refusals_per_second
   delete prints only deleted (the instance name)")]
 pub struct InstanceArgs {

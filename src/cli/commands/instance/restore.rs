@@ -57,6 +57,11 @@ pub(super) struct RestoreArgs {
     #[cfg(feature = "backup")]
     #[command(flatten)]
     backup: BackupArgs,
+    /// Accept a snapshot file that has no integrity hash
+    ///
+    /// Use this to restore the database file of a stopped etcd.
+    #[arg(long, requires = "snapshot")]
+    skip_hash_check: bool,
     /// Discard the data of an instance that has been written to
     #[arg(long)]
     replace: bool,
@@ -115,10 +120,14 @@ struct Report {
 pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     args.all.is_set()?;
     let source = args.source()?;
+    let _stopped = match args.snapshot.as_ref().filter(|_| args.skip_hash_check) {
+        Some(file) => crate::server::takeover::hold_stopped(file)?,
+        None => None,
+    };
     let (manifest, transport) = (source.manifest().await?, args.common.connect().await?);
     let restore = async |name: &str, from: Option<&str>| {
         let recorded = from.and_then(|from| manifest.as_ref()?.tenants.get(from));
-        let prepared = source.prepare(from).await?;
+        let prepared = source.prepare(from, args.skip_hash_check).await?;
         let first = RestoreTenantRequest {
             name: name.to_owned(),
             may_replace: args.replace,
@@ -230,14 +239,14 @@ impl Source<'_> {
     }
 
     /// Returns the snapshot of the source, or that of one `tenant` in it.
-    async fn prepare(&self, tenant: Option<&str>) -> Result<Prepared> {
+    async fn prepare(&self, tenant: Option<&str>, skip_hash_check: bool) -> Result<Prepared> {
         match self {
             Self::Snapshot(path) => {
                 let in_directory = tenant.map(|name| path.join(path_of(name) + ".db"));
                 let path = in_directory.unwrap_or(path.to_path_buf());
                 let description = path.display().to_string();
                 let opening = tokio::task::spawn_blocking(move || {
-                    crate::upstream::snapshot::open(&path, false)
+                    crate::upstream::snapshot::open(&path, skip_hash_check)
                 });
                 let (_, bytes, file) = opening.await??;
                 let bump = if tenant.is_some() { BUMP_MARGIN } else { 0 };

@@ -369,3 +369,22 @@ async fn anonymous_caller_triggers_no_hashing_or_alarm() {
     assert_eq!(refused.err(), Some(Error::UserEmpty));
     instance.close().await;
 }
+
+#[tokio::test]
+async fn tenant_watchers_leave_most_of_a_small_server_to_others() {
+    let options = Options {
+        is_tenant: true,
+        ..Options::default()
+    };
+    let resources = crate::mvcc::Resources {
+        memory: crate::memory::Memory::new(4 << 20),
+        ..Default::default()
+    };
+    let opened = Instance::open_with(Store::Memory(Memory::new()), "test", options, resources);
+    let instance = opened.await.unwrap();
+    let streams = std::iter::repeat_with(|| instance.watch(None, stream::pending()));
+    let mut streams: Vec<_> = streams.take(100).collect();
+    let last = pin!(streams.pop().unwrap()).next().now_or_never();
+    assert!(matches!(last, Some(Some(Err(Error::TooManyRequests)))));
+    instance.close().await;
+}

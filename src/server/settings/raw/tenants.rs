@@ -15,6 +15,13 @@ pub(super) struct TenantFlags {
     /// --trusted-ca-file. Without this flag, all connections use --instance.
     #[arg(long, value_name = "RULE", help_heading = "Multi-tenancy")]
     instance_from: Option<String>,
+    /// Change --instance-from for the whole cluster [default: 0]
+    ///
+    /// A server whose --instance-from differs from the cluster's serves no client. Its error gives
+    /// the NUMBER of the next change, and says what happens to the existing keys. Each NUMBER works
+    /// once, so the flag can stay in the settings.
+    #[arg(long, value_name = "NUMBER", help_heading = "Multi-tenancy")]
+    instance_from_change: Option<String>,
     /// Names of the certificates that belong to operators
     ///
     /// A comma-separated list, compared with the field that --instance-from names. Operators can

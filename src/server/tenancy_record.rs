@@ -1,0 +1,244 @@
+//! The record of whether a cluster has tenants, and of how they are selected.
+//!
+//! A server without `--instance-from` would give all tenants one keyspace, and a server with another
+//! rule would give them each other's. So a server serves clients only while it agrees with the
+//! record, which is in its own instance.
+
+use crate::api::tenant::Rule;
+use crate::error::{Error, Result};
+use crate::mvcc::Instance;
+use crate::mvcc::keyspace::background::follow_record;
+use crate::mvcc::tenant::{catalog, replace};
+use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op};
+use bytes::Bytes;
+use futures_util::StreamExt;
+use std::future::pending;
+use std::pin::pin;
+
+const META: &str = "tenancy";
+/// The rule of a cluster without tenants.
+const NONE: &str = "none";
+/// Attempts to write the record while other servers do.
+const ATTEMPTS_MAX: u32 = 10;
+
+/// The number of changes so far, and the value of `--instance-from`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Record {
+    changes: u64,
+    rule: String,
+}
+
+impl Record {
+    fn encode(&self) -> Bytes {
+        format!("{} {}", self.changes, self.rule).into()
+    }
+
+    fn decode(record: &[u8]) -> Result<Self> {
+        let parse = || {
+            let (changes, rule) = str::from_utf8(record).ok()?.split_once(' ')?;
+            let (changes, rule) = (changes.parse().ok()?, rule.to_owned());
+            Some(Self { changes, rule })
+        };
+        parse().ok_or(Error::CorruptRecord {
+            subspace: 'm',
+            detail: "the tenancy record is malformed",
+        })
+    }
+}
+
+/// What a server's settings say.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Wish {
+    pub(super) rule: Option<Rule>,
+    /// The value of `--instance-from-change`, or 0.
+    pub(super) change: u64,
+    /// Whether a client can present a certificate.
+    pub(super) has_tls: bool,
+}
+
+impl Wish {
+    fn rule(&self) -> &'static str {
+        match self.rule {
+            None => NONE,
+            Some(Rule::CommonName) => "client-cert",
+            Some(Rule::Dns) => "client-cert:san-dns",
+            Some(Rule::Uri) => "client-cert:san-uri",
+        }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Decision {
+    Serve,
+    Write(Record),
+    /// The server disagrees with this record.
+    Refuse(Record),
+}
+
+/// Decides what a starting server does. Releases up to 0.3.0 and restores leave no record, so
+/// `has_only_tenants` says whether all keys are in other instances.
+fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decision {
+    let wished = |changes| Record {
+        changes,
+        rule: wish.rule().to_owned(),
+    };
+    let record = match stored {
+        Some(record) => record,
+        None if wish.rule.is_none() && wish.has_tls && has_only_tenants => Record {
+            changes: 0,
+            rule: "RULE".to_owned(),
+        },
+        None => return Decision::Write(wished(0)),
+    };
+    if record.rule == wish.rule() {
+        return Decision::Serve;
+    }
+    // The flag names one change, so it does nothing if it stays in the settings.
+    match record.changes.checked_add(1) == Some(wish.change) {
+        true => Decision::Write(wished(wish.change)),
+        false => Decision::Refuse(record),
+    }
+}
+
+/// Says what a change from `record` to the wished rule does to the existing keys.
+fn consequence(record: &Record, wish: &Wish, own: &str) -> String {
+    match (record.rule.as_str(), wish.rule) {
+        (NONE, _) => format!(
+            "the existing keys stay in the instance {own}, which only operators can use, and each \
+             tenant starts empty"
+        ),
+        (_, None) => format!(
+            "all clients share the instance {own}, and the tenants' keys stay stored but are not \
+             served"
+        ),
+        _ => "each client gets the instance that another field of its certificate names, and no \
+              keys move"
+            .to_owned(),
+    }
+}
+
+fn refusal(record: &Record, wish: &Wish, own: &str) -> String {
+    let describe = |rule: &str| match rule {
+        NONE => "no --instance-from".to_owned(),
+        rule => format!("--instance-from {rule}"),
+    };
+    format!(
+        "the cluster runs with {}, but this server has {}, so it serves no client: correct the \
+         setting, or add --instance-from-change {} to change it for the whole cluster, after which {}",
+        describe(&record.rule),
+        describe(wish.rule()),
+        record.changes.saturating_add(1),
+        consequence(record, wish, own)
+    )
+}
+
+/// Compares the settings with the record, and writes it if it is missing or is to be changed.
+/// Returns the reason if the server must not serve.
+pub(super) async fn check(own: &Instance, wish: &Wish) -> Result<Option<String>> {
+    let (store, key) = (own.store(), own.layout().meta(META));
+    for _ in 0..ATTEMPTS_MAX {
+        let (_, expected) = store.view_and_get(&key, Consistency::Linearizable).await?;
+        let stored = expected.as_deref().map(Record::decode).transpose()?;
+        let has_only_tenants = stored.is_none() && has_only_tenants(own).await?;
+        let record = match decide(stored.clone(), wish, has_only_tenants) {
+            Decision::Serve => return Ok(None),
+            Decision::Refuse(record) => return Ok(Some(refusal(&record, wish, own.name()))),
+            Decision::Write(record) => record,
+        };
+        let batch = Batch {
+            id: BatchId::NOBODY,
+            ops: vec![Op::Set(key.clone(), record.encode())],
+            guard: Some(Guard {
+                key: key.clone(),
+                expected,
+            }),
+        };
+        match (store.apply(batch).await, stored) {
+            (Ok(()), None) => return Ok(None),
+            (Ok(()), Some(before)) => {
+                let consequence = consequence(&before, wish, own.name());
+                tracing::warn!(rule = record.rule, "changed --instance-from: {consequence}");
+                return Ok(None);
+            }
+            (Err(ApplyError::Conflict | ApplyError::Unknown), _) => {}
+            (Err(error), _) => return Err(error.into()),
+        }
+    }
+    Err(Error::Timeout)
+}
+
+/// Returns whether clients have written only to other instances. On FoundationDB, those may belong
+/// to other clusters.
+async fn has_only_tenants(own: &Instance) -> Result<bool> {
+    if own.state().revision > 1 || !own.store().is_on_disk() {
+        return Ok(false);
+    }
+    let all = catalog::list_details(own.store()).await?;
+    let mut written = all
+        .iter()
+        .filter(|it| it.is_written)
+        .map(|it| &it.entry.name);
+    Ok(written.any(|name| name != own.name() && replace::original_of(name).is_none()))
+}
+
+/// Completes with the reason once another server has changed the record.
+pub(super) async fn changed(own: &Instance, wish: &Wish) -> String {
+    if own.store().is_shared() {
+        let mut records = pin!(follow_record(own.store().clone(), own.layout().meta(META)));
+        while let Some(record) = records.next().await {
+            let record = record.and_then(|it| Record::decode(&it).ok());
+            if let Some(record) = record.filter(|it| it.rule != wish.rule()) {
+                return refusal(&record, wish, own.name());
+            }
+        }
+    }
+    pending().await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rule_changes_only_with_the_number_of_the_next_change() {
+        let record = |text: &str| Record::decode(text.as_bytes()).expect("a record");
+        let write = |text| Decision::Write(record(text));
+        let refuse = |text| Decision::Refuse(record(text));
+        let (off, on, uri) = (None, Some(Rule::CommonName), Some(Rule::Uri));
+        for (stored, rule, change, has_only_tenants, expected) in [
+            (None, off, 0, false, write("0 none")),
+            (None, on, 0, true, write("0 client-cert")),
+            (None, off, 0, true, refuse("0 RULE")),
+            (None, off, 1, true, write("1 none")),
+            (Some("0 client-cert"), on, 1, false, Decision::Serve),
+            (
+                Some("0 client-cert"),
+                off,
+                0,
+                false,
+                refuse("0 client-cert"),
+            ),
+            (
+                Some("0 client-cert"),
+                uri,
+                0,
+                false,
+                refuse("0 client-cert"),
+            ),
+            (Some("0 none"), on, 0, false, refuse("0 none")),
+            (Some("0 none"), on, 1, false, write("1 client-cert")),
+            // A server still has the settings of an earlier change.
+            (Some("2 none"), on, 1, false, refuse("2 none")),
+            (Some("2 none"), on, 2, false, refuse("2 none")),
+            (Some("2 none"), on, 9, false, refuse("2 none")),
+        ] {
+            let wish = Wish {
+                rule,
+                change,
+                has_tls: true,
+            };
+            let decision = decide(stored.map(record), &wish, has_only_tenants);
+            assert_eq!(decision, expected, "{stored:?} {wish:?}");
+        }
+    }
+}
