@@ -180,3 +180,23 @@ fn bad_sources_are_named() {
     }
     assert!(!Path::new(&missing).exists());
 }
+
+/// The commit index of the last write is not stored yet, and the member's name is only in the log.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_killed_single_member_shows_its_last_write() {
+    let mut cluster = crate::support::raft_cluster::RaftCluster::new(1, &[]);
+    cluster.start(0);
+    assert!(cluster.server(0).wait_for_log("ready to serve"));
+    let mut kv = cluster.client(0).await.kv;
+    for key in ["a", "b", "last"] {
+        let put = kvtool::pb::etcdserverpb::PutRequest {
+            key: key.into(),
+            ..Default::default()
+        };
+        kv.put(put).await.unwrap();
+    }
+    cluster.kill(0);
+    let directory = cluster.directory(0).to_str().unwrap();
+    let dump = kvtool(&["dump", "--data-dir", directory]).output().unwrap();
+    assert!(String::from_utf8_lossy(&dump.stdout).contains("last"));
+}

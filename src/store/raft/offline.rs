@@ -8,7 +8,8 @@ use super::wal::Wal;
 use super::{LOG, Raft};
 use crate::store::StoreError;
 use crate::store::local::{Local, POINT_KEY, scratch};
-use raft::eraftpb::{Entry, EntryType};
+use protobuf::Message as _;
+use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2, Entry, EntryType};
 use std::path::Path;
 
 /// Opens the store in `original` through the scratch directory `copy`, and returns it with the size
@@ -38,7 +39,7 @@ fn replay(local: &Local, path: &Path) -> Result<(), StoreError> {
         let entries = log.entries(point.index + 1, log.last_index() + 1, READ_BYTES);
         let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
         let is_committed = |entry: &Entry| {
-            is_alone &= entry.get_entry_type() == EntryType::EntryNormal;
+            is_alone &= !adds_voter(entry, log.owner);
             is_alone || entry.index <= commit
         };
         let entries = entries.into_iter().take_while(is_committed);
@@ -54,4 +55,15 @@ fn replay(local: &Local, path: &Path) -> Result<(), StoreError> {
         point = outcome.point;
     }
     Ok(())
+}
+
+/// Returns whether an entry may give the member `own` another voter. A member also records its own
+/// name and URLs with a membership change.
+fn adds_voter(entry: &Entry, own: u64) -> bool {
+    let is_other_voter = |it: &ConfChangeSingle| {
+        it.get_change_type() == ConfChangeType::AddNode && it.node_id != own
+    };
+    entry.get_entry_type() != EntryType::EntryNormal
+        && !ConfChangeV2::parse_from_bytes(&entry.data)
+            .is_ok_and(|change| !change.changes.iter().any(is_other_voter))
 }
