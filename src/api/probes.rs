@@ -394,7 +394,12 @@ impl Subject {
             serializable,
             ..RangeRequest::default()
         };
+        let is_hung = |it: &Instance| it.store().member().is_some_and(|raft| raft.is_disk_hung());
         match self {
+            // A single member reads without its log, so the read would succeed.
+            Self::Serving(instance) if !serializable && is_hung(instance) => {
+                Err(StoreError::Unavailable("the disk does not complete a write".into()).into())
+            }
             Self::Serving(instance) => instance.range(request).await.map(drop),
             Self::Starting(_) if serializable => self.alarms().await.map(drop),
             Self::Starting(_) if self.lacks_leader() => Err(Error::NoLeader),

@@ -137,6 +137,8 @@ const BEGINNING: &str = "BEGINNING";
 const FIRST: u64 = 1;
 /// How long a read waits for a quorum.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a write to the log may take before the disk counts as hung.
+const HUNG_AFTER: Duration = Duration::from_secs(10);
 
 /// A handle to a cluster member. Clones are cheap and refer to the same member.
 #[derive(Clone)]
@@ -183,6 +185,12 @@ impl Raft {
     /// Returns whether this member's disk is nearly full.
     pub fn is_disk_full(&self) -> bool {
         self.local.shared().disk.lock().is_full
+    }
+
+    /// Returns whether a write to the log has been running for longer than any client waits.
+    pub(crate) fn is_disk_hung(&self) -> bool {
+        let since = *self.driver.status.writing_since.lock();
+        since.is_some_and(|since| since.elapsed() >= HUNG_AFTER)
     }
 
     /// Describes the corruption that this member has found in its state, if any.

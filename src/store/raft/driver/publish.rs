@@ -23,6 +23,8 @@ pub(in crate::store::raft) struct Status {
     pub(in crate::store::raft) remote_changes: ChangeNotifier,
     /// Whether too few voters have free disk space to form a quorum.
     pub(in crate::store::raft) is_full: AtomicBool,
+    /// When the log write that is in progress began.
+    pub(in crate::store::raft) writing_since: Mutex<Option<Instant>>,
     pub(in crate::store::raft) repairs: RepairStatus,
     pub(in crate::store::raft) generation: Mutex<Option<Generation>>,
     pub(in crate::store::raft) management: OnceLock<Arc<Management>>,
@@ -53,6 +55,7 @@ impl Publisher {
                 progress: ArcSwap::from_pointee(Progress::default()),
                 remote_changes: ChangeNotifier::default(),
                 is_full: AtomicBool::default(),
+                writing_since: Mutex::default(),
                 repairs: RepairStatus::default(),
                 generation: Mutex::default(),
                 management: OnceLock::new(),

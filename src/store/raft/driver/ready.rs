@@ -5,6 +5,7 @@ use super::Driver;
 use crate::store::raft::Point;
 use crate::store::raft::failure::Failure;
 use raft::eraftpb::{Message, MessageType};
+use std::time::Instant;
 
 impl Driver {
     /// Processes one `Ready`. Returns whether there was one.
@@ -20,7 +21,9 @@ impl Driver {
         if let Some(snapshot) = &ready.write.install {
             self.install(&Point::of(snapshot))?;
         }
+        *self.publisher.status.writing_since.lock() = Some(Instant::now());
         self.node.log_mut().write(&ready.write)?;
+        *self.publisher.status.writing_since.lock() = None;
         let has_installed = ready.write.install.is_some();
         let effects = self.node.end(ready);
         if has_installed {
