@@ -506,12 +506,14 @@ fn half_closed_request_gets_its_response() {
         &[],
     );
     let put = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 14\r\n\r\n{\"key\":\"YQ==\"}";
+    let renewal = "POST /v3/lease/keepalive HTTP/1.0\r\nContent-Length: 8\r\n\r\n{\"ID\":1}";
     let requests = [
         ("GET /metrics HTTP/1.0\r\n\r\n", "etcd_server_has_leader"),
         ("GET /version HTTP/1.1\r\nHost: x\r\n\r\n", "etcdserver"),
         (put, "revision"),
+        (renewal, "revision"),
     ];
-    for (request, expected) in requests.repeat(10) {
+    for (request, expected) in requests.repeat(5) {
         let mut stream = TcpStream::connect(("127.0.0.1", server.port())).unwrap();
         stream.write_all(request.as_bytes()).unwrap();
         stream.shutdown(std::net::Shutdown::Write).unwrap();

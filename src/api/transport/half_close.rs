@@ -11,11 +11,26 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::time::{Sleep, sleep};
+use tokio::time::{Instant, Sleep, sleep};
 
 /// How long a request may run after the end of the input. It may be waiting for the rest of its
 /// body.
 const RUNS_FOR: Duration = Duration::from_secs(10);
+/// How long a call that can stay open for hours counts as a short request. That is enough for a
+/// free lock or for a keep-alive, and then a client that has left must end the call.
+const LONG_RUNS_FOR: Duration = Duration::from_millis(500);
+/// How often a hidden end is checked again.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Returns what a request holds until it has its response.
+pub(super) fn begin(running: &Weak<()>, is_long: bool) -> Option<Arc<()>> {
+    let running = running.upgrade();
+    if !is_long {
+        return running;
+    }
+    tokio::spawn(sleep(LONG_RUNS_FOR).map(|()| drop(running)));
+    None
+}
 
 /// A connection that reports the end of its input only after the pending response.
 pub(super) struct HalfClose<S> {
@@ -23,8 +38,8 @@ pub(super) struct HalfClose<S> {
     /// Each running short request holds a reference.
     running: Arc<()>,
     is_write_blocked: bool,
-    /// The timer that starts at the end of the input.
-    ended: Option<Pin<Box<Sleep>>>,
+    /// When the input ended, and the timer of the next check.
+    ended: Option<(Instant, Pin<Box<Sleep>>)>,
 }
 
 impl<S> HalfClose<S> {
@@ -61,9 +76,11 @@ impl<S: AsyncRead + Unpin> AsyncRead for HalfClose<S> {
         ready!(Pin::new(&mut self.stream).poll_read(context, buffer))?;
         if room > 0 && buffer.remaining() == room {
             let (is_running, is_write_blocked) = (self.is_running(), self.is_write_blocked);
-            let timer = self.ended.get_or_insert_with(|| Box::pin(sleep(RUNS_FOR)));
-            if is_write_blocked || (is_running && timer.poll_unpin(context).is_pending()) {
-                return Poll::Pending;
+            let start = || (Instant::now(), Box::pin(sleep(CHECK_INTERVAL)));
+            let (since, timer) = self.ended.get_or_insert_with(start);
+            while is_write_blocked || (is_running && since.elapsed() < RUNS_FOR) {
+                ready!(timer.poll_unpin(context));
+                timer.as_mut().reset(Instant::now() + CHECK_INTERVAL);
             }
             self.ended = None;
         }

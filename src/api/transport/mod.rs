@@ -193,10 +193,7 @@ async fn serve_connection(
     let asking = asked.clone();
     let calls = service_fn(move |request: Request<Incoming>| {
         asking.notify_one();
-        // A client that leaves must still end its watch, or its wait for a lock.
-        let running = running
-            .upgrade()
-            .filter(|_| !budget::is_long(request.uri().path()));
+        let running = half_close::begin(&running, budget::is_long(request.uri().path()));
         let (head, body) = request.into_parts();
         let (body, rest) = drain::lend(body);
         let request = Request::from_parts(head, body);
