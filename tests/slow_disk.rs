@@ -307,3 +307,75 @@ async fn slow_leader_serves_what_etcd_serves() {
 async fn slow_follower_serves_what_etcd_serves() {
     compare(false, if long() { &[10, 50, 500, 5000] } else { &[500] }).await;
 }
+
+/// The leader's deadline passes during each sync, but it stays the leader.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn follower_keeps_forwarding_renewals_to_a_leader_that_syncs() {
+    // The followers wait for the leader far longer than the leader's own deadline.
+    let mut cluster = RaftCluster::new(3, &[]);
+    cluster.start(0);
+    for number in [1, 2] {
+        let mut command = cluster.command(number);
+        command.arg("--election-timeout=30000");
+        cluster.start_as(number, command);
+    }
+    let leader = cluster.leader(&[0]).await;
+    let mut client = cluster.client(1).await;
+    let forwarded = async |cluster: &mut RaftCluster, outcome: &str| {
+        let name = format!("kvtool_forwarded_requests_total{{outcome=\"{outcome}\"}}");
+        let page = get(cluster.server(1).port(), "/metrics").await;
+        let sample = page.lines().find_map(|it| it.strip_prefix(&name));
+        sample.unwrap().trim().parse::<u64>().unwrap()
+    };
+    let mut id = 0;
+    while id == 0 || forwarded(&mut cluster, "answered").await == 0 {
+        sleep(Duration::from_millis(100)).await;
+        let granted = client
+            .lease
+            .lease_grant(LeaseGrantRequest { ttl: 60, id: 0 });
+        id = granted.await.map_or(0, |it| it.into_inner().id);
+    }
+    let refused = forwarded(&mut cluster, "refused").await;
+    let pid = cluster.server(leader).pid();
+    let Some(_delay) = Delay::of(pid, Duration::from_secs(3)).await else {
+        return skip(TEST, "strace is missing or cannot attach");
+    };
+    let mut kv = cluster.client(leader).await.kv;
+    let put = kv.put(PutRequest {
+        key: "a".into(),
+        ..Default::default()
+    });
+    let renewal = async {
+        sleep(Duration::from_secs(2)).await;
+        let requests = stream::iter([LeaseKeepAliveRequest { id }]);
+        let responses = client.lease.lease_keep_alive(requests).await;
+        responses.unwrap().into_inner().message().await
+    };
+    let (_, renewed) = tokio::join!(put, renewal);
+    assert_eq!(renewed.unwrap().unwrap().ttl, 60);
+    assert_eq!(forwarded(&mut cluster, "refused").await, refused);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn single_member_with_a_hung_disk_is_not_ready() {
+    let mut cluster = RaftCluster::new(1, &[]);
+    cluster.start(0);
+    assert!(cluster.server(0).wait_for_log("ready to serve"));
+    let (pid, port) = (cluster.server(0).pid(), cluster.server(0).port());
+    let Some(_delay) = Delay::of(pid, 60 * TIMEOUT).await else {
+        return skip(TEST, "strace is missing or cannot attach");
+    };
+    let put = PutRequest {
+        key: "a".into(),
+        ..Default::default()
+    };
+    cluster.client(0).await.kv.put(put).await.unwrap_err();
+    let unready = async {
+        while !get(port, "/readyz").await.contains("the disk") {
+            sleep(Duration::from_millis(200)).await;
+        }
+    };
+    timeout(12 * TIMEOUT, unready).await.unwrap();
+    assert!(get(port, "/health").await.starts_with("HTTP/1.1 503"));
+    assert!(get(port, "/livez").await.starts_with("HTTP/1.1 200"));
+}

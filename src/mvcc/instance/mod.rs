@@ -339,7 +339,7 @@ impl Instance {
     /// Accepts a request forwarded by another server, if this server is the leader. Each connection
     /// has its own `slots`.
     pub fn take(&self, call: forward::Call, slots: &QueueSlots) -> Taken {
-        if !self.inner.leadership.borrow().leads() {
+        if !self.accepts_forwarded() {
             return Taken::Later(ready(None).boxed());
         }
         if let Some(id) = call.asks_time_left() {
@@ -363,7 +363,14 @@ impl Instance {
     /// Returns whether this server is the leader and `token` matches its registry record, which is
     /// the precondition for [`take`](Self::take).
     pub fn admits(&self, token: u128) -> bool {
-        token == self.inner.registration.record.token && self.inner.leadership.borrow().leads()
+        token == self.inner.registration.record.token && self.accepts_forwarded()
+    }
+
+    /// A Raft leader's deadline passes during every slow sync. If it refused requests then, the
+    /// followers would write the renewals that it has in memory.
+    fn accepts_forwarded(&self) -> bool {
+        let leadership = *self.inner.leadership.borrow();
+        leadership.leads() || (leadership.is_leader && self.inner.store.member().is_some())
     }
 
     /// Returns a durable state that is at least as new as any response of this server.

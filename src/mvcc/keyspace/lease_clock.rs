@@ -29,6 +29,9 @@ const OUTAGE_COUNTS: Duration = Duration::from_millis(100);
 const TICK: Duration = Duration::from_millis(500);
 /// How long lease expiry is suspended after a stall, so that clients can retry their keep-alives.
 const STALL_GRACE: Duration = Duration::from_secs(3);
+/// A lease that is overdue by this much expires even while expiry is suspended, so that elections
+/// in quick succession cannot keep it alive. It is longer than any one suspension.
+const OVERDUE_MAX_MS: i64 = 20_000;
 
 /// A writer record together with the time on the lease clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -270,22 +273,23 @@ impl LeaseClock {
 
     /// Returns the time to compare lease deadlines with, for a request that was received at `at`.
     pub fn expiry_time_ms(&self, at: Instant) -> i64 {
-        if self.is_expiry_suspended() {
-            // Only a lease that is already being revoked has deadline 0.
-            return 0;
-        }
         // Reading the clocks in this order errs towards a later time.
         let ago_ms = at.elapsed().as_millis() as i64;
-        self.now_ms() - ago_ms
+        self.due_until_ms() - ago_ms
+    }
+
+    /// Returns the latest deadline of a lease that may expire now.
+    pub(crate) fn due_until_ms(&self) -> i64 {
+        match self.is_expiry_suspended() {
+            true => self.now_ms() - OVERDUE_MAX_MS,
+            false => self.now_ms(),
+        }
     }
 
     /// Like [`expiry_time_ms`](Self::expiry_time_ms), for an expiry check that was due at `due_ms`.
     /// The check stays due however long it takes, although that time may not count.
     pub fn check_time_ms(&self, at: Instant, due_ms: i64) -> i64 {
-        match self.expiry_time_ms(at) {
-            0 => 0,
-            received_ms => received_ms.max(due_ms.min(self.now_ms())),
-        }
+        self.expiry_time_ms(at).max(due_ms.min(self.due_until_ms()))
     }
 }
 

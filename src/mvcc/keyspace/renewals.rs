@@ -16,8 +16,6 @@ pub(crate) const META: &str = "primary";
 /// Maximum number of leases that an instance renews in memory, at about 80 bytes each. The renewals
 /// of further leases are written.
 const LEASES_MAX: usize = 1_000_000;
-/// How long a renewed lease stays in memory without another renewal.
-pub(crate) const AFTER_RENEWAL: Duration = Duration::from_secs(60);
 
 /// The record that names the only server that may renew leases in memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,13 +61,14 @@ pub(crate) struct Renewal {
 }
 
 impl Renewal {
-    /// Starts a TTL at `now_ms`. The lease `stays` in memory for that long without a renewal.
+    /// Starts a TTL at `now_ms`. The lease `stays` in memory for that long without a renewal,
+    /// and for at most its TTL.
     pub(crate) fn new(ttl_seconds: i64, now_ms: i64, stays: Duration, min_sequence: u64) -> Self {
         let ttl_ms = ttl_seconds.saturating_mul(1000);
         Self {
             ttl_ms,
             renewed_ms: now_ms,
-            stays_ms: ttl_ms.min(stays.as_millis() as i64),
+            stays_ms: ttl_ms.min(i64::try_from(stays.as_millis()).unwrap_or(i64::MAX)),
             min_sequence,
             is_leaving: false,
         }
@@ -181,7 +180,7 @@ impl Renewals {
         };
         *known = Renewal {
             renewed_ms: now_ms.max(known.renewed_ms),
-            stays_ms: known.ttl_ms.min(AFTER_RENEWAL.as_millis() as i64),
+            stays_ms: known.ttl_ms,
             is_leaving: false,
             ..*known
         };
@@ -274,7 +273,7 @@ mod tests {
     fn with_lease() -> (Renewals, u64) {
         let renewals = Renewals::default();
         let id = renewals.id();
-        assert!(renewals.insert(id, LEASE, Renewal::new(10, 0, AFTER_RENEWAL, 1)));
+        assert!(renewals.insert(id, LEASE, Renewal::new(10, 0, Duration::MAX, 1)));
         (renewals, id)
     }
 
@@ -295,7 +294,7 @@ mod tests {
     fn view_from_before_a_reset_changes_nothing() {
         let (renewals, old) = with_lease();
         renewals.reset();
-        let renewal = Renewal::new(10, 0, AFTER_RENEWAL, 1);
+        let renewal = Renewal::new(10, 0, Duration::MAX, 1);
         assert!(!renewals.insert(old, LEASE, renewal));
         renewals.adopt(old, LEASE, renewal);
         assert!(!renewals.contains(LEASE));

@@ -25,7 +25,6 @@ pub(crate) use record::{UNKNOWN_LEASE_SECONDS, all, dated, placeholder, undated}
 use super::overlay::Overlay;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::lease_clock::TOLERANCE_MS;
-use crate::mvcc::keyspace::renewals::AFTER_RENEWAL;
 use crate::mvcc::keyspace::{Due, LeaseRecord};
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
@@ -49,7 +48,9 @@ pub const LEADER_CHANGE_GRACE: Duration = Duration::from_secs(3);
 /// outage. It must cover the election, which is slowest on FoundationDB: 5.5 seconds after the
 /// leader is killed.
 pub const LOST_LEADER_GRACE: Duration = Duration::from_secs(8);
-/// How long a new lease stays in memory without a renewal. Many leases are never renewed, and only
+/// A new lease stays in memory for its whole TTL if that is at most this long, in seconds.
+const SHORT_TTL_SECONDS: i64 = 60;
+/// How long a longer one stays in memory without a renewal. Many leases are never renewed, and only
 /// a written deadline keeps the remaining time across a failover.
 const AFTER_GRANT: Duration = Duration::from_secs(10);
 
@@ -67,7 +68,11 @@ pub async fn grant(
     }
     let ttl_seconds = request.ttl.max(MIN_TTL_SECONDS);
     let deadline_ms = deadline_ms(overlay, ttl_seconds);
-    let lease = match primary::admit(overlay, id, ttl_seconds, AFTER_GRANT).await? {
+    let stays = match ttl_seconds <= SHORT_TTL_SECONDS {
+        true => Duration::MAX,
+        false => AFTER_GRANT,
+    };
+    let lease = match primary::admit(overlay, id, ttl_seconds, stays).await? {
         true => primary::bounded(overlay, ttl_seconds),
         false => LeaseRecord {
             ttl_seconds,
@@ -109,7 +114,7 @@ pub async fn keep_alive(
     }
     let was_in_memory = lease.is_in_memory();
     lease.deadline_ms = deadline_ms(overlay, lease.ttl_seconds);
-    if primary::admit(overlay, request.id, lease.ttl_seconds, AFTER_RENEWAL).await? {
+    if primary::admit(overlay, request.id, lease.ttl_seconds, Duration::MAX).await? {
         primary::extend(overlay, request.id, lease);
     } else if was_in_memory {
         // The primary can renew the lease until this batch is committed, so that time must not

@@ -7,8 +7,8 @@ use crate::mvcc::keyspace::renewals::{Checked, Primary, Renewal};
 use crate::mvcc::overlay::Overlay;
 use std::time::Duration;
 
-/// How far the stored deadline of a lease in memory is beyond the real one, when it is written.
-/// This is also the most that a lease gains if no server takes over from the primary.
+/// How far the stored deadline of a lease in memory is beyond the real one, at least, after each
+/// [`check`].
 pub(crate) const HORIZON: Duration = Duration::from_secs(300);
 
 /// Starts the TTL of a lease in memory, if this server leads and is the primary. Returns whether it
@@ -33,10 +33,23 @@ pub(super) async fn admit(
     Ok(overlay.renewals().insert(primary.id, id, renewal))
 }
 
-/// Returns the record of a lease in memory whose TTL starts now.
+/// Returns the least bound that a lease must have after a check.
+fn least_bound_ms(overlay: &Overlay, ttl_seconds: i64) -> i64 {
+    deadline_ms(overlay, ttl_seconds).saturating_add(HORIZON.as_millis() as i64)
+}
+
+/// Returns the record of a lease in memory whose TTL starts now. The bound has another half TTL, so
+/// that a long lease is rarely written.
 pub(super) fn bounded(overlay: &Overlay, ttl_seconds: i64) -> LeaseRecord {
-    let bound_ms = deadline_ms(overlay, ttl_seconds).saturating_add(HORIZON.as_millis() as i64);
+    let spare_ms = ttl_seconds.saturating_mul(500);
+    let bound_ms = least_bound_ms(overlay, ttl_seconds).saturating_add(spare_ms);
     LeaseRecord::in_memory(ttl_seconds, bound_ms)
+}
+
+/// Returns how much of a lease's bound this server may use. Another server's clock can be ahead by
+/// the time since this server's last batch.
+fn usable_bound_ms(overlay: &Overlay, lease: &LeaseRecord) -> i64 {
+    lease.deadline_ms - overlay.clock().since_stamp().as_millis() as i64
 }
 
 /// Rewrites a lease with [`bounded`].
@@ -65,7 +78,7 @@ fn become_primary(overlay: &mut Overlay) -> Primary {
 }
 
 /// Writes the real deadline of a lease that is due to leave memory. Any other lease in memory gets
-/// a later bound.
+/// a later bound, if it needs one.
 pub(crate) async fn check(overlay: &mut Overlay, id: i64) -> Result<()> {
     let sequence = overlay.state.batch.sequence;
     let lease = overlay.lease(id).await?.filter(LeaseRecord::is_in_memory);
@@ -77,7 +90,11 @@ pub(crate) async fn check(overlay: &mut Overlay, id: i64) -> Result<()> {
     };
     match renewals.check(primary.id, id, sequence, clock.counted_ms()) {
         Checked::Absent => renewals.leave(id, sequence),
-        Checked::Stays => extend(overlay, id, lease),
+        Checked::Stays => {
+            if usable_bound_ms(overlay, &lease) < least_bound_ms(overlay, lease.ttl_seconds) {
+                extend(overlay, id, lease);
+            }
+        }
         Checked::Leaves(left_ms) => {
             let deadline_ms = deadline_ms(overlay, 0).saturating_add(left_ms.max(0));
             let exact = LeaseRecord {
@@ -98,9 +115,8 @@ pub(crate) async fn renew(overlay: &mut Overlay, id: i64) -> Result<Option<i64>>
         return Ok(None);
     };
     let clock = overlay.clock();
-    // Another server's clock can be ahead by the time since this server's last batch.
-    let ahead_ms = clock.since_stamp().as_millis() as i64;
-    let is_within_bound = deadline_ms(overlay, lease.ttl_seconds) <= lease.deadline_ms - ahead_ms;
+    let is_within_bound =
+        deadline_ms(overlay, lease.ttl_seconds) <= usable_bound_ms(overlay, &lease);
     let (renewals, sequence) = (overlay.renewals(), overlay.state.batch.sequence);
     let is_renewed =
         is_within_bound && renewals.renew(primary.id, id, sequence, clock.counted_ms());

@@ -203,11 +203,15 @@ impl<'a> Expiry<'a> {
             Some(primary) => self.duties.follow(&mut self.writer, primary).await?,
             None => None,
         };
+        let until_ms = self.clock.due_until_ms();
         match due.first() {
             None if again.is_some() => return Ok(again.unwrap_or_default()),
             None => self.scanned = Some((batch, next_ms)),
-            Some(first) if self.clock.is_expiry_suspended() => next_ms = Some(first.due_ms),
-            Some(_) => return self.expire_due(&due, now_ms).await,
+            Some(first) if first.due_ms > until_ms => next_ms = Some(first.due_ms),
+            Some(_) => {
+                due.retain(|it| it.due_ms <= until_ms);
+                return self.expire_due(&due, now_ms.min(until_ms)).await;
+            }
         }
         let pause = self.record_clock(next_ms).await;
         Ok(again.map_or(pause, |again| again.min(pause)))

@@ -59,7 +59,6 @@ async fn every_server_reports_the_remaining_time() {
     let id = other.grant(1000).await;
     sleep(Duration::from_millis(5500)).await;
     other.keep_alive(id).await;
-    // The lease is in memory at first, and later its deadline is written.
     for (pause_ms, expected) in [(20_500, 979), (500_000, 479)] {
         sleep(Duration::from_millis(pause_ms)).await;
         for server in [&leader, &other] {
@@ -108,6 +107,39 @@ async fn crashes_do_not_keep_a_lease_alive() {
         }
         assert!((60..=140).contains(&served.as_secs()), "{served:?}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn elections_in_quick_succession_do_not_keep_a_lease_alive() {
+    let memory = Memory::shared();
+    let wire = Wire::new();
+    let servers = [
+        &wire.open(&memory, "a").await,
+        &wire.open(&memory, "b").await,
+    ];
+    elect(&servers, 0, 2).await;
+    let (id, mut term) = (servers[0].grant(5).await, 2);
+    while exists(&memory, id).await {
+        term += 1;
+        assert!(term < 30);
+        elect(&servers, term as usize % 2, term).await;
+        sleep(2 * SECOND).await;
+    }
+}
+
+/// A written renewal would also delay the later responses on its stream.
+#[tokio::test(start_paused = true)]
+async fn rare_renewals_of_a_long_lease_need_no_commit() {
+    let server = Server::open(&Memory::new(), "a", LEADS).await;
+    let (id, before) = (server.grant(9000).await, batches(&server));
+    server.store.delay_commits(6 * SECOND);
+    for _ in 0..4 {
+        let begin = Instant::now();
+        assert_eq!(server.keep_alive(id).await, 9000);
+        assert_eq!(begin.elapsed(), Duration::ZERO);
+        sleep(3000 * SECOND).await;
+    }
+    assert!(batches(&server) - before <= 6);
 }
 
 /// Three servers, of which the simulation can replace any.

@@ -48,9 +48,9 @@ async fn write_retries_unavailable_store_until_timeout() {
 #[tokio::test(start_paused = true)]
 async fn lease_survives_keep_alive_timeout() {
     let server = without_cache(&Memory::new()).await;
-    let lease = server.grant(15).await;
+    let lease = server.grant(65).await;
     // The lease leaves memory, so its renewal has to be written.
-    sleep(Duration::from_secs(11)).await;
+    sleep(Duration::from_secs(61)).await;
     // Only writes fail.
     server.store.set_rates(Rates {
         unknown_lost: 1.0,
@@ -63,7 +63,7 @@ async fn lease_survives_keep_alive_timeout() {
     server.store.set_rates(Rates::default());
     // Give the expiry task time to run.
     sleep(Duration::from_secs(1)).await;
-    assert_eq!(server.keep_alive(lease).await, 15);
+    assert_eq!(server.keep_alive(lease).await, 65);
 }
 
 /// The request is not at fault, and deferring it would make it wait until the queue is empty.
