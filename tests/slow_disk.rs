@@ -249,6 +249,9 @@ async fn measure(etcd: Option<&Etcd>, is_leader: bool, delay: Duration) -> Optio
         let responses = leases.lease_keep_alive(user.signed(requests)).await;
         assert_eq!(responses.unwrap().into_inner().count().await, 2);
     }
+    // The slow member must not begin with a sync of the setup's writes.
+    sleep(Duration::from_secs(2)).await;
+    users[0].time(Read, 12 * TIMEOUT).await.unwrap();
     let _delay = Delay::of(cluster.server(slow).pid(), delay).await?;
     let mut times = Times::new();
     for (syncs, operations) in GROUPS {

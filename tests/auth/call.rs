@@ -156,9 +156,16 @@ const NOT_COMPARED: [&str; 7] = [
 ];
 
 fn shown_of<T: Debug>(call: &str, response: Response<T>) -> String {
-    match NOT_COMPARED.contains(&call) {
-        true => call.to_owned(),
-        false => shown(&response.into_inner()),
+    let text = shown(&response.into_inner());
+    match call {
+        _ if NOT_COMPARED.contains(&call) => call.to_owned(),
+        // Only the leader knows the order of the deadlines, also in etcd.
+        "lease_leases" => {
+            let mut fields = Vec::from_iter(text.split(['[', ']', ',']).map(str::trim));
+            fields.sort_unstable();
+            fields.join(", ")
+        }
+        _ => text,
     }
 }
 

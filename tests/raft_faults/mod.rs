@@ -167,6 +167,8 @@ async fn member_with_a_full_disk_exits_and_recovers() {
         let victim = victim(&mut drill).await;
         let filler = drill.site.fill_disk(victim, 0);
         let server = drill.site.group.server(victim);
+        // The load must first use up what the log has preallocated, which takes long on a busy machine.
+        assert!((0..5).any(|_| server.wait_for_log("is full")));
         let status = server.wait_exit();
         let log = server.log();
         assert!(!status.success() && log.contains("is full"), "{log}");

@@ -176,7 +176,8 @@ impl Instance {
             }
         }
         let now = self.lease_times();
-        leases.sort_by_cached_key(|(id, lease)| self.left_at(now, primary, *id, lease));
+        // A follower knows only the bounds of the leases in memory, which show when each was written.
+        leases.sort_by_cached_key(|(id, it)| (self.left_at(now, primary, *id, it), it.deadline_ms));
         let own = || leases.iter().map(|&(id, _)| LeaseStatus { id }).collect();
         Ok(LeaseLeasesResponse {
             header: Some(self.header_at(state.revision)),
