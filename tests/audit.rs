@@ -100,7 +100,12 @@ async fn audit_log_says_who_did_what_and_survives_rotation() {
 #[tokio::test(flavor = "multi_thread")]
 async fn slow_requests_and_top_name_the_user() {
     let directory = tempfile::tempdir().unwrap();
-    let flags = ["--warning-unary-request-duration=1us", "--log-format=json"];
+    // `top` waits two seconds for its login, which a busy machine can need for the default cost.
+    let flags = [
+        "--warning-unary-request-duration=1us",
+        "--log-format=json",
+        "--bcrypt-cost=4",
+    ];
     let server = Server::start(&Program::Kvtool, directory.path(), &flags);
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
     client.enable_auth().await;
