@@ -155,6 +155,10 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l fdb-trace-dir -d
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l fdb-transaction-tag -d 'Transaction tag for throttling and quotas' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l fdb-priority -d 'Transaction priority [default: default]' -r -f -a "default\t''
 batch\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l fdb-auto-throttle -d 'Let FoundationDB measure the load of --fdb-transaction-tag [default: false]' -r -f -a "true\t''
+false\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l fdb-create-instances -d 'Create instances that FoundationDB lacks [default: true]' -r -f -a "true\t''
+false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l shard-group -d 'Serve the sharded service as a node of this group' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l shard-master -d 'Client URLs of the master, comma-separated' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l shard-cacert -d 'CA bundle for verifying the master and other groups' -r -F
@@ -550,6 +554,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l size -d 'Size limit, such as 2GiB' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l requests -d 'Requests per second, per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l write-bytes -d 'Bytes written per second, per server, such as 4MiB' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l store -d 'Write to this store directly, without a server' -r -f -a "fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -564,8 +569,21 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-external-client-dir -d 'Directory of client libraries for other versions' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-tls-certificate-file -d 'TLS certificate for FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-tls-key-file -d 'Private key for --fdb-tls-certificate-file (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-tls-ca-file -d 'CA certificates for verifying FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-tls-verify-peers -d 'Peer verification rule, in FoundationDB\'s syntax' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-trace-dir -d 'Write client trace logs to this directory' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-transaction-tag -d 'Transaction tag for throttling and quotas' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l fdb-priority -d 'Transaction priority [default: default]' -r -f -a "default\t''
+batch\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l if-not-exists -d 'Succeed and change nothing if the instance exists'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -s h -l help -d 'Print help (see more with \'--help\')'

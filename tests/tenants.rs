@@ -2,6 +2,7 @@
 //! independent limits, and that `kvtool instance` manages those limits.
 #![allow(clippy::unwrap_used)]
 
+mod coverage;
 mod kamaji;
 mod operators;
 mod recovery;
@@ -12,7 +13,6 @@ use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};
 use crate::support::three_members::Trio;
-use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use serde_json::Value;
@@ -40,6 +40,8 @@ struct TenantServer {
     authority: CertificateAuthority,
     directory: tempfile::TempDir,
     store: Vec<String>,
+    /// The value of `--instance-from`.
+    rule: &'static str,
     /// A random suffix that makes instance names unique in a shared store.
     mark: u32,
     port: u16,
@@ -90,6 +92,7 @@ impl TenantServer {
             authority: CertificateAuthority::new(),
             directory: tempfile::tempdir().unwrap(),
             store,
+            rule: "client-cert:san-dns",
             mark: rand::random(),
             port: free_port(),
             watched: free_port(),
@@ -104,7 +107,7 @@ impl TenantServer {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
         command.arg("serve").args(&self.store).args([
             format!("--instance=own-{}", self.mark),
-            "--instance-from=client-cert:san-dns".to_owned(),
+            format!("--instance-from={}", self.rule),
             "--instances-operators=other,operator".to_owned(),
             format!("--instances-write-bytes={DEFAULT_WRITE_BYTES}"),
             flag("cert-file", &files.certificate),
@@ -141,7 +144,9 @@ impl TenantServer {
     fn operator(&self, arguments: &[&str]) -> Command {
         let directory = self.directory.path().join("operator");
         if std::fs::create_dir(&directory).is_ok() {
-            let (certificate, key) = self.authority.issue_to("anybody", &["operator"], 2);
+            let (certificate, key) =
+                self.authority
+                    .issue_to(self.common_name("operator"), &["operator"], 2);
             for (file, text) in [
                 ("ca", self.authority.pem()),
                 ("cert", certificate),
@@ -189,8 +194,20 @@ impl TenantServer {
     }
 
     async fn channel(&self, tenant: &str) -> Channel {
-        let name = self.name(tenant);
-        let (certificate, key) = self.authority.issue_to("anybody", &[&name], 1);
+        self.channel_as(&self.name(tenant), &self.authority).await
+    }
+
+    /// Only the field that selects the instance has its name.
+    fn common_name<'a>(&self, name: &'a str) -> &'a str {
+        if self.rule == "kamaji" {
+            name
+        } else {
+            "anybody"
+        }
+    }
+
+    async fn channel_as(&self, name: &str, issuer: &CertificateAuthority) -> Channel {
+        let (certificate, key) = issuer.issue_to(self.common_name(name), &[name], 1);
         let tls = ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(self.authority.pem()))
             .identity(Identity::from_pem(certificate, key));
@@ -398,7 +415,14 @@ async fn tenant_limits_are_independent() {
             assert!(of_two.into_inner().errors.is_empty());
             assert_eq!(site.listed("one")["alarms"][0], "NOSPACE");
             assert!(site.listed("two")["alarms"][0].is_null());
-            // Writes succeed again after deleting, compacting and disarming the alarm.
+            let named = format!("the tenant {name} has the alarm NOSPACE");
+            assert!(site.operate(&["status", "--check"], 0).0.contains(&named));
+            assert!(
+                site.operate(&["top", "--interval=100ms"], 0)
+                    .0
+                    .contains(&named)
+            );
+            // Writes succeed again after deleting and compacting, since the alarm ends by itself.
             let delete = DeleteRangeRequest {
                 key: "\0".into(),
                 range_end: "\0".into(),
@@ -411,12 +435,6 @@ async fn tenant_limits_are_independent() {
                 physical: true,
             };
             one.kv.compact(compact).await.unwrap();
-            let disarm = AlarmRequest {
-                action: AlarmAction::Deactivate.into(),
-                alarm: AlarmType::Nospace.into(),
-                member_id: now.header.unwrap().member_id,
-            };
-            one.maintenance.alarm(disarm).await.unwrap();
             eventually("there is room again", async || {
                 one.kv.put(put("again", value())).await.is_ok()
             })

@@ -4,8 +4,10 @@
 //! Any client that can reach the service has full access. So it has its own listeners, and on the
 //! client ports it is only among the services of operators.
 
+mod kamaji;
 mod tenants;
 
+pub(crate) use kamaji::{ControlPlane, ControlPlanes};
 pub(crate) use tenants::selection;
 
 use super::tenant::Tenancy;
@@ -95,7 +97,15 @@ impl Control {
     }
 
     /// Deletes an instance and disconnects its clients from it.
-    async fn remove(&self, name: &str) -> Result<()> {
+    async fn remove(&self, name: String) -> Result<()> {
+        let control = self.clone();
+        // Run in a separate task because the client may cancel. A half-deleted instance would stay
+        // open without its name.
+        let removing = tokio::spawn(async move { control.close_and_delete(&name).await });
+        removing.await.unwrap_or(Err(Error::Stopped))
+    }
+
+    async fn close_and_delete(&self, name: &str) -> Result<()> {
         // Close the instance first so that its writes are not interrupted midway.
         self.tenancy.release(name).await;
         let removed = catalog::delete(self.own.store(), name).await;
@@ -164,11 +174,7 @@ impl instances_server::Instances for Control {
         if name == self.own.name() {
             return Err(Error::InstanceInUse.into());
         }
-        let control = self.clone();
-        // Run in a separate task because the client may cancel. A half-deleted instance would stay
-        // open without its name.
-        let removing = tokio::spawn(async move { control.remove(&name).await });
-        removing.await.unwrap_or(Err(Error::Stopped))?;
+        self.remove(name).await?;
         Ok(Response::new(DeleteResponse {}))
     }
 

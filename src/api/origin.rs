@@ -50,6 +50,15 @@ impl Origin {
         self.shown.as_deref()?.common_name()
     }
 
+    /// Returns a number for the CA of the client's certificate.
+    pub(crate) fn issuer(&self) -> Option<u64> {
+        *self.seat.0.issuer.get()?
+    }
+
+    pub(crate) fn set_issuer(&self, issuer: Option<u64>) {
+        self.seat.0.issuer.get_or_init(|| issuer);
+    }
+
     /// Notes the instance that the connection's first request names. Fails if a later request names
     /// another one. This never grants any access.
     pub(crate) fn select(&self, headers: &HeaderMap) -> Result<()> {
@@ -146,6 +155,7 @@ impl std::fmt::Debug for Sender {
 struct ConnectionState {
     instance: Mutex<Option<HeldInstance>>,
     selected: OnceLock<Option<String>>,
+    issuer: OnceLock<Option<u64>>,
     read_slots: ReadSlots,
     /// The latest valid tokens, newest first.
     logins: Mutex<VecDeque<Login>>,

@@ -133,15 +133,29 @@ pub(crate) fn forked_router() -> Router {
         let body = health_body(false, "ALARM CORRUPT") + "\n";
         text(StatusCode::SERVICE_UNAVAILABLE, body)
     };
-    let metrics = || async {
-        (
-            [(header::CONTENT_TYPE, CONTENT_TYPE)],
-            metrics::waiting(false),
-        )
-    };
     refusing_router(|| format!("{}: {HAS_FORKED}", Error::Corrupt))
         .route("/health", only_get(get(health)))
-        .route("/metrics", any(metrics))
+        .route("/metrics", any(leaderless_metrics))
+}
+
+/// Returns the endpoints of a server that waits for its store. Only the liveness probe succeeds,
+/// because a restart would not help.
+pub(crate) fn waiting_router(
+    reason: impl Fn() -> String + Clone + Send + Sync + 'static,
+) -> Router {
+    refusing_router(reason)
+        .route(
+            "/livez",
+            only_get(get(async || text(StatusCode::OK, "ok\n".to_owned()))),
+        )
+        .route("/metrics", any(leaderless_metrics))
+}
+
+async fn leaderless_metrics() -> impl IntoResponse {
+    (
+        [(header::CONTENT_TYPE, CONTENT_TYPE)],
+        metrics::waiting(false),
+    )
 }
 
 /// Returns a router that refuses every request with the current `reason`.

@@ -1,6 +1,6 @@
 //! Serves instances on their listeners until shutdown.
 
-use super::control::Control;
+use super::control::{Control, ControlPlanes};
 use super::dispatch::middleware::{Middleware, ServiceFactory};
 use super::dispatch::router::Services;
 use super::gateway::{Gateway, Web};
@@ -11,7 +11,7 @@ use super::probes::Starting;
 use super::shard::ShardApi;
 use super::shard::beside::Beside;
 pub use super::shutdown::{SHUTDOWN_GRACE, Stopping};
-use super::tenant::{ConnectionLimiter, Tenancy};
+use super::tenant::{CertificateTenancy, ConnectionLimiter, Tenancy};
 use super::transport::connection_limit::ConnectionLimit;
 use super::transport::listener::{Listener, connections};
 use super::transport::{ConnectionService, Transport};
@@ -84,6 +84,7 @@ pub async fn run(
 ) {
     let surroundings = Surroundings {
         shard: None,
+        kamaji: None,
         grace: SHUTDOWN_GRACE,
         memory: Memory::unlimited(),
     };
@@ -94,6 +95,8 @@ pub async fn run(
 pub(crate) struct Surroundings<'a> {
     /// The data plane of a shard node, which the client and HTTP ports then also serve.
     pub(crate) shard: Option<&'a ShardApi>,
+    /// The tenants, if Kamaji manages them.
+    pub(crate) kamaji: Option<CertificateTenancy>,
     /// How long in-flight requests get to finish at shutdown.
     pub(crate) grace: Duration,
     /// The memory that the connections count against.
@@ -111,6 +114,7 @@ pub(crate) async fn run_with(
 ) {
     let Surroundings {
         shard,
+        kamaji,
         grace,
         memory,
     } = surroundings;
@@ -124,6 +128,8 @@ pub(crate) async fn run_with(
     let metrics = Arc::new(metrics.with_connections_max(clients_max));
     let operators = tenancy.of_operators();
     let of_tenants = operators.as_ref().map(|own| Control::new(own, &tenancy));
+    let planes = of_tenants.clone().zip(kamaji);
+    let planes = planes.map(|(control, tenants)| Arc::new(ControlPlanes::new(control, tenants)));
     let is_shared = operators.is_some();
     let is_tenant = move |instance: &Instance| is_shared && !instance.is_for_operators();
     let of_operators: Arc<dyn Tenancy> = match operators {
@@ -134,7 +140,7 @@ pub(crate) async fn run_with(
     let limit = |max| ConnectionLimit::new(max, &metrics.refused_connections);
     let (main, auxiliary) = (limit(clients_max).within(&memory), || limit(auxiliary_max));
     let of_http = auxiliary().borrowing_from(&main).within(&memory);
-    let with_transport = |limit| (limit, Transport::within(&limits, &memory));
+    let with_transport = |limit| (limit, Transport::within(&limits, &memory), memory.clone());
     let (main, auxiliary) = (with_transport(main), || with_transport(auxiliary()));
     let (shared_metrics, tenants) = (metrics.clone(), tenancy.clone());
     let watched: ServiceFactory = Box::new(move |instance| {
@@ -179,9 +185,10 @@ pub(crate) async fn run_with(
     let receiver = forward::ForwardReceiver::default();
     let others = receiver.clone();
     let clients: ServiceFactory = Box::new(move |instance| {
-        let keys = etcd::keys(instance, limits.max_request_bytes);
+        let planes = planes.clone().filter(|it| it.is_reached_through(instance));
+        let keys = etcd::keys_with(instance, planes.clone(), limits.max_request_bytes);
         let admin = etcd::admin::service(instance, shared_metrics.calls.clone());
-        let grpc = grpc(instance, version, &limits, &stopped).add_service(admin);
+        let grpc = grpc(instance, planes, version, &limits, &stopped).add_service(admin);
         let grpc = grpc.add_service(etcd::admin::backend(instance));
         let mut grpc = grpc.add_service(etcd::admin::standby(instance));
         if let Some(control) = &of_tenants {
@@ -308,10 +315,10 @@ fn serve<S: ConnectionService>(
     service: S,
     listeners: Vec<Listener>,
     tenancy: &Arc<dyn Tenancy>,
-    (limit, transport): (ConnectionLimit, Transport),
+    (limit, transport, memory): (ConnectionLimit, Transport, Arc<Memory>),
     stopping: &Stopping,
 ) -> impl Future<Output = ()> + use<S> {
-    let mut shares = ConnectionLimiter::new(tenancy.clone(), limit.max());
+    let mut shares = ConnectionLimiter::new(tenancy.clone(), limit.max(), memory);
     let refused = limit.refused().clone();
     let connections = connections(listeners, limit).filter_map(move |connection| {
         let admitted = shares.admit(connection);
@@ -323,12 +330,25 @@ fn serve<S: ConnectionService>(
     transport.serve(service, connections, stopped)
 }
 
-fn grpc(instance: &Instance, version: EtcdVersion, limits: &Limits, stopping: &Stopping) -> Routes {
+fn grpc(
+    instance: &Instance,
+    planes: Option<Arc<ControlPlanes>>,
+    version: EtcdVersion,
+    limits: &Limits,
+    stopping: &Stopping,
+) -> Routes {
     let health = HealthServer::new(Health::new(stopping.clone()));
     let health = health
         .max_decoding_message_size(limits.message_bytes_max())
         .accept_compressed(CompressionEncoding::Gzip);
-    etcd::routes(instance, version, limits.max_request_bytes, stopping).add_service(health)
+    etcd::routes_with(
+        instance,
+        planes,
+        version,
+        limits.max_request_bytes,
+        stopping,
+    )
+    .add_service(health)
 }
 
 #[cfg(test)]

@@ -37,6 +37,8 @@ pub(crate) struct Archive {
     pub(super) retries: Arc<Retries>,
     /// The merged objects that the last listing has found, by their last segments.
     pub(super) merged: Arc<Mutex<BTreeMap<u64, Span>>>,
+    /// For a tenant's archive, the archive of all tenants and the tenant's name.
+    pub(super) parent: Option<Arc<(Archive, String)>>,
 }
 
 /// An object that holds one segment, or several merged ones.
@@ -108,6 +110,7 @@ impl Archive {
             store: credentials.open(url)?,
             retries: Retries::new(if is_remote { WAIT_MAX } else { Duration::ZERO }),
             merged: Arc::default(),
+            parent: None,
         })
     }
 
@@ -137,6 +140,7 @@ impl Archive {
             store: Arc::new(PrefixStore::new(self.store.clone(), path)),
             retries: self.retries.clone(),
             merged: Arc::default(),
+            parent: name.map(|name| Arc::new((self.clone(), name.to_owned()))),
         }
     }
 

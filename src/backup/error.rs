@@ -37,6 +37,16 @@ impl BackupError {
         self
     }
 
+    /// Returns whether the archive lacks the state, so that neither a retry nor another key helps.
+    /// The store can bring a cold object back.
+    pub(crate) fn lacks_state(&self) -> bool {
+        use ArchiveError::{Corrupt, Missing, NotCovered};
+        matches!(
+            self.kind,
+            Kind::Archive(Missing(_) | Corrupt { .. } | NotCovered(_))
+        )
+    }
+
     /// Returns the missing, corrupt or cold object that has caused the error, if there is one.
     pub(super) fn data_loss(&self) -> Option<&ArchiveError> {
         match &self.kind {

@@ -42,7 +42,7 @@ pub(crate) mod verify;
 
 pub(crate) use archive::Archive;
 pub(crate) use encryption::{IdentityArgs, RecipientArgs};
-pub(crate) use error::ArchiveError;
+pub(crate) use error::{ArchiveError, BackupError};
 pub(crate) use location::CredentialArgs;
 pub(crate) use point::Target;
 pub(crate) use time::Time;

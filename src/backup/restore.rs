@@ -87,8 +87,11 @@ impl Latest {
 pub(crate) async fn latest(archive: &Archive) -> Result<Option<Latest>> {
     let catalog = Catalog::read(archive).await?;
     let has_no_log = catalog.last_segment == 0 && catalog.problems.is_empty();
-    if has_no_log && archive.numbers(BASES, 0).await?.is_empty() {
-        return Ok(None);
+    if has_no_log {
+        return match archive.numbers(BASES, 0).await?.is_empty() {
+            true => Ok(None),
+            false => Err(ArchiveError::Missing(format!("{LOG}/")).into()),
+        };
     }
     let mut periods = match catalog.periods.is_empty() {
         true => Catalog::read_existing(archive).await?.periods,
@@ -138,7 +141,10 @@ async fn find(
     timeline: Option<u64>,
     target: Target,
 ) -> Result<(Restored, Point)> {
-    let catalog = Catalog::read_existing(archive).await?;
+    let mut catalog = Catalog::read_existing(archive).await?;
+    if matches!(target, Target::Time(_)) && select(&catalog, timeline, target).is_err() {
+        archive.add_idle_times(&mut catalog).await?;
+    }
     let period = select(&catalog, timeline, target)?;
     let point = Point::find(archive, period, target).await?;
     if matches!((target, timeline), (Target::Latest, None)) && catalog.periods.len() > 1 {

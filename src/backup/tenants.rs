@@ -1,29 +1,36 @@
 //! The objects with which an archive describes the instances of a source that has tenants.
 
+use super::catalog::Catalog;
 use super::error::BackupError;
 use super::{Archive, ArchiveError, Time};
 use crate::error::UsageError;
 use crate::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, some_of};
 use anyhow::Result;
 use bytes::Bytes;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 const INSTANCE: &str = "instance";
 const IDLE: &str = "idle.json";
+/// In a tenant's archive, the times up to which timelines are complete although they end earlier.
+const IDLE_ENDS: &str = "idle-ends.json";
 
 /// The instances that were idle at a given time, so that their archives are complete up to that
 /// time although they end earlier.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Idle {
+pub(super) struct Idle {
     pub(super) time: Time,
     pub(super) tenants: BTreeSet<String>,
 }
 
-impl Idle {
-    /// Returns whether the instance `name` has not changed between the end of its archive and `time`.
-    pub(crate) fn covers(&self, name: &str, time: Time) -> bool {
-        time <= self.time && self.tenants.contains(name)
+impl Catalog {
+    /// Extends the period that was the latest at `time`, when the archive had all changes. Returns
+    /// whether that period ended earlier.
+    fn extend_to(&mut self, time: Time) -> bool {
+        let period = self.periods.iter_mut().rfind(|it| it.start().time <= time);
+        let period = period.filter(|it| it.lost_end.is_none() && it.end.time < time);
+        period.map(|it| it.end.time = time).is_some()
     }
 }
 
@@ -38,17 +45,59 @@ impl Archive {
         Ok(self.overwrite(MANIFEST, manifest.encode()?).await?)
     }
 
-    pub(crate) async fn idle(&self) -> Result<Idle> {
-        let Some(bytes) = self.read_whole(IDLE).await? else {
-            return Ok(Idle::default());
-        };
-        let idle = serde_json::from_slice(&bytes);
-        Ok(idle.map_err(|_| ArchiveError::corrupt(IDLE, "it is malformed"))?)
+    pub(super) async fn idle(&self) -> Result<Idle, ArchiveError> {
+        self.read_json(IDLE).await
     }
 
-    pub(super) async fn put_idle(&self, idle: &Idle) -> Result<(), BackupError> {
-        let text = serde_json::to_string(idle).map_err(anyhow::Error::new)?;
-        Ok(self.overwrite(IDLE, text).await?)
+    pub(super) async fn put_idle(&self, idle: &Idle) -> Result<(), ArchiveError> {
+        self.put_json(IDLE, idle).await
+    }
+
+    /// Records in a tenant's archive that it was idle until `time`, unless its log covers that time.
+    pub(super) async fn end_idle(&self, time: Time) -> Result<(), ArchiveError> {
+        let mut catalog = Catalog::read(self).await?;
+        if !catalog.extend_to(time) {
+            return Ok(());
+        }
+        let mut ends: Vec<Time> = match self.read_json(IDLE_ENDS).await {
+            Err(ArchiveError::Corrupt { .. }) => Vec::new(),
+            ends => ends?,
+        };
+        // Each timeline keeps at most one time.
+        ends.sort_unstable_by(|a, b| b.cmp(a));
+        ends.retain(|it| catalog.extend_to(*it));
+        ends.push(time);
+        self.put_json(IDLE_ENDS, &ends).await
+    }
+
+    /// Extends the periods of a tenant's archive by the times during which the tenant was idle.
+    pub(super) async fn add_idle_times(&self, catalog: &mut Catalog) -> Result<(), ArchiveError> {
+        let Some((root, name)) = self.parent.as_deref() else {
+            return Ok(());
+        };
+        // The backup writes a tenant's own record before it removes the tenant from this one.
+        let idle = root.idle().await?;
+        let mut ends: Vec<Time> = self.read_json(IDLE_ENDS).await?;
+        ends.extend(idle.tenants.contains(name).then_some(idle.time));
+        for time in ends {
+            catalog.extend_to(time);
+        }
+        Ok(())
+    }
+
+    async fn read_json<T>(&self, object: &str) -> Result<T, ArchiveError>
+    where
+        T: DeserializeOwned + Default,
+    {
+        let Some(bytes) = self.read_whole(object).await? else {
+            return Ok(T::default());
+        };
+        serde_json::from_slice(&bytes).map_err(|_| ArchiveError::corrupt(object, "it is malformed"))
+    }
+
+    async fn put_json(&self, object: &str, value: &impl Serialize) -> Result<(), ArchiveError> {
+        let text = serde_json::to_string(value).map_err(ArchiveError::store)?;
+        self.overwrite(object, text).await
     }
 
     /// Returns whether this archive belongs to one tenant of its source.

@@ -352,7 +352,7 @@ impl Endpoint {
         &self.url
     }
 
-    pub(super) fn is_encrypted(&self) -> bool {
+    pub(crate) fn is_encrypted(&self) -> bool {
         self.encryption.is_some()
     }
 

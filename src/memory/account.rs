@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
 /// The memory use of an idle connection.
-const CONNECTION_BYTES: usize = 32 << 10;
+pub(crate) const CONNECTION_BYTES: usize = 32 << 10;
 /// What each connection may hold of each share even if that share is used up. It fits three small
 /// calls.
 const GUARANTEED_BYTES: usize = 64 << 10;

@@ -16,7 +16,7 @@
 mod account;
 mod reservation;
 
-pub(crate) use account::{Account, Refusal, Reserved};
+pub(crate) use account::{Account, CONNECTION_BYTES, Refusal, Reserved};
 pub(crate) use reservation::{ReadSlots, Reservation};
 
 use crate::error::Error;

@@ -1,6 +1,7 @@
 //! Opens the store of a server, and the connections to its peers.
 
 use super::discovery::Discovery;
+use super::fdb_wait::Witness;
 use super::listeners::advertised;
 use super::manager::{Manager, check_sole_voter};
 use super::member;
@@ -9,8 +10,9 @@ use super::storage::open_store;
 use super::systemd::extend_start;
 use super::takeover::restore_id;
 use crate::api::forward::Links;
+use crate::api::probes::waiting_router;
 use crate::api::raft::{PeerHashClient, PeerPort};
-use crate::api::server::{Ports, serve_startup_probes};
+use crate::api::server::{Ports, serve_refusals, serve_startup_probes};
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
 use crate::mvcc::Options;
@@ -21,9 +23,11 @@ use anyhow::{Context, Result};
 use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The limit on client connections while the server only refuses requests.
 const WAITING_CONNECTIONS_MAX: usize = 512;
+const PROBLEM_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What a server needs to open its store.
 pub(super) struct Opener<'a> {
@@ -34,6 +38,9 @@ pub(super) struct Opener<'a> {
     pub manager: Option<&'a Arc<Manager>>,
     /// Whether a Raft member repairs its corrupt state.
     pub may_repair: bool,
+    /// Whether the server creates its instance, instead of waiting for it.
+    pub creates_instances: bool,
+    pub witness: &'a Witness,
 }
 
 /// An open store.
@@ -48,7 +55,7 @@ pub(super) struct Opened {
 }
 
 impl Opener<'_> {
-    /// Opens the store. Returns `None` if `stop` completes while a Raft member is starting.
+    /// Opens the store. Returns `None` if `stop` completes while the server waits.
     pub(super) async fn open(
         &self,
         peers: Vec<Listener>,
@@ -76,9 +83,17 @@ impl Opener<'_> {
             }
             (backend, _) => {
                 let dialer = member::tls_dialer(settings.tls.as_ref(), None);
+                let store = match self.creates_instances {
+                    true => open_store(backend, settings.blocks).await?,
+                    false => tokio::select! {
+                        store = extend_start(self.witness.wait_for_instance(settings)) => store?,
+                        never = self.report_missing(ports) => match never {},
+                        () = stop => return Ok(None),
+                    },
+                };
                 Opened {
                     links: Arc::new(Links::to_client_ports(dialer)),
-                    store: open_store(backend, settings.blocks).await?,
+                    store,
                     peer_port: None,
                     others: None,
                 }
@@ -97,6 +112,26 @@ impl Opener<'_> {
             never = serve_startup_probes(&ports.watched, &limits, None) => never,
             never = manager.refuse(&ports.clients, &limits) => never,
         }
+    }
+
+    /// Serves probes and refuses clients, while a server waits for its instance in FoundationDB.
+    async fn report_missing(&self, ports: &Ports) -> Infallible {
+        let (limits, problem) = (
+            self.settings.limits(WAITING_CONNECTIONS_MAX),
+            &self.witness.problem,
+        );
+        // The first clients of an ordinary start wait in the listeners' queues.
+        while problem.lock().is_none() {
+            tokio::time::sleep(PROBLEM_POLL_INTERVAL).await;
+        }
+        let problem = problem.clone();
+        let reason = move || problem.lock().clone().unwrap_or_default();
+        let listeners = [&ports.clients, &ports.http, &ports.watched]
+            .into_iter()
+            .flatten();
+        let listeners = listeners.filter_map(Listener::again).collect();
+        serve_refusals(waiting_router(reason), listeners, &limits).await;
+        pending().await
     }
 
     /// Starts the Raft member, after a restore or discovery has named its peers.

@@ -4,6 +4,7 @@
 // - `embedded`: runs a server inside another program.
 // - `listeners`, `backend` and `serving`: the steps of a start. They bind the ports, open the
 //   store, and open and serve the keyspace.
+// - `fdb_wait`: lets a server outlast a restore or a failover of FoundationDB.
 // - `storage`: opens a store that needs no peers, for a server or for a subcommand.
 // - `resources`: the memory limit, the threads and the audit log that all instances share.
 // - `memory_balance`: divides the memory limit while the server runs.
@@ -29,6 +30,7 @@ mod backend;
 pub(crate) mod discovery;
 pub(crate) mod dns_discovery;
 mod embedded;
+mod fdb_wait;
 pub(crate) mod file_limit;
 mod library_log;
 mod listeners;
@@ -57,26 +59,27 @@ pub use embedded::{EmbeddedError, EmbeddedServer};
 pub(crate) use storage::open_store;
 
 use crate::api::server::{self, Ports};
+use crate::api::tenant::Access;
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
 use crate::store::local::make_directory;
-use crate::store::{StoreError, fdb};
+use crate::store::{Store, StoreError, fdb};
 use anyhow::{Context, Result};
 use backend::Opener;
 use discovery::Discovery;
+use fdb_wait::{Witness, is_interruption};
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, FusedFuture, select};
 use listeners::{bind_again, bind_all};
 use manager::Manager;
 use resources::OwnedResources;
 use serving::{Host, Serving};
-use settings::Settings;
 use settings::extras::Extras;
 use settings::shard::NodeSettings;
+use settings::{Backend, Settings};
 use signals::{Signals, hangup};
 use std::future::pending;
 use std::pin::pin;
-use std::sync::Arc;
 use systemd::notify_init;
 
 /// Serves until SIGTERM or SIGINT arrives or the store fails. With `discovery`, a new member first
@@ -114,7 +117,7 @@ async fn serve_until(
     settings: &Settings,
     discovery: Option<&Discovery>,
     node: Option<NodeSettings>,
-    extras: Extras,
+    mut extras: Extras,
     host: Host<'_>,
     signal: BoxFuture<'_, ()>,
 ) -> Result<()> {
@@ -130,20 +133,34 @@ async fn serve_until(
     );
     // Bind first, so that configuration errors surface before the data is touched.
     let mut ports = bind(settings, node.clone()).await?;
+    let witness = Witness::default();
     loop {
-        let (extras, manager) = (extras.clone(), manager.as_ref());
-        let outcome = serve_store(
+        let opener = Opener {
             settings,
             discovery,
-            ports,
-            extras,
-            manager,
-            host,
-            signal.as_mut(),
-        )
-        .await;
-        if signal.is_terminated() || !manager.is_some_and(|it| it.restarts()) {
-            return outcome;
+            manager: manager.as_ref(),
+            may_repair: extras.may_repair,
+            creates_instances: extras.creates_instances,
+            witness: &witness,
+        };
+        let outcome = serve_store(opener, ports, extras.clone(), host, signal.as_mut()).await;
+        let is_on_fdb = matches!(settings.home, Backend::Fdb(_));
+        match outcome {
+            Err(error) if is_on_fdb && is_interruption(&error, extras.creates_instances) => {
+                if signal.is_terminated() {
+                    return Ok(());
+                }
+                tracing::warn!(
+                    "{error:#}: this server connects again, and creates no instance until it is restarted"
+                );
+                extras.creates_instances = false;
+            }
+            outcome
+                if signal.is_terminated() || !manager.as_ref().is_some_and(|it| it.restarts()) =>
+            {
+                return outcome;
+            }
+            _ => {}
         }
         ports = bind_again(|| bind(settings, node.clone())).await?;
     }
@@ -151,14 +168,18 @@ async fn serve_until(
 
 /// Opens the store, and serves it until `signal` completes or the store stops.
 async fn serve_store(
-    settings: &Settings,
-    discovery: Option<&Discovery>,
+    opener: Opener<'_>,
     ports: Listeners,
     extras: Extras,
-    manager: Option<&Arc<Manager>>,
     host: Host<'_>,
     mut signal: impl FusedFuture<Output = ()> + Unpin,
 ) -> Result<()> {
+    let Opener {
+        settings,
+        manager,
+        witness,
+        ..
+    } = opener;
     let resources = OwnedResources::start(&extras)?;
     let cache = match extras.cache {
         Some(options) => Some(storage::open_disk_cache(options).await?),
@@ -172,12 +193,6 @@ async fn serve_store(
         }
     };
     let mut stop = select(&mut signal, released.boxed()).map(drop).fuse();
-    let opener = Opener {
-        settings,
-        discovery,
-        manager,
-        may_repair: extras.may_repair,
-    };
     let Some(opened) = opener.open(ports.peers, &ports.served, &mut stop).await? else {
         return Ok(());
     };
@@ -189,6 +204,9 @@ async fn serve_store(
     if let Some(cache) = &cache {
         store.use_disk_cache(cache);
     }
+    if let (Store::Fdb(fdb), true) = (&store, extras.reports_load) {
+        fdb.report_load();
+    }
     let options = opened.instance_options(settings, &ports.served.clients);
     let serving = Serving {
         settings,
@@ -199,7 +217,12 @@ async fn serve_store(
         resources: resources.shared.clone(),
         memory_plan: extras.memory,
         standby: extras.standby,
-        access: extras.access,
+        access: Access {
+            creates: extras.access.creates && extras.creates_instances,
+            ..extras.access
+        },
+        creates_instance: extras.creates_instances,
+        witness,
         tenancy_change: extras.tenancy_change,
         manager,
         host,

@@ -1,5 +1,6 @@
 //! Opens the keyspace in an open store, serves it, and shuts it down.
 
+use super::fdb_wait::{Interruption, Witness};
 use super::file_limit::raise_connection_limit;
 use super::listeners::urls;
 use super::manager::Manager;
@@ -49,6 +50,9 @@ pub(super) struct Serving<'a> {
     pub memory_plan: Option<MemoryPlan>,
     pub standby: Option<Arc<standby::Options>>,
     pub access: Access,
+    /// Whether the server creates its own instance if the store lacks it.
+    pub creates_instance: bool,
+    pub witness: &'a Witness,
     pub tenancy_change: u64,
     pub manager: Option<&'a Arc<Manager>>,
     pub host: Host<'a>,
@@ -134,9 +138,13 @@ impl Serving<'_> {
         let (mut failure, wish) = (None, self.wish(&options));
         let shutdown = async {
             tokio::select! {
-                reason = instance.failed() => failure = Some(reason),
-                reason = self.store.failed() => failure = Some(reason),
-                reason = tenancy_record::changed(&instance, &wish) => failure = Some(reason.into()),
+                reason = instance.failed() => failure = Some(match instance.has_vanished() && matches!(self.store, Store::Fdb(_)) {
+                    true => Interruption::Vanished.into(),
+                    false => anyhow!("{reason}"),
+                }),
+                reason = self.witness.interrupted(&instance) => failure = Some(reason.into()),
+                reason = self.store.failed() => failure = Some(anyhow!("{reason}")),
+                reason = tenancy_record::changed(&instance, &wish) => failure = Some(anyhow!("{reason}")),
                 () = &mut stop => {}
             }
             if bound.is_some() && instance.is_replaced().await {
@@ -151,8 +159,9 @@ impl Serving<'_> {
             }
         };
         let metrics = self.metrics();
-        let surroundings = |shard| Surroundings {
+        let surroundings = |shard, kamaji| Surroundings {
             shard,
+            kamaji,
             grace: self.host.grace,
             memory: self.resources.memory.clone(),
         };
@@ -164,7 +173,7 @@ impl Serving<'_> {
                     instance,
                     metrics,
                     limits,
-                    surroundings(shard),
+                    surroundings(shard, None),
                     shutdown,
                 )
                 .await;
@@ -173,12 +182,13 @@ impl Serving<'_> {
                 let tenants = self.tenancy(tenants, options, instance.clone());
                 let (stop, stopped) = oneshot::channel();
                 let closing = tokio::spawn(tenants.clone().close_idle(stopped));
+                let kamaji = self.access.is_kamaji.then(|| tenants.clone());
                 server::run_with(
                     ports,
                     tenants,
                     metrics,
                     limits,
-                    surroundings(None),
+                    surroundings(None, kamaji),
                     shutdown,
                 )
                 .await;
@@ -188,11 +198,12 @@ impl Serving<'_> {
         }
         drop(node);
         if bound.is_some() && failure.is_some() {
+            self.witness.forget();
             instance.close().await;
             return Ok(bound);
         }
         self.shut_down(&instance).await;
-        failure.map_or(Ok(None), |reason| Err(anyhow!("{reason}")))
+        failure.map_or(Ok(None), Err)
     }
 
     /// Opens the keyspace and runs the initial corruption check, while `probes` report the
@@ -264,6 +275,7 @@ impl Serving<'_> {
         let mut urls = options.advertised.client_urls.iter();
         Wish {
             rule: self.settings.tenants.map(|it| it.rule),
+            is_kamaji: self.access.is_kamaji,
             change: self.tenancy_change,
             has_tls: urls.any(|url| url.starts_with("https:") || url.starts_with("unixs:")),
         }
@@ -346,7 +358,15 @@ impl Serving<'_> {
             let store = self.store.clone();
             let corrupt_reads = self.store.member().map(|it| it.corrupt_reads());
             let (name, resources) = (&self.settings.instance, self.resources.clone());
-            match Instance::open_with(store, name, options.clone(), resources).await {
+            match Instance::open_if(
+                store,
+                name,
+                options.clone(),
+                resources,
+                self.creates_instance,
+            )
+            .await
+            {
                 Err(error) if self.peer_port.is_some() && is_transient(&error) => {
                     if !has_warned {
                         tracing::warn!(%error, "waiting for a quorum of cluster members");

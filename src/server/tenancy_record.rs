@@ -4,7 +4,7 @@
 //! rule would give them each other's. So a server serves clients only while it agrees with the
 //! record, which is in its own instance.
 
-use crate::api::tenant::Rule;
+use crate::api::tenant::{KAMAJI, Rule};
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::mvcc::keyspace::background::follow_record;
@@ -50,6 +50,7 @@ impl Record {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Wish {
     pub(super) rule: Option<Rule>,
+    pub(super) is_kamaji: bool,
     /// The value of `--instance-from-change`, or 0.
     pub(super) change: u64,
     /// Whether a client can present a certificate.
@@ -60,6 +61,7 @@ impl Wish {
     fn rule(&self) -> &'static str {
         match self.rule {
             None => NONE,
+            _ if self.is_kamaji => KAMAJI,
             Some(Rule::CommonName) => "client-cert",
             Some(Rule::Dns) => "client-cert:san-dns",
             Some(Rule::Uri) => "client-cert:san-uri",
@@ -111,6 +113,7 @@ fn consequence(record: &Record, wish: &Wish, own: &str) -> String {
             "all clients share the instance {own}, and the tenants' keys stay stored but are not \
              served"
         ),
+        _ if wish.is_kamaji => "each client gets the instance that its user's role names, or is refused, and no keys move".to_owned(),
         _ => "each client gets the instance that another field of its certificate names, and no \
               keys move"
             .to_owned(),
@@ -235,6 +238,7 @@ mod tests {
             let wish = Wish {
                 rule,
                 change,
+                is_kamaji: false,
                 has_tls: true,
             };
             let decision = decide(stored.map(record), &wish, has_only_tenants);

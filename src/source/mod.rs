@@ -20,6 +20,7 @@ pub(crate) use records::{Head, Query, Records, Values};
 use crate::error::UsageError;
 use crate::input::{self, Input, forms};
 use crate::store::local::scratch::Scratch;
+use crate::upstream::tenants::warn_of_own_only;
 use anyhow::{Context, Result, bail};
 use dump::Dump;
 use records::Sink;
@@ -90,6 +91,17 @@ impl Source {
             true => Self::Dump(Arc::new(Dump::open(input, path).with_context(failed)?)),
             false => Self::Snapshot(Arc::new(Snapshot::open(input, path, hash)?)),
         })
+    }
+
+    /// Says which instances of a server with tenants the source leaves out.
+    pub(crate) async fn warn_of_others(&self) {
+        // The first read reports a server that is unavailable.
+        if let Self::Server(server) = self
+            && server.dialer.endpoints().iter().any(|it| it.is_encrypted())
+            && let Ok(client) = server.dialer.connect().await
+        {
+            warn_of_own_only(&server.dialer, &client).await;
+        }
     }
 
     /// Returns whether the source is a kine server.

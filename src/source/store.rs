@@ -13,6 +13,7 @@ use crate::store::local::ETCD_DATABASE;
 use crate::store::local::scratch::Scratch;
 use crate::store::raft::offline::open_copy;
 use crate::store::{Store, StoreError};
+use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use std::path::Path;
@@ -194,6 +195,17 @@ impl Stored {
 async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, Bytes)> {
     let name = wanted.unwrap_or(DEFAULT_INSTANCE);
     if let Some(prefix) = store.find_instance(name).await.map_err(Error::from)? {
+        // The other instances in FoundationDB usually belong to other clusters.
+        if wanted.is_none() && store.is_on_disk() {
+            let all = store.instances().await.map_err(Error::from)?.into_iter();
+            let others = Vec::from_iter(all.map(|it| it.0).filter(|it| it != name));
+            if !others.is_empty() {
+                let others = some_of(&others);
+                progress::warn(format_args!(
+                    "the instances {others} are left out: choose one with --instance"
+                ));
+            }
+        }
         return Ok((name.to_owned(), prefix));
     }
     let all = store.instances().await.map_err(Error::from)?;

@@ -48,6 +48,9 @@ pub(crate) struct Recorded {
     pub(crate) is_own: bool,
     /// When a backup noticed that the instance was gone, in Unix milliseconds.
     pub(crate) deleted_ms: Option<i64>,
+    /// A time up to which the instance had never existed, if a backup knows one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    absent_ms: Option<i64>,
 }
 
 impl Recorded {
@@ -61,7 +64,13 @@ impl Recorded {
             is_suspended: settings.is_suspended,
             is_own: tenant.is_own,
             deleted_ms: None,
+            absent_ms: None,
         }
+    }
+
+    /// Returns whether the instance was created after `time_ms`.
+    pub(crate) fn is_later_than(&self, time_ms: i64) -> bool {
+        self.absent_ms.is_some_and(|at| time_ms <= at)
     }
 
     pub(crate) fn settings(&self) -> TenantSettings {
@@ -84,6 +93,35 @@ impl Manifest {
             cluster: listed.cluster_id,
             origin: None,
             tenants: listed.tenants.iter().map(record).collect(),
+        }
+    }
+
+    /// Adds what the `old` manifest knows, which was still right at `old_ms`. The `reserved`
+    /// instances wait for a restore, so they are neither listed nor deleted.
+    #[cfg(feature = "backup")]
+    pub(crate) fn continue_from(
+        &mut self,
+        old: &Self,
+        reserved: &[String],
+        old_ms: i64,
+        now_ms: i64,
+    ) {
+        for (name, recorded) in &mut self.tenants {
+            recorded.absent_ms = old
+                .tenants
+                .get(name)
+                .map_or(Some(old_ms), |it| it.absent_ms);
+        }
+        // The archive of a deleted instance stays, and so do its limits.
+        for (name, recorded) in &old.tenants {
+            let deleted_ms = recorded
+                .deleted_ms
+                .or(Some(now_ms).filter(|_| !reserved.contains(name)));
+            let kept = Recorded {
+                deleted_ms,
+                ..*recorded
+            };
+            self.tenants.entry(name.clone()).or_insert(kept);
         }
     }
 
@@ -130,12 +168,19 @@ pub(crate) fn path_of(name: &str) -> String {
 
 /// Lists the instances of a source, without those that a restore has not finished.
 pub(crate) async fn list(client: &Client) -> Result<ListTenantsResponse> {
+    Ok(list_with_reserved(client).await?.0)
+}
+
+/// Like [`list`], but also returns the names of the instances that wait for a restore.
+pub(crate) async fn list_with_reserved(
+    client: &Client,
+) -> Result<(ListTenantsResponse, Vec<String>)> {
     let listed = client.tenants(false).await.map_err(explain);
     let mut listed = listed.context("cannot list the instances")?;
-    listed
-        .tenants
-        .retain(|it| original_of(it.name()).is_none() && !it.version.is_empty());
-    Ok(listed)
+    listed.tenants.retain(|it| original_of(it.name()).is_none());
+    let reserved = listed.tenants.extract_if(.., |it| it.version.is_empty());
+    let reserved = reserved.map(|it| it.name().to_owned()).collect();
+    Ok((listed, reserved))
 }
 
 /// Returns the first of `names`, and the number of the others.
@@ -174,6 +219,19 @@ pub(crate) async fn warn_of_others(dialer: &Dialer, client: &Client, copies: boo
         progress::warn(format_args!("the instances {others} are left out: {fix}"));
     }
     Ok(())
+}
+
+/// Like [`warn_of_others`], for a command that has no `--all-tenants`. It says nothing to a tenant.
+pub(crate) async fn warn_of_own_only(dialer: &Dialer, client: &Client) {
+    if dialer.tenant.is_none()
+        && let Ok(Some(selection)) = client.selection().await
+        && !selection.others.is_empty()
+    {
+        progress::warn(format_args!(
+            "this covers only the server's own instance, and not {}: choose one with --tenant",
+            some_of(&selection.others)
+        ));
+    }
 }
 
 /// Fails if a standby of `client` would have only the operators' instance of a server with tenants.

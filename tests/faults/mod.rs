@@ -8,6 +8,7 @@
 mod checker;
 pub mod clock;
 mod network;
+mod operations;
 mod replicated;
 #[cfg(feature = "foundationdb")]
 mod rollback;

@@ -101,8 +101,12 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
 
     frozen.signal("STOP");
     restore(connection.database(), &backup).await;
-    assert!(!server.wait_exit().success(), "{}", server.log());
-    assert!(server.logged("restored") > 0, "{}", server.log());
+    assert!(
+        server.wait_for_log("has an older state"),
+        "{}",
+        server.log()
+    );
+    server.kill();
     let (server, mut client) = start(&cluster, "a").await;
     while put(&mut client, "kept").await < lost + 10 {}
     frozen.signal("CONT");

@@ -79,7 +79,8 @@ impl CertificateAuthority {
         list.pem().expect("it can be written")
     }
 
-    fn sign(&self, params: rcgen::CertificateParams) -> (String, String) {
+    fn sign(&self, mut params: rcgen::CertificateParams) -> (String, String) {
+        params.use_authority_key_identifier_extension = true;
         let key = rcgen::KeyPair::generate().expect("generates a key");
         let certificate = params.signed_by(&key, &self.issuer);
         (certificate.expect("its own key").pem(), key.serialize_pem())

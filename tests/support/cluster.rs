@@ -155,6 +155,13 @@ impl Cluster {
         assert!(done.status.success(), "{done:?}");
     }
 
+    /// Returns a command for another of FoundationDB's programs, such as `fdbbackup`.
+    pub fn tool(&self, name: &str) -> Command {
+        let mut command = Command::new(program(name).expect("it comes with fdbcli"));
+        command.current_dir(&self.directory);
+        command
+    }
+
     /// Waits until the cluster responds.
     pub fn wait_available(&self) {
         self.command("getversion");

@@ -326,17 +326,20 @@ impl<S: Deployment> Drill<S> {
         loop {
             let mut client = self.clients[0].clone();
             let leases = client.lease.lease_leases(LeaseLeasesRequest {}).await;
-            let leases = leases.expect("a response").into_inner().leases;
-            let left = leases
-                .iter()
-                .filter(|lease| due.contains(&lease.id))
-                .count();
-            if left == 0 {
+            // etcd's clients retry a list that fails with Unavailable.
+            let left = leases.map(|it| {
+                it.get_ref()
+                    .leases
+                    .iter()
+                    .filter(|it| due.contains(&it.id))
+                    .count()
+            });
+            if matches!(left, Ok(0)) {
                 return begin.elapsed();
             }
             assert!(
                 begin.elapsed() < limit,
-                "{}: {left} leases did not expire",
+                "{}: leases did not expire: {left:?}",
                 self.context()
             );
             tokio::time::sleep(POLL_INTERVAL).await;

@@ -1,4 +1,4 @@
-//! Replays the requests with which Kamaji's controller adds and removes a control plane.
+//! Replays the requests with which Kamaji's controller adds, moves and removes a control plane.
 
 use super::*;
 use crate::support::server::{Etcd, Program};
@@ -51,7 +51,7 @@ async fn look_up(root: &mut Client) -> [bool; 2] {
 
 /// Starts a server whose client certificates name users, and replays the life of a control plane.
 /// Returns the error of a write outside the prefix, and what the API server reads after the removal.
-async fn replay(program: &Program, flags: &[&str]) -> (Option<Code>, Result<i64, Code>) {
+async fn replay(program: &Program) -> (Option<Code>, Result<i64, Code>) {
     let (authority, directory) = (CertificateAuthority::new(), tempfile::tempdir().unwrap());
     let (files, port) = (authority.issue_files(directory.path()), free_port());
     let url = format!("https://localhost:{port}");
@@ -63,7 +63,7 @@ async fn replay(program: &Program, flags: &[&str]) -> (Option<Code>, Result<i64,
         format!("--trusted-ca-file={}", files.authority.display()),
         "--client-cert-auth".to_owned(),
     ];
-    let flags = Vec::from_iter(tls.iter().map(String::as_str).chain(flags.iter().copied()));
+    let flags = Vec::from_iter(tls.iter().map(String::as_str));
     let data = directory.path().join("data");
     let server = match program {
         Program::Etcd(_) => Server::spawn(program, &data, port, &flags),
@@ -147,13 +147,160 @@ async fn control_planes_share_a_keyspace_as_on_etcd() {
     let etcd = Etcd::reference("Kamaji on etcd").map(Program::Etcd);
     for program in etcd.iter().chain([&Program::Kvtool]) {
         let denied = Code::PermissionDenied;
-        assert_eq!(replay(program, &[]).await, (Some(denied), Err(denied)));
+        assert_eq!(replay(program).await, (Some(denied), Err(denied)));
     }
 }
 
-/// The controller cannot reach the instance, so the guide tells the operator to delete it.
+/// Sends the requests that give `user` the keys of `schema`.
+async fn set_up(root: &mut Client, user: &str, schema: &str) -> Result<(), Code> {
+    let options = Some(UserAddOptions { no_password: true });
+    let added = AuthUserAddRequest {
+        name: user.into(),
+        options,
+        ..AuthUserAddRequest::default()
+    };
+    // Two control planes can name the same user.
+    let _ = root.auth.user_add(added).await;
+    root.auth
+        .role_add(AuthRoleAddRequest {
+            name: schema.into(),
+        })
+        .await
+        .unwrap();
+    let grant = AuthUserGrantRoleRequest {
+        user: user.into(),
+        role: schema.into(),
+    };
+    root.auth
+        .user_grant_role(grant)
+        .await
+        .map(drop)
+        .map_err(|it| it.code())
+}
+
+fn prefix_of(schema: &str) -> RangeRequest {
+    RangeRequest {
+        key: format!("/{schema}/").into(),
+        range_end: format!("/{schema}0").into(),
+        ..RangeRequest::default()
+    }
+}
+
+async fn delete_keys(root: &mut Client, schema: &str) -> i64 {
+    let RangeRequest { key, range_end, .. } = prefix_of(schema);
+    let delete = DeleteRangeRequest {
+        key,
+        range_end,
+        prev_kv: false,
+    };
+    root.kv
+        .delete_range(delete)
+        .await
+        .unwrap()
+        .into_inner()
+        .deleted
+}
+
+async fn count(site: &TenantServer, user: &str) -> Result<i64, Code> {
+    let found = site.client(user).await.kv.range(everything()).await;
+    found.map(|it| it.get_ref().count).map_err(|it| it.code())
+}
+
 #[tokio::test]
-async fn each_control_plane_gets_an_instance_that_outlives_it() {
-    let flags = ["--instance-from=client-cert", "--instances-operators=root"];
-    assert_eq!(replay(&Program::Kvtool, &flags).await, (None, Ok(1)));
+async fn control_plane_is_created_moved_and_deleted_with_its_instance() {
+    let fdb = Cluster::own("Kamaji on FoundationDB");
+    let mut stores = [
+        vec!["--store=raft".to_owned()],
+        vec!["--store=memory".to_owned()],
+    ];
+    if let Some(cluster) = &fdb {
+        stores[1] = vec![
+            "--store=fdb".to_owned(),
+            format!("--fdb-cluster-file={}", cluster.file().display()),
+        ];
+    }
+    let [old, new] = stores.map(|store| {
+        let mut site = TenantServer {
+            rule: "kamaji",
+            mark: 1,
+            ..TenantServer::stopped(store)
+        };
+        site.start();
+        site
+    });
+    let root_of = async |site: &TenantServer| {
+        Client::over(site.channel_as("operator", &site.authority).await)
+    };
+    let (mut source, mut target) = (root_of(&old).await, root_of(&new).await);
+    let (user, schema) = (old.name("user"), old.name("schema"));
+    assert_eq!(count(&old, "user").await, Err(Code::PermissionDenied));
+    set_up(&mut source, &user, &schema).await.unwrap();
+    assert_eq!(
+        set_up(&mut source, &user, "second").await,
+        Err(Code::FailedPrecondition)
+    );
+    let key = format!("/{schema}/namespaces/default");
+    old.client("user")
+        .await
+        .kv
+        .put(put(&key, value()))
+        .await
+        .unwrap();
+    assert_eq!(old.listed("schema")["revision"], 2);
+    // The name of an instance gives no access.
+    assert_eq!(count(&old, "schema").await, Err(Code::PermissionDenied));
+
+    // A move must not succeed with nothing.
+    assert_eq!(
+        target
+            .kv
+            .range(prefix_of(&schema))
+            .await
+            .unwrap_err()
+            .code(),
+        Code::NotFound
+    );
+    assert_eq!(delete_keys(&mut target, &schema).await, 0);
+    for kv in source
+        .kv
+        .range(prefix_of(&schema))
+        .await
+        .unwrap()
+        .into_inner()
+        .kvs
+    {
+        let copy = PutRequest {
+            key: kv.key,
+            value: kv.value,
+            ..PutRequest::default()
+        };
+        target.kv.put(copy).await.unwrap();
+    }
+    set_up(&mut target, &user, &schema).await.unwrap();
+    assert_eq!(count(&new, "user").await, Ok(1));
+
+    // Before a move back, Kamaji deletes only the keys.
+    assert_eq!(delete_keys(&mut source, &schema).await, 1);
+    assert_eq!(count(&old, "user").await, Ok(0));
+
+    old.client("user")
+        .await
+        .kv
+        .put(put("outside", value()))
+        .await
+        .unwrap();
+    for (site, root, deleted, stays) in
+        [(&old, &mut source, 0, true), (&new, &mut target, 1, false)]
+    {
+        root.auth
+            .role_delete(AuthRoleDeleteRequest {
+                role: schema.clone(),
+            })
+            .await
+            .unwrap();
+        assert_eq!(delete_keys(root, &schema).await, deleted);
+        assert_eq!(count(site, "user").await, Err(Code::PermissionDenied));
+        assert_eq!(site.listed("schema").is_object(), stays);
+        assert_eq!(site.listed("own")["revision"], 1);
+    }
 }

@@ -6,7 +6,7 @@ use tonic::codegen::http;
 use tower::ServiceExt;
 
 /// Returns the path of every method in the contracts below `directory`.
-fn methods(directory: &Path) -> Vec<String> {
+pub(super) fn methods(directory: &Path) -> Vec<String> {
     let mut paths = Vec::new();
     for entry in directory.read_dir().unwrap().map(|it| it.unwrap().path()) {
         if entry.is_dir() {
@@ -285,4 +285,98 @@ async fn instance_that_an_operator_has_created_uses_the_disk_cache() {
             .contains("kvtool_disk_cache_written_bytes_total 0\n")
     })
     .await;
+}
+
+#[tokio::test]
+async fn alarm_ends_when_the_operator_raises_the_limit_that_caused_it() {
+    let quota = format!("--quota-backend-bytes={QUOTA_BYTES}");
+    for flags in [vec![], vec![quota]] {
+        let mut site = TenantServer::on([vec!["--store=local".to_owned()], flags.clone()].concat());
+        let name = site.name("one");
+        site.run_json(&[
+            "create",
+            &name,
+            if flags.is_empty() {
+                "--size=128KiB"
+            } else {
+                "--size=none"
+            },
+        ]);
+        let mut one = site.client("one").await;
+        let has_alarm = |site: &TenantServer| site.listed("one")["alarms"][0] == "NOSPACE";
+        eventually("the alarm", async || {
+            fill(&mut one, 50).await.1.is_some() && has_alarm(&site)
+        })
+        .await;
+        if flags.is_empty() {
+            // The check for free space has run by now.
+            tokio::time::sleep(Duration::from_millis(2500)).await;
+            assert!(has_alarm(&site));
+            site.run_json(&["quota", &name, "--size=1GiB"]);
+        } else {
+            site.server = None;
+            site.store.pop();
+            site.start();
+            one = site.client("one").await;
+        }
+        eventually("a write", async || {
+            one.kv.put(put("a", value())).await.is_ok()
+        })
+        .await;
+        assert!(!has_alarm(&site));
+    }
+}
+
+#[tokio::test]
+async fn stalled_snapshots_of_tenants_do_not_hold_up_the_operator() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let mut stalled = Vec::new();
+    for tenant in ["one", "two", "three", "four"] {
+        let mut client = site.client(tenant).await;
+        for key in ["a", "b", "c", "d", "e", "f"] {
+            client.kv.put(put(key, vec![1; 1 << 20])).await.unwrap();
+        }
+        for _ in 0..2 {
+            let mut client = site.client(tenant).await;
+            stalled.push(
+                client
+                    .maintenance
+                    .snapshot(SnapshotRequest {})
+                    .await
+                    .unwrap(),
+            );
+        }
+        let third = client.maintenance.snapshot(SnapshotRequest {});
+        tokio::time::timeout(Duration::from_millis(200), third)
+            .await
+            .unwrap_err();
+    }
+    site.operate(
+        &["snapshot", "save", "one.db", "--tenant", &site.name("one")],
+        0,
+    );
+    assert_eq!(site.server.unwrap().logged("snapshot"), 0);
+}
+
+#[tokio::test]
+async fn second_ca_of_a_name_is_logged_once() {
+    let (site, second) = (
+        TenantServer::on(vec!["--store=memory".to_owned()]),
+        CertificateAuthority::new(),
+    );
+    let trusted = site.authority.issue_files(site.directory.path()).authority;
+    std::fs::write(trusted, site.authority.pem() + &second.pem()).unwrap();
+    let (name, server) = (site.name("one"), site.server.as_ref().unwrap());
+    for (issuer, lines) in [
+        (&site.authority, 0),
+        (&site.authority, 0),
+        (&second, 1),
+        (&second, 1),
+        (&site.authority, 1),
+    ] {
+        let mut client = Client::over(site.channel_as(&name, issuer).await);
+        client.kv.put(put("a", value())).await.unwrap();
+        assert!(lines == 0 || server.wait_for_log("two CAs"));
+        assert_eq!(server.logged("two CAs"), lines);
+    }
 }

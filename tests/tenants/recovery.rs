@@ -50,10 +50,7 @@ async fn one_tenant_goes_back_in_time_while_another_keeps_working() {
             backup.logged(&line) > 1
         })
         .await;
-        let at = format!(
-            "--at={}",
-            humantime::format_rfc3339_millis(SystemTime::now())
-        );
+        let at = format!("--at={}", now());
         tokio::time::sleep(Duration::from_millis(10)).await;
         let written = one.kv.put(put("a", "mistake".into())).await.unwrap();
         let last = written.into_inner().header.unwrap().revision;
@@ -386,4 +383,91 @@ async fn lost_base_of_an_idle_tenant_is_reported_and_replaced() {
     let tenants = report["tenants"].as_array().unwrap().iter();
     let failed = tenants.map(|it| (it["name"] == site.name("one"), it["error"].is_string()));
     assert_eq!(Vec::from_iter(failed), [(true, true), (false, false)]);
+}
+
+fn now() -> String {
+    humantime::format_rfc3339_millis(SystemTime::now()).to_string()
+}
+
+#[tokio::test]
+async fn idle_moment_outlasts_a_deletion_a_restore_and_a_damaged_neighbor() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let tenants = ["deleted", "replaced", "damaged", "headless"];
+    for tenant in tenants {
+        site.client(tenant)
+            .await
+            .kv
+            .put(put("a", tenant.into()))
+            .await
+            .unwrap();
+    }
+    let mut backup = start_backup(&site);
+    let archive = site.directory.path().join("operator/archive");
+    let idle = || std::fs::read_to_string(archive.join("idle.json")).unwrap_or_default();
+    eventually("all are idle", async || {
+        tenants.iter().all(|it| idle().contains(it)) && idle().contains("own")
+    })
+    .await;
+    let moment = now();
+    let at = format!("--at={moment}");
+    let dump = |tenant| {
+        site.operator(&[
+            "dump",
+            "--backup=archive",
+            &at,
+            "--tenant",
+            &site.name(tenant),
+        ])
+        .output()
+        .unwrap()
+    };
+    eventually("the moment", async || dump("deleted").status.success()).await;
+
+    site.operate(&["instance", "delete", &site.name("deleted"), "--yes"], 0);
+    site.operate(
+        &[
+            "instance",
+            "restore",
+            &site.name("replaced"),
+            "--backup=archive",
+            "--replace",
+        ],
+        0,
+    );
+    for tenant in ["replaced", "later"] {
+        let mut client = site.client(tenant).await;
+        client.kv.put(put("a", "newer".into())).await.unwrap();
+        wait_for_archived(&site, tenant, "newer").await;
+    }
+    assert!(backup.terminate().success(), "{}", backup.log());
+    for tenant in tenants {
+        assert!(
+            String::from_utf8_lossy(&dump(tenant).stdout).contains(tenant),
+            "{:?}",
+            dump(tenant)
+        );
+    }
+
+    let of = |tenant, folder| archive.join("tenants").join(site.name(tenant)).join(folder);
+    std::fs::remove_dir_all(of("damaged", "bases")).unwrap();
+    std::fs::remove_dir_all(of("headless", "log")).unwrap();
+    let mut new = TenantServer::stopped(vec![
+        "--store=raft".to_owned(),
+        "--cluster-size=1".to_owned(),
+        format!("--restore-from={}", archive.display()),
+        format!("--restore-at={moment}"),
+    ]);
+    new.mark = site.mark;
+    new.start();
+    assert!(new.server.as_ref().unwrap().wait_for_log("ready to serve"));
+    for tenant in ["deleted", "replaced"] {
+        assert_eq!(value_in(&mut new.client(tenant).await).await, tenant);
+    }
+    for tenant in ["damaged", "headless"] {
+        let refused = new.client(tenant).await.kv.range(everything()).await;
+        assert_eq!(refused.unwrap_err().code(), Code::FailedPrecondition);
+        let warning = format!("{} waits for a restore", new.name(tenant));
+        assert!(new.operate(&["status"], 0).0.contains(&warning));
+    }
+    assert_eq!(new.listed("later"), Value::Null);
 }

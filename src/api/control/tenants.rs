@@ -93,7 +93,7 @@ impl Control {
         }
     }
 
-    fn check_tenant(&self, name: &str) -> Result<(), Status> {
+    pub(super) fn check_tenant(&self, name: &str) -> Result<(), Status> {
         check_name(name).map_err(|error| Status::invalid_argument(error.to_string()))?;
         match name == self.own.name() || original_of(name).is_some() {
             true => Err(Error::InstanceInUse.into()),
@@ -131,9 +131,9 @@ impl Control {
 }
 
 /// Describes an open instance from memory, without reading the store.
-fn unread(name: &str) -> Details {
+fn unread(instance: &Instance) -> Details {
     let entry = Entry {
-        name: name.to_owned(),
+        name: instance.name().to_owned(),
         overrides: Default::default(),
         revision: None,
         size_bytes: None,
@@ -141,7 +141,7 @@ fn unread(name: &str) -> Details {
     };
     Details {
         is_written: false,
-        alarms: Vec::new(),
+        alarms: catalog::alarms_of(&instance.state()),
         entry,
         suspension: None,
         version: String::new(),
@@ -155,7 +155,7 @@ impl tenants_server::Tenants for Control {
         request: Request<ListTenantsRequest>,
     ) -> Result<Response<ListTenantsResponse>, Status> {
         let mut all = match request.into_inner().only_open {
-            true => Vec::from_iter(self.open().await.keys().map(|name| unread(name))),
+            true => Vec::from_iter(self.open().await.values().map(unread)),
             false => catalog::list_details(self.own.store()).await?,
         };
         all.sort_by(|a, b| a.entry.name.cmp(&b.entry.name));

@@ -1,6 +1,7 @@
 //! `etcdserverpb.Auth`.
 
 use super::authenticate::Authenticator;
+use crate::api::control::ControlPlanes;
 use crate::api::origin::Origin;
 use crate::mvcc::auth::Change;
 use crate::pb::etcdserverpb::*;
@@ -10,12 +11,16 @@ use tonic::{Request, Response, Status, async_trait};
 /// Users, roles and logins.
 pub struct Auth {
     authenticator: Authenticator,
+    planes: Option<Arc<ControlPlanes>>,
 }
 
 impl Auth {
     /// Creates the service.
-    pub fn new(authenticator: Authenticator) -> Self {
-        Self { authenticator }
+    pub(crate) fn new(authenticator: Authenticator, planes: Option<Arc<ControlPlanes>>) -> Self {
+        Self {
+            authenticator,
+            planes,
+        }
     }
 
     async fn log_in(
@@ -54,7 +59,11 @@ macro_rules! calls {
                     request: Request<$change_request>,
                 ) -> Result<Response<$change_response>, Status> {
                     let instance = self.authenticator.open(&request).await?;
-                    let header = instance.change_auth(Change::$kind(request.into_inner())).await?;
+                    let change = Change::$kind(request.into_inner());
+                    if let (Some(planes), Change::UserGrantRole(grant)) = (&self.planes, &change) {
+                        planes.prepare(grant).await?;
+                    }
+                    let header = instance.change_auth(change).await?;
                     Ok(Response::new($change_response {
                         header: Some(header),
                     }))

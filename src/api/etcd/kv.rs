@@ -1,6 +1,7 @@
 //! `etcdserverpb.KV`.
 
 use super::authenticate::Authenticator;
+use crate::api::control::{ControlPlane, ControlPlanes};
 use crate::api::grpc::unary::{KvHandler, RequestContext};
 use crate::api::transport::range_body;
 use crate::error::{self, Error};
@@ -8,6 +9,7 @@ use crate::mvcc::{Instance, RangeOutput, may_take_long};
 use crate::pb::etcdserverpb::*;
 use futures_util::future::Either;
 use futures_util::{StreamExt, TryFutureExt};
+use std::sync::Arc;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
 
@@ -40,12 +42,34 @@ async fn txn(instance: Instance, request: TxnRequest) -> error::Result<TxnRespon
 /// The key-value service.
 pub struct Kv {
     authenticator: Authenticator,
+    planes: Option<Arc<ControlPlanes>>,
 }
 
 impl Kv {
     /// Creates the service.
     pub fn new(authenticator: Authenticator) -> Self {
-        Self { authenticator }
+        Self {
+            authenticator,
+            planes: None,
+        }
+    }
+
+    pub(super) fn with_planes(self, planes: Option<Arc<ControlPlanes>>) -> Self {
+        Self { planes, ..self }
+    }
+
+    /// Returns the control plane whose prefix holds a range, if the request is Kamaji's.
+    fn plane_of(
+        &self,
+        context: &RequestContext,
+        key: &[u8],
+        end: &[u8],
+    ) -> Option<ControlPlane<'_>> {
+        let planes = self
+            .planes
+            .as_ref()
+            .filter(|_| context.origin.selected().is_none());
+        planes?.of(key, end)
     }
 }
 
@@ -57,7 +81,8 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: RangeRequest,
     ) -> impl Future<Output = Result<RangeOutput, Status>> + Send {
-        match self.authenticator.anonymous() {
+        let plane = self.plane_of(&context, &request.key, &request.range_end);
+        match self.authenticator.anonymous().filter(|_| plane.is_none()) {
             Some(instance) if !may_take_long(&request) && !instance.is_learner() => {
                 let ranged = instance.range(request);
                 Either::Left(ranged.map_ok(RangeOutput::Whole).map_err(Status::from))
@@ -76,7 +101,13 @@ impl KvHandler for Kv {
                         }
                     }
                 };
-                Either::Right(Box::pin(self.authenticator.read_for(context, read)))
+                Either::Right(Box::pin(async move {
+                    let Some(plane) = plane else {
+                        return self.authenticator.read_for(context, read).await;
+                    };
+                    let (instance, _held) = Box::pin(plane.open_to_read()).await?;
+                    Box::pin(Authenticator::new(instance).read_for(context, read)).await
+                }))
             }
         }
     }
@@ -86,15 +117,19 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse, Status>> + Send {
-        match self.authenticator.anonymous_writer() {
+        let plane = self.plane_of(&context, &request.key, &[]);
+        match self
+            .authenticator
+            .anonymous_writer()
+            .filter(|_| plane.is_none())
+        {
             Some(instance) => Either::Left(instance.put(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
-                Ok(self
-                    .authenticator
-                    .open_in(context)
-                    .await?
-                    .put(request)
-                    .await?)
+                let Some(plane) = plane else {
+                    let instance = self.authenticator.open_in(context).await?;
+                    return Ok(instance.put(request).await?);
+                };
+                Box::pin(plane.put(request)).await
             })),
         }
     }
@@ -104,15 +139,19 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<DeleteRangeResponse, Status>> + Send {
-        match self.authenticator.anonymous_writer() {
+        let plane = self.plane_of(&context, &request.key, &request.range_end);
+        match self
+            .authenticator
+            .anonymous_writer()
+            .filter(|_| plane.is_none())
+        {
             Some(instance) => Either::Left(instance.delete_range(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
-                Ok(self
-                    .authenticator
-                    .open_in(context)
-                    .await?
-                    .delete_range(request)
-                    .await?)
+                let Some(plane) = plane else {
+                    let instance = self.authenticator.open_in(context).await?;
+                    return Ok(instance.delete_range(request).await?);
+                };
+                Box::pin(plane.delete(request)).await
             })),
         }
     }

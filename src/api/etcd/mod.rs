@@ -14,6 +14,7 @@ mod waiters;
 mod watch;
 mod watch_body;
 
+use super::control::ControlPlanes;
 use super::grpc::conventions::requires_leader;
 use super::grpc::key_service::KeyService;
 use super::shutdown::Stopping;
@@ -29,6 +30,7 @@ use crate::pb::v3lockpb::lock_server::LockServer;
 use crate::store::Leadership;
 use authenticate::Authenticator;
 use futures_util::{Stream, StreamExt, future, stream};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{oneshot, watch as state_watch};
 use tokio::time::timeout;
@@ -49,13 +51,33 @@ const LEADERLESS_MAX: Duration = Duration::from_secs(3);
 
 /// Returns the KV service.
 pub fn keys(instance: &Instance, max_request_bytes: usize) -> KeyService<kv::Kv> {
-    let kv = kv::Kv::new(Authenticator::new(instance.clone()));
+    keys_with(instance, None, max_request_bytes)
+}
+
+/// Like [`keys`], but passes Kamaji's requests on to its control `planes`.
+pub(crate) fn keys_with(
+    instance: &Instance,
+    planes: Option<Arc<ControlPlanes>>,
+    max_request_bytes: usize,
+) -> KeyService<kv::Kv> {
+    let kv = kv::Kv::new(Authenticator::new(instance.clone())).with_planes(planes);
     KeyService::new(kv, max_request_bytes.saturating_add(REQUEST_OVERHEAD_BYTES))
 }
 
 /// Returns all etcd services except KV.
 pub fn routes(
     instance: &Instance,
+    version: EtcdVersion,
+    max_request_bytes: usize,
+    stopping: &Stopping,
+) -> Routes {
+    routes_with(instance, None, version, max_request_bytes, stopping)
+}
+
+/// Like [`routes`], but lets Kamaji's requests create its control `planes`.
+pub(crate) fn routes_with(
+    instance: &Instance,
+    planes: Option<Arc<ControlPlanes>>,
     version: EtcdVersion,
     max_request_bytes: usize,
     stopping: &Stopping,
@@ -92,7 +114,7 @@ pub fn routes(
             MaintenanceServer,
             maintenance::Maintenance::new(authenticator.clone(), version)
         ))
-        .add_service(limited!(AuthServer, auth::Auth::new(authenticator)))
+        .add_service(limited!(AuthServer, auth::Auth::new(authenticator, planes)))
 }
 
 /// Returns a future that yields the error that ends a long-lived stream: either the server is

@@ -10,13 +10,19 @@ pub(crate) struct Access {
     pub(crate) operators: Vec<String>,
     /// Whether a tenant's first request creates its instance.
     pub(crate) creates: bool,
+    /// Whether a certificate names a user that Kamaji has added, instead of an instance.
+    pub(crate) is_kamaji: bool,
 }
+
+/// The value of `--instance-from` with which Kamaji manages the instances.
+pub(crate) const KAMAJI: &str = "kamaji";
 
 impl Default for Access {
     fn default() -> Self {
         Self {
             operators: Vec::new(),
             creates: true,
+            is_kamaji: false,
         }
     }
 }
@@ -38,10 +44,12 @@ impl FromStr for Rule {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         match text {
-            "client-cert" | "client-cert:cn" => Ok(Self::CommonName),
+            "client-cert" | "client-cert:cn" | KAMAJI => Ok(Self::CommonName),
             "client-cert:san-dns" => Ok(Self::Dns),
             "client-cert:san-uri" => Ok(Self::Uri),
-            _ => Err("expected client-cert, optionally followed by :cn, :san-dns or :san-uri"),
+            _ => Err(
+                "expected client-cert, optionally followed by :cn, :san-dns or :san-uri, or kamaji",
+            ),
         }
     }
 }

@@ -7,6 +7,7 @@ use crate::error::{Error, Result};
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::mvcc::tenant::{catalog, replace, wanted};
 use crate::mvcc::{Instance, Options, Resources, TenantLimits};
+use crate::pb::etcdserverpb::AuthUserGetRequest;
 use crate::store::{Consistency, Store};
 use futures_util::future::{BoxFuture, join_all, ready};
 use futures_util::{FutureExt, StreamExt};
@@ -25,6 +26,8 @@ const IDLE: Duration = Duration::from_secs(60);
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of instances that open in parallel. New ones conflict in the store's directory.
 const OPENS_AT_ONCE: usize = 16;
+/// The number of certificate names whose CAs are compared.
+const ISSUERS_MAX: usize = 1 << 16;
 
 /// A tenancy that selects the instance by client certificate.
 #[derive(Clone)]
@@ -49,6 +52,8 @@ struct Shared {
     closed: watch::Sender<()>,
     /// When a failed open was last logged.
     warned: Mutex<Option<Instant>>,
+    /// The first CA of each name, or `None` once a second one has been logged.
+    issuers: Mutex<HashMap<String, Option<u64>>>,
     /// Set on shutdown, after which no instance is opened.
     closing: watch::Sender<bool>,
 }
@@ -121,6 +126,7 @@ impl CertificateTenancy {
             changing: Mutex::default(),
             closed: watch::Sender::default(),
             warned: Mutex::default(),
+            issuers: Mutex::default(),
             closing: watch::Sender::default(),
         }))
     }
@@ -231,6 +237,16 @@ impl CertificateTenancy {
         self.close_over(name).await;
     }
 
+    /// Returns an operator's handle of an existing tenant.
+    pub(crate) async fn open_as_operator(&self, name: &str) -> Result<HeldInstance> {
+        let (instance, held) = self.open(name, true).await?;
+        Ok((instance.for_operators(), held))
+    }
+
+    pub(crate) fn access(&self) -> &Access {
+        &self.0.access
+    }
+
     /// Returns the named instance, opening it if necessary.
     async fn open(&self, name: &str, is_operator: bool) -> Result<HeldInstance> {
         if let Some(taken) = self.0.take(name, is_operator) {
@@ -260,7 +276,15 @@ impl CertificateTenancy {
         let checking = async {
             let turn = self.0.opening.acquire().await;
             let layout = match catalog::layout(&store, name).await {
-                Err(Error::InstanceNotFound) if may_create => return Ok((turn, false)),
+                Err(Error::InstanceNotFound) if may_create => {
+                    // All instances are missing if the database has been cleared for a restore.
+                    let own = &self.0.operators;
+                    let found = store.find_instance(own.name()).await?;
+                    return match found.as_ref() == Some(own.layout().prefix()) {
+                        true => Ok((turn, false)),
+                        false => Err(Error::Stopped),
+                    };
+                }
                 layout => layout?,
             };
             let view = store.view(Consistency::Linearizable).await?;
@@ -320,6 +344,33 @@ impl Shared {
         Some((name, self.access.operators.iter().any(|it| it == name)))
     }
 
+    /// Returns the instance of a user that Kamaji has added, which has the name of its only role.
+    async fn schema_of(&self, user: &str) -> Result<String> {
+        let name = user.to_owned();
+        let mut roles = match self.operators.user(AuthUserGetRequest { name }).await {
+            Err(Error::UserNotFound) => Vec::new(),
+            found => found?.roles,
+        };
+        let role = roles.pop().filter(|_| roles.is_empty());
+        role.ok_or(Error::PermissionDenied)
+            .inspect_err(|error| self.warn(user, error))
+    }
+
+    /// Logs once that a second CA has issued a name, which is either a rotation or a mistake.
+    fn compare_issuer(&self, name: &str, issuer: Option<u64>) {
+        let mut issuers = self.issuers.lock();
+        if let Some(first) = issuers.get_mut(name) {
+            if first.take_if(|it| Some(*it) != issuer).is_some() {
+                tracing::warn!(
+                    name,
+                    "two CAs have issued this name, and their clients use the same keys"
+                );
+            }
+        } else if issuers.len() < ISSUERS_MAX {
+            issuers.insert(name.to_owned(), issuer);
+        }
+    }
+
     /// Returns the named instance if it is open and has not failed.
     fn take(&self, name: &str, is_operator: bool) -> Option<Result<HeldInstance>> {
         let mut open = self.open.lock();
@@ -345,8 +396,9 @@ impl Shared {
             if !entry.is_idle() {
                 entry.used = Instant::now();
             }
-            // The leases of an instance expire only while it is open.
-            if entry.used.elapsed() >= IDLE && !entry.instance.has_leases() {
+            // Leases expire, and the NOSPACE alarm ends, only while the instance is open.
+            let has_work = entry.instance.has_leases() || entry.instance.state().no_space;
+            if entry.used.elapsed() >= IDLE && !has_work {
                 names.push(name.clone());
             }
         }
@@ -388,7 +440,13 @@ impl Tenancy for CertificateTenancy {
     fn enter<'a>(&'a self, origin: &'a Origin) -> BoxFuture<'a, Result<Instance>> {
         async move {
             let (name, is_operator) = self.0.identify(origin).ok_or(Error::NoInstance)?;
+            self.0.compare_issuer(name, origin.issuer());
             let own = &self.0.operators;
+            let schema = match self.0.access.is_kamaji && !is_operator {
+                true => Some(self.0.schema_of(name).await?),
+                false => None,
+            };
+            let name = schema.as_deref().unwrap_or(name);
             let name = match origin.selected() {
                 selected if is_operator => selected.unwrap_or(own.name()),
                 Some(selected) if selected != name => return Err(Error::InstanceNotSelectable),

@@ -2,17 +2,23 @@
 
 use super::Tenancy;
 use crate::api::transport::listener::Connection;
+use crate::memory::{CONNECTION_BYTES, Memory};
 use std::collections::HashMap;
 use std::sync::Arc;
 
 /// A tenant may use `1 / SHARES` of the connection limit, so a client that leaks connections cannot
 /// lock out other tenants.
 const SHARES: usize = 4;
+/// All tenants together leave `1 / RESERVED_SHARES` of the connection limit to the operators.
+const RESERVED_SHARES: usize = 16;
 
 /// Counts the connections of each tenant on a set of ports.
 pub(crate) struct ConnectionLimiter {
     tenancy: Arc<dyn Tenancy>,
-    each_max: usize,
+    connections_max: usize,
+    memory: Arc<Memory>,
+    /// Each connection of a tenant holds one reference.
+    all: Arc<()>,
     by_name: HashMap<String, Share>,
 }
 
@@ -33,10 +39,12 @@ impl Share {
 
 impl ConnectionLimiter {
     /// Creates a limiter for ports with a total limit of `connections_max`.
-    pub fn new(tenancy: Arc<dyn Tenancy>, connections_max: usize) -> Self {
+    pub fn new(tenancy: Arc<dyn Tenancy>, connections_max: usize, memory: Arc<Memory>) -> Self {
         Self {
             tenancy,
-            each_max: (connections_max / SHARES).max(1),
+            connections_max,
+            memory,
+            all: Arc::default(),
             by_name: HashMap::new(),
         }
     }
@@ -52,16 +60,21 @@ impl ConnectionLimiter {
         }
         let share = self.by_name.entry(name.to_owned()).or_default();
         let count = share.count();
-        if count < self.each_max {
+        let within_memory = self.memory.pool_bytes() / CONNECTION_BYTES;
+        let each_max = (self.connections_max.min(within_memory) / SHARES).max(1);
+        let all_max = self.connections_max - (self.connections_max / RESERVED_SHARES).max(1);
+        let all = Arc::strong_count(&self.all) - 1;
+        if count < each_max && all < all_max.max(1) {
             // A tenant that hovers around the limit is not logged again until it drops to half of
             // it.
-            share.is_logged &= count > self.each_max / 2;
-            return Some(connection.holding(share.held.clone()));
+            share.is_logged &= count > each_max / 2;
+            return Some(connection.holding([share.held.clone(), self.all.clone()]));
         }
         if !std::mem::replace(&mut share.is_logged, true) {
             tracing::warn!(
                 name,
-                connections = self.each_max,
+                connections = count,
+                of_all_tenants = all,
                 "tenant reached its connection limit; closing new connections"
             );
         }

@@ -4,8 +4,8 @@ mod access;
 mod by_certificate;
 mod connection_limit;
 
-pub(crate) use access::Access;
 pub use access::Rule;
+pub(crate) use access::{Access, KAMAJI};
 pub use by_certificate::CertificateTenancy;
 pub(crate) use connection_limit::ConnectionLimiter;
 

@@ -2,6 +2,7 @@
 
 use super::x509::Certificate;
 use super::{TlsError, chain};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::Write;
 use std::net::IpAddr;
 use std::os::unix::fs::OpenOptionsExt;
@@ -66,6 +67,13 @@ impl CertificateNames {
                 None => name.eq_ignore_ascii_case(relative) || name.eq_ignore_ascii_case(host),
             })
     }
+}
+
+/// Returns a number that differs between the CAs of two certificates, even if they have one name.
+pub(crate) fn issuer_of(certificate: &CertificateDer<'_>) -> Option<u64> {
+    let parsed = Certificate::parse(certificate).ok()?;
+    let issuer = (parsed.issuer.encoded, parsed.extensions.authority_key_id);
+    Some(BuildHasherDefault::<DefaultHasher>::default().hash_one(issuer))
 }
 
 fn is_host_name(host: &str) -> bool {

@@ -17,6 +17,7 @@ mod trust;
 mod x509;
 
 pub use certificate::CertificateNames;
+pub(crate) use certificate::issuer_of;
 pub use client::{Encryption, Identity, Trust, system_authorities};
 pub(crate) use trust::Allowlist;
 

@@ -5,7 +5,7 @@ use super::connection_limit::ConnectionLimit;
 use super::progress::Meter;
 use super::resolve::resolve;
 use crate::api::origin::Origin;
-use crate::api::tls::{CertificateNames, Rejected, Side, Tls};
+use crate::api::tls::{CertificateNames, Rejected, Side, Tls, issuer_of};
 use futures_util::Stream;
 use socket2::{SockRef, TcpKeepalive};
 use std::future::poll_fn;
@@ -403,6 +403,8 @@ async fn open(
                 origin.encrypted = true;
                 origin.certified = name.filter(|_| tls.names_users()).map(Into::into);
                 origin.shown = shown.map(Arc::new);
+                let chain = stream.get_ref().1.peer_certificates();
+                origin.set_issuer(chain.and_then(|chain| issuer_of(chain.first()?)));
                 Box::new(stream)
             }
             Ok(Err(rejected)) => return log_rejected(&origin, tls.side(), &rejected),
@@ -446,7 +448,7 @@ pub(crate) struct Connection {
     rewriter: Option<AuthorityRewriter>,
     _permit: OwnedSemaphorePermit,
     /// Counts the connection against its tenant's limit.
-    _held: Option<Arc<()>>,
+    _held: Option<[Arc<()>; 2]>,
 }
 
 impl Connection {
@@ -456,7 +458,7 @@ impl Connection {
     }
 
     /// Attaches a reference that is held until the connection closes.
-    pub(crate) fn holding(self, held: Arc<()>) -> Self {
+    pub(crate) fn holding(self, held: [Arc<()>; 2]) -> Self {
         Self {
             _held: Some(held),
             ..self

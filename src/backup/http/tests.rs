@@ -26,6 +26,7 @@ fn archive_at(endpoint: String) -> Archive {
         store: Arc::new(store.build().unwrap()),
         retries: Arc::default(),
         merged: Arc::default(),
+        parent: None,
     }
 }
 

@@ -12,11 +12,11 @@ use crate::error::UsageError;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::ListTenantsResponse;
 use crate::upstream::SourceError;
-use crate::upstream::tenants::{self, Manifest, Recorded, some_of};
+use crate::upstream::tenants::{self, Manifest, some_of};
 use anyhow::{anyhow, bail};
 use futures_util::StreamExt;
 use futures_util::future::{AbortHandle, Abortable, abortable};
-use futures_util::stream::FuturesUnordered;
+use futures_util::stream::{self, FuturesUnordered};
 use std::collections::{BTreeMap, HashSet};
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -81,21 +81,19 @@ impl Backup {
     pub(crate) async fn run_all(&self) -> Result<usize> {
         self.archive.check_writable().await?;
         let mut manifest = self.archive.manifest().await?;
-        let (listings, receiver) = watch::channel(self.list(&mut manifest, false).await?);
+        let mut stored = match self.archive.idle().await {
+            Err(ArchiveError::Corrupt { .. }) => Idle::default(),
+            stored => stored?,
+        };
+        let first = self.list(&mut manifest, stored.time, false).await?;
+        let (listings, receiver) = watch::channel(first);
         let idle = watch::Sender::new(Idle::default());
         let listing = async {
-            let mut recorded_at = Instant::now();
             loop {
-                if recorded_at.elapsed() >= self.interval.saturating_mul(IDLE_INTERVALS) {
-                    recorded_at = Instant::now();
-                    let idle = idle.borrow().clone();
-                    if let Err(error) = self.archive.put_idle(&idle).await {
-                        self.status.report(error);
-                    }
-                }
                 let pause = self.interval.saturating_mul(INTERVALS_PER_LIST);
                 let is_last = timeout(pause, self.stop.wait()).await.is_ok();
-                match self.list(&mut manifest, is_last).await {
+                let listed_at = listings.borrow().time;
+                match self.list(&mut manifest, listed_at, is_last).await {
                     Ok(listing) => drop(listings.send_replace(listing)),
                     Err(error) if is_last || matches!(error.kind, Kind::Usage) => return error,
                     Err(error) => self.status.report(error),
@@ -105,15 +103,42 @@ impl Backup {
                 }
             }
         };
+        let mut reports = idle.subscribe();
+        let recording = async {
+            while reports.changed().await.is_ok() {
+                let idle = reports.borrow_and_update().clone();
+                if let Err(error) = self.record_idle(&mut stored, idle).await {
+                    self.status.report(error);
+                }
+            }
+            std::future::pending::<Infallible>().await
+        };
         let (lost_sender, lost) = mpsc::channel(1);
         let count = tokio::select! {
             error = listing => return Err(error),
+            never = recording => match never {},
             never = self.check_idle(&idle, lost_sender) => match never {},
             count = self.schedule(receiver, &idle, lost) => count?,
         };
         let idle = idle.borrow().clone();
-        self.archive.put_idle(&idle).await?;
+        self.record_idle(&mut stored, idle).await?;
         Ok(count)
+    }
+
+    /// Replaces the `stored` record of the idle instances. One that is no longer idle may have been
+    /// deleted or replaced, so its own archive first learns how long it was idle.
+    async fn record_idle(&self, stored: &mut Idle, idle: Idle) -> Result<(), ArchiveError> {
+        let (ended, time) = (stored.tenants.difference(&idle.tenants), stored.time);
+        let archives = Vec::from_iter(ended.map(|name| self.archive.of_tenant(Some(name))));
+        let end = |archive: Archive| async move { archive.end_idle(time).await };
+        let ending = stream::iter(Vec::from_iter(archives.into_iter().map(end)));
+        let mut ending = ending.buffer_unordered(STARTS_AT_ONCE);
+        while let Some(ended) = ending.next().await {
+            ended?;
+        }
+        self.archive.put_idle(&idle).await?;
+        *stored = idle;
+        Ok(())
     }
 
     /// Checks the archives of the idle instances in turn, since no backup watches them. Sends the
@@ -139,12 +164,19 @@ impl Backup {
         }
     }
 
-    /// Lists the instances, and brings the archive's `manifest` up to date.
-    async fn list(&self, manifest: &mut Option<Manifest>, is_last: bool) -> Result<Listing> {
+    /// Lists the instances, and brings the archive's `manifest` up to date. That is from a list
+    /// that is not older than `listed_at`.
+    async fn list(
+        &self,
+        manifest: &mut Option<Manifest>,
+        listed_at: Time,
+        is_last: bool,
+    ) -> Result<Listing> {
         self.status.set_active(false);
         let time = Time::now();
         let client = self.dialer.connect().await.map_err(SourceError::from)?;
-        let listed = tenants::list(&client).await.map_err(SourceError::from)?;
+        let listed = tenants::list_with_reserved(&client).await;
+        let (listed, reserved) = listed.map_err(SourceError::from)?;
         let source = identify(&client, listed.cluster_id).await?;
         let mut new = Manifest::of(&listed);
         new.origin = source.origin();
@@ -153,12 +185,7 @@ impl Backup {
             if new.cluster == old.cluster {
                 new.origin = new.origin.or(old.origin.clone());
             }
-            // The archive of a deleted instance stays, and so do its limits.
-            for (name, recorded) in &old.tenants {
-                let mut deleted: Recorded = *recorded;
-                deleted.deleted_ms.get_or_insert(time.millis());
-                new.tenants.entry(name.clone()).or_insert(deleted);
-            }
+            new.continue_from(old, &reserved, listed_at.millis(), time.millis());
         }
         if manifest.as_ref() != Some(&new) {
             self.archive.put_manifest(&new).await?;

@@ -105,6 +105,7 @@ pub(super) fn backup() -> (Backup, Arc<Store>) {
             store: store.clone(),
             retries: Arc::default(),
             merged: Arc::default(),
+            parent: None,
         },
         dialer: Dialer::new(&flags.client).unwrap(),
         recipients: Arc::new(flags.recipients.load().unwrap()),

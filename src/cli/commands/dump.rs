@@ -142,6 +142,7 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     let mut decryption = args.decryption.open()?;
     let mut namespace = NamespaceFilter::new(&args.namespace);
     let source = Source::open(&location, HashCheck::unless(args.skip_hash_check)).await?;
+    source.warn_of_others().await;
     let bar = progress::keys();
     let values = match args.keys_only {
         true => Values::Omitted,

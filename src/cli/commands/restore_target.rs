@@ -98,7 +98,10 @@ impl Target {
     pub async fn restore(&self, database: Arc<Database>, bump: Bump) -> Result<Restored> {
         let bar = progress::sized("restoring");
         let show = |done, total| progress::advance(&bar, done, total);
-        Ok(restore_with_progress(&self.store, &self.instance, database, bump, 0, show).await?)
+        Ok(
+            restore_with_progress(&self.store, &self.instance, database, bump, |it| it, show)
+                .await?,
+        )
     }
 
     /// Fails if the disk is nearly full, because a server on the same disk would stop.

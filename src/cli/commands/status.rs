@@ -1,18 +1,23 @@
 //! `kvtool status`: reports the status of each endpoint.
 
 use crate::client::endpoint::{ClientArgs, Endpoint};
-use crate::client::errors::status_message;
+use crate::client::errors::{error_message, status_message};
 use crate::client::{Client, ConnectError, Dialer, kine};
 use crate::output::{OutputArgs, bytes, or_dash, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest};
-use crate::pb::kvtool::admin::v1::GetFoundationDbRequest;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
+use crate::pb::kvtool::admin::v1::{GetFoundationDbRequest, Tenant};
+use crate::upstream::tenants::{list_with_reserved, some_of};
 use anyhow::{Context, Result};
 use clap::Args;
 use futures_util::future::join_all;
 use serde::Serialize;
-use std::time::Instant;
+use std::time::{Duration, Instant};
+use tokio::time::timeout;
 use tonic::Status;
+
+/// How long the list of tenants may take, which reads the store for each.
+const TENANTS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Show the status of each endpoint
 ///
@@ -33,6 +38,7 @@ JSON and YAML fields:
   cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
   learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
   Only for a Raft member of kvtool: generation (a hexadecimal string) and warnings
+  Only for an operator of tenants: tenant_warnings (alarms and missing restores, which --check ignores)
   Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped
   (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)
   Only on FoundationDB, for administrators: foundationdb, with available, fault_tolerance,
@@ -80,6 +86,8 @@ struct EndpointStatus {
     alarms: Vec<String>,
     errors: Vec<String>,
     latency_ms: f64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tenant_warnings: Option<Vec<String>>,
     #[serde(flatten)]
     member: Option<RaftMember>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -297,6 +305,10 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
         })
     });
     Ok(EndpointStatus {
+        tenant_warnings: match status.is_learner || status.leader == 0 {
+            true => None,
+            false => tenant_warnings(&client).await,
+        },
         member: summary.map(|it| RaftMember {
             generation: format!("{:x}", it.generation.id),
             warnings: it.warnings,
@@ -324,6 +336,22 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
         errors: status.errors,
         latency_ms: round(latency.as_secs_f64() * 1e3, 3),
     })
+}
+
+/// Describes the tenants that cannot work. Returns `None` unless the client is an operator of tenants.
+async fn tenant_warnings(client: &Client) -> Option<Vec<String>> {
+    client.selection().await.ok()?.filter(|it| it.is_operator)?;
+    let listed = timeout(TENANTS_TIMEOUT, list_with_reserved(client)).await;
+    Some(
+        match listed.context("cannot list the instances").flatten() {
+            Ok((listed, reserved)) => {
+                let alarms = listed.tenants.iter().flat_map(Tenant::alarm_texts);
+                let waits = |name| format!("the tenant {} waits for a restore", some_of(&[name]));
+                alarms.chain(reserved.iter().map(waits)).collect()
+            }
+            Err(error) => vec![error_message(&error)],
+        },
+    )
 }
 
 fn alarm_name(alarm: i32) -> String {
@@ -379,7 +407,11 @@ fn draw(rows: &[Row]) -> String {
             notes += &format!("\n{}: {}", row.endpoint, store.text());
         }
         let member = row.status.as_ref().and_then(|it| it.member.as_ref());
-        for warning in member.iter().flat_map(|it| &it.warnings) {
+        let of_tenants = row
+            .status
+            .iter()
+            .flat_map(|it| it.tenant_warnings.iter().flatten());
+        for warning in member.iter().flat_map(|it| &it.warnings).chain(of_tenants) {
             notes += &format!("\n{}: warning: {warning}", row.endpoint);
         }
         // Error messages are too long for a column, so they follow the table.

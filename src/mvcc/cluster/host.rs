@@ -4,8 +4,9 @@
 use crate::error::Result;
 use crate::mvcc::keyspace::Layout;
 use crate::store::{Consistency, Leadership, Store};
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, Semaphore, watch};
 use tokio::time::Instant;
 
 /// How long the result of a check serves all tenants.
@@ -18,6 +19,8 @@ pub(crate) struct Host {
     pub(crate) leadership: watch::Receiver<Leadership>,
     /// The layout whose registry lists the servers.
     pub(crate) layout: Layout,
+    /// The permits for the operators' snapshots of any instance.
+    pub(crate) snapshots: Arc<Semaphore>,
     checked: Mutex<Option<(Instant, Result<()>)>>,
 }
 
@@ -26,11 +29,13 @@ impl Host {
         member_id: u64,
         leadership: watch::Receiver<Leadership>,
         layout: Layout,
+        snapshots: Arc<Semaphore>,
     ) -> Self {
         Self {
             member_id,
             leadership,
             layout,
+            snapshots,
             checked: Mutex::default(),
         }
     }

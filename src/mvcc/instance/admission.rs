@@ -8,7 +8,8 @@ use crate::mvcc::tenant::limits::TenantLimits;
 use crate::mvcc::tenant::quota::Quota;
 use crate::mvcc::txn;
 use crate::mvcc::write::request::{Call, Request, Response};
-use crate::pb::etcdserverpb::AlarmType;
+use crate::pb::etcdserverpb::alarm_request::AlarmAction;
+use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType};
 use crate::store::disk::spare_bytes;
 use crate::store::{StoreError, Usage};
 use futures_util::FutureExt;
@@ -22,6 +23,8 @@ use tokio::time::sleep;
 const LOG_ENVELOPE_BYTES: usize = 18;
 /// Interval between quota checks for writes that other members have replicated to this server.
 const QUOTA_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval between checks whether a tenant with the NOSPACE alarm has space again.
+const DISARM_INTERVAL: Duration = Duration::from_secs(2);
 /// Interval at which a rate-limited new watcher tries again.
 const WATCH_PAUSE: Duration = Duration::from_millis(100);
 
@@ -276,6 +279,74 @@ impl Instance {
             () = watching => {}
             _ = closing.wait_for(|closing| *closing) => {}
         }
+    }
+
+    /// Disarms a tenant's NOSPACE alarm once its cause is gone, until the instance is closed. A
+    /// tenant's clients cannot be expected to, and one quota can raise the alarms of all tenants.
+    pub(super) async fn disarm_when_freed(self) {
+        let disarming = async {
+            let mut states = self.inner.hub.states();
+            loop {
+                if states.borrow_and_update().no_space
+                    && let Err(error) = self.try_disarm().await
+                {
+                    tracing::debug!(%error, "could not check whether the NOSPACE alarm can end");
+                }
+                // The pause keeps a busy tenant from waking this task with each write.
+                sleep(DISARM_INTERVAL).await;
+                if states.wait_for(|it| it.no_space).await.is_err() {
+                    return;
+                }
+            }
+        };
+        tokio::select! {
+            () = disarming => {}
+            () = self.closing() => {}
+        }
+    }
+
+    /// Disarms the NOSPACE alarms if a tenth of each limit is free. With less, the next write could
+    /// raise one again.
+    async fn try_disarm(&self) -> Result<()> {
+        let Inner {
+            store,
+            layout,
+            publisher,
+            options,
+            ..
+        } = &*self.inner;
+        let has_room = |used: u64, limit: u64| used <= limit - limit / 10;
+        if let Some(limit) = self.allowance().size_bytes {
+            let used = publisher
+                .size
+                .measured(store, layout, self.deleted_revision());
+            if !used.await?.is_some_and(|used| has_room(used, limit)) {
+                return Ok(());
+            }
+        }
+        if let Some(limit) = options.quota_bytes
+            && !has_room(store.usage(layout.prefix()).await?.live_bytes, limit)
+        {
+            return Ok(());
+        }
+        let mut request = AlarmRequest {
+            alarm: AlarmType::Nospace.into(),
+            ..AlarmRequest::default()
+        };
+        let raised = self.alarm(request).await?.alarms;
+        request.set_action(AlarmAction::Deactivate);
+        for AlarmMember { member_id, .. } in raised {
+            self.alarm(AlarmRequest {
+                member_id,
+                ..request
+            })
+            .await?;
+            tracing::info!(
+                instance = self.name(),
+                "disarmed the NOSPACE alarm, since there is space again"
+            );
+        }
+        Ok(())
     }
 
     /// Returns the statistics of the file system that holds the store, if it is local.

@@ -3,8 +3,9 @@
 use super::corruption_check::{Comparison, KvHash};
 use super::{Inner, Instance, corruption_check, unexpected_response};
 use crate::error::{Error, Result};
+use crate::mvcc::auth::Caller;
+use crate::mvcc::keyspace::identity;
 use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, lookup};
-use crate::mvcc::keyspace::{clock, identity};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
@@ -57,7 +58,7 @@ pub struct SnapshotFile {
     /// The open file.
     pub file: File,
     /// The snapshot permits of the instance and of the server, released on drop.
-    _permits: [OwnedSemaphorePermit; 2],
+    _permits: Vec<OwnedSemaphorePermit>,
 }
 
 impl Instance {
@@ -353,13 +354,29 @@ impl Instance {
         }
     }
 
-    async fn acquire_snapshot_permits(&self) -> Result<[OwnedSemaphorePermit; 2]> {
-        let own = self.inner.snapshots.clone().acquire_owned().await;
-        let shared = self.inner.options.snapshots.clone().acquire_owned().await;
-        Ok([
-            own.map_err(|_| Error::Stopped)?,
-            shared.map_err(|_| Error::Stopped)?,
-        ])
+    async fn acquire_snapshot_permits(&self) -> Result<Vec<OwnedSemaphorePermit>> {
+        let Inner {
+            resources,
+            snapshots,
+            options,
+            ..
+        } = &*self.inner;
+        let semaphores = match &resources.host {
+            // No tenant can hold up an operator, who may be its backup.
+            Some(host) if self.caller == Caller::Server => vec![&host.snapshots],
+            _ => vec![snapshots, &options.snapshots],
+        };
+        let mut permits = Vec::new();
+        for semaphore in semaphores {
+            permits.push(
+                semaphore
+                    .clone()
+                    .acquire_owned()
+                    .await
+                    .map_err(|_| Error::Stopped)?,
+            );
+        }
+        Ok(permits)
     }
 
     /// Returns free space to the file system, including that of the last compaction.
@@ -384,15 +401,16 @@ impl Instance {
         if record.is_some_and(|it| !it.is_promoted()) {
             return Err(Error::Standby);
         }
-        self.skip_revisions(revisions).await
+        self.skip_revisions(revisions, snapshot::revision_after(0))
+            .await
     }
 
-    /// Raises the revision if `force-new-cluster` has run since the instance was last open. The lost
-    /// members may have acknowledged further revisions. A standby's revisions are its source's.
+    /// Raises the revision if `force-new-cluster` has run, or FoundationDB was restored, since the
+    /// instance was last open. Clients may have seen further revisions. A standby's revisions are its source's.
     pub(super) async fn pass_revision_floor(&self) -> Result<()> {
         let inner = &self.inner;
         let is_copy = (self.standby_record()).is_some_and(|it| !it.borrow().is_promoted());
-        if inner.store.member().is_none() || is_copy {
+        if !inner.store.is_shared() || is_copy {
             return Ok(());
         }
         let view = inner.store.view(Consistency::Serializable).await?;
@@ -402,15 +420,18 @@ impl Instance {
         };
         let floor = i64::from_be_bytes(identity::fixed(record, "floor")?);
         if self.state().revision < floor {
-            let revision = self.skip_revisions(floor - self.state().revision).await?;
-            tracing::warn!(revision, "raised the revision after force-new-cluster");
+            let revision = self.skip_revisions(0, floor).await?;
+            tracing::warn!(
+                instance = self.name(),
+                revision,
+                "raised the revision above those that were lost"
+            );
         }
         Ok(())
     }
 
-    async fn skip_revisions(&self, revisions: i64) -> Result<i64> {
-        let revisions = revisions.max(clock::revision_floor() - self.state().revision);
-        let bump = vec![Update::Bump(revisions)];
+    async fn skip_revisions(&self, by: i64, floor: i64) -> Result<i64> {
+        let bump = vec![Update::Bump { by, floor }];
         self.inner.sequencer.update(bump).await?;
         Ok(self.newest_state().await?.compacted)
     }

@@ -294,6 +294,7 @@ impl Instance {
             self.inner.member_id,
             self.leadership(),
             self.layout().clone(),
+            self.inner.options.snapshots.clone(),
         );
         Resources {
             host: Some(Arc::new(host)),
@@ -403,6 +404,14 @@ impl Instance {
         }
     }
 
+    /// Returns whether the instance has failed because the store no longer holds its history.
+    pub(crate) fn has_vanished(&self) -> bool {
+        matches!(
+            *self.inner.failed.borrow(),
+            Some(Error::InstanceDeleted | Error::InstanceRestored)
+        )
+    }
+
     /// Waits until all keys are counted and the count buckets are balanced.
     #[cfg(test)]
     pub async fn counted(&self) {
@@ -423,11 +432,10 @@ impl Instance {
     /// is the one that [`end_watches`](Self::end_watches) uses.
     pub fn end_of_watches(&self) -> Error {
         let member = self.inner.store.member();
-        match &*self.inner.failed.borrow() {
-            Some(Error::InstanceDeleted | Error::InstanceRestored) => Error::Compacted,
-            // The other members have different events at the revisions that the watchers have seen.
-            _ if member.is_some_and(|member| member.fork().is_some()) => Error::Compacted,
-            _ => Error::Stopped,
+        // After a fork, the other members have different events at the revisions that the watchers have seen.
+        match self.has_vanished() || member.is_some_and(|member| member.fork().is_some()) {
+            true => Error::Compacted,
+            false => Error::Stopped,
         }
     }
 

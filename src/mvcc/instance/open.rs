@@ -8,7 +8,7 @@ use crate::mvcc::keyspace::identity::{
 };
 use crate::mvcc::keyspace::{DENSE_FORMAT, Layout, State, check_format, lookup, retention};
 use crate::mvcc::snapshot::initialize_restored;
-use crate::store::{ApplyError, Batch, BatchId, Op, Store, StoreError, View};
+use crate::store::{ApplyError, Batch, BatchId, Consistency, Op, Store, StoreError, View};
 use bytes::Bytes;
 
 /// Maximum length of a member name.
@@ -33,17 +33,7 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
         );
         return Err(StoreError::Fatal(message.into()).into());
     }
-    let first = || {
-        let mut records = first_records(store, layout);
-        records.push(Op::Set(
-            layout.state(),
-            State::new(BatchId::NOBODY).encode(),
-        ));
-        records.push(retention::initial_progress(layout));
-        records
-    };
-    let key = layout.meta(META_FORMAT);
-    let (mut view, record) = get_or_create(store, &key, first).await?;
+    let (mut view, record) = initialize(store, layout).await?;
     let mut found = number(record)?;
     for _ in 0..MAX_ATTEMPTS {
         match found {
@@ -51,7 +41,7 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
             older if older < newest_format(store) => upgrade(store, layout, &view, older).await?,
             _ => break,
         }
-        let (newer, record) = get_or_create(store, &key, first).await?;
+        let (newer, record) = initialize(store, layout).await?;
         (view, found) = (newer, number(record)?);
     }
     if found == UNFINISHED {
@@ -74,6 +64,33 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
         cluster_id: fixed(cluster_id, "cluster id").map(u64::from_be_bytes)?,
         member_id: fixed(member_id, "member id").map(u64::from_be_bytes)?,
     })
+}
+
+/// Writes the first records of a keyspace, unless it has any. Returns its format record.
+pub(crate) async fn initialize(store: &Store, layout: &Layout) -> Result<(View, Bytes)> {
+    let first = || {
+        let mut records = first_records(store, layout);
+        records.push(Op::Set(
+            layout.state(),
+            State::new(BatchId::NOBODY).encode(),
+        ));
+        records.push(retention::initial_progress(layout));
+        records
+    };
+    get_or_create(store, &layout.meta(META_FORMAT), first).await
+}
+
+/// Returns whether the instance `name` has all its records, so that an open would not make it up.
+pub(crate) async fn is_stored(store: &Store, name: &str) -> Result<bool> {
+    let Some(prefix) = store.find_instance(name).await? else {
+        return Ok(false);
+    };
+    let key = Layout::new(prefix).meta(META_FORMAT);
+    let (_, record) = store.view_and_get(&key, Consistency::Linearizable).await?;
+    Ok(record
+        .map(number)
+        .transpose()?
+        .is_some_and(|it| it != UNFINISHED))
 }
 
 /// Marks a keyspace from before the first release as having the format of a new one, because older

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 
 /// Maximum number of concurrent snapshots per server.
-const SNAPSHOTS_MAX: usize = 8;
+pub(super) const SNAPSHOTS_MAX: usize = 8;
 
 /// Configuration of an instance.
 #[derive(Debug, Clone)]

@@ -1,6 +1,7 @@
 //! Opens an instance: loads its state, connects its parts and starts its background tasks.
 
 use super::open::{self, Identity};
+use super::options::SNAPSHOTS_MAX;
 use super::standby::Standby;
 use super::{ELECTION_GRACE, Inner, Instance, Options, corruption_check, members, observe};
 use crate::error::{Error, Result};
@@ -37,7 +38,9 @@ use tokio::sync::{Semaphore, mpsc, watch};
 
 /// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
 /// server's permits.
-const OWN_SNAPSHOTS_MAX: usize = 4;
+const OWN_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX / 2;
+/// The same for a tenant, which gets a quarter of everything that tenants share.
+const TENANT_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX / 4;
 /// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
 /// keys. A tenant also gets at most a quarter of the server's memory for clients.
 pub(super) const TENANT_WATCH_BYTES: usize = 256 << 20;
@@ -158,6 +161,9 @@ impl Instance {
         if inner.quota.is_some() && inner.store.member().is_some() {
             inner.spawn(instance.clone().watch_space());
         }
+        if inner.options.is_tenant {
+            inner.spawn(instance.clone().disarm_when_freed());
+        }
         if inner.standby.is_some() {
             inner.spawn(instance.clone().track_standby());
         }
@@ -212,6 +218,10 @@ impl Inner {
                 true => TENANT_WATCH_BYTES.min(loaded.resources.memory.pool_bytes() / 4),
                 false => Semaphore::MAX_PERMITS,
             })),
+            snapshots: Arc::new(Semaphore::new(match options.is_tenant {
+                true => TENANT_SNAPSHOTS_MAX,
+                false => OWN_SNAPSHOTS_MAX,
+            })),
             name: name.to_owned(),
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
@@ -231,7 +241,6 @@ impl Inner {
             publisher,
             stats,
             hashes: Default::default(),
-            snapshots: Arc::new(Semaphore::new(OWN_SNAPSHOTS_MAX)),
             deletion: channels.deletion.subscribe(),
             failed: channels.failed.clone(),
             closing: watch::Sender::new(false),

@@ -14,6 +14,7 @@ use crate::pb::mvccpb::KeyValue;
 use crate::store::{BatchId, Consistency, Direction, PageLimit, Store};
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
+use std::convert::identity;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 
@@ -56,6 +57,14 @@ pub struct Bump {
     pub mark_compacted: bool,
 }
 
+impl Bump {
+    /// Adds nothing, but marks all revisions as compacted.
+    pub(crate) const COMPACTED: Self = Self {
+        by: 0,
+        mark_compacted: true,
+    };
+}
+
 /// A summary of a restored keyspace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Restored {
@@ -89,17 +98,17 @@ pub async fn restore(
     database: Arc<Database>,
     bump: Bump,
 ) -> Result<Restored> {
-    restore_with_progress(store, name, database, bump, 0, |_, _| {}).await
+    restore_with_progress(store, name, database, bump, identity, |_, _| {}).await
 }
 
 /// Like [`restore`], but calls `progress` with the bytes of changes restored and their total. The
-/// bump is added to `revision_min` if the file's revision is lower.
+/// bump is added to what `raise` returns for the file's revision.
 pub(crate) async fn restore_with_progress(
     store: &Store,
     name: &str,
     database: Arc<Database>,
     bump: Bump,
-    revision_min: i64,
+    raise: impl FnOnce(i64) -> i64,
     progress: impl Fn(u64, u64),
 ) -> Result<Restored> {
     for required in [bucket::KEY, bucket::META] {
@@ -172,7 +181,7 @@ pub(crate) async fn restore_with_progress(
             );
         }
     }
-    let newest = loader.newest.max(compacted).max(revision_min);
+    let newest = raise(loader.newest.max(compacted));
     let revision = newest
         .checked_add(bump.by)
         .ok_or(corrupt_file("the bumped revision overflows"))?;

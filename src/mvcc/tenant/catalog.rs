@@ -4,7 +4,7 @@ use super::limits::Overrides;
 use super::suspension::Suspension;
 use super::usage;
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{Layout, lookup};
+use crate::mvcc::keyspace::{Layout, State, lookup};
 use crate::store::{Consistency, Store};
 use futures_util::future::try_join_all;
 
@@ -153,13 +153,8 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
     // The first open changes nothing that a client can see.
     let (revision, auth) = state.map_or((1, 0), |it| (it.revision, it.auth.revision));
     let suspension = Suspension::load(&view, &layout).await?;
-    let alarms = state.map(|it| [(it.no_space, "NOSPACE"), (it.corrupt, "CORRUPT")]);
-    let alarms = alarms
-        .into_iter()
-        .flatten()
-        .filter(|(is_active, _)| *is_active);
     Ok(Details {
-        alarms: alarms.map(|(_, name)| name.to_owned()).collect(),
+        alarms: state.iter().flat_map(alarms_of).collect(),
         entry,
         suspension,
         is_written: revision > 1 || auth > 1,
@@ -168,4 +163,11 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
             _ => format!("{:x}-{revision}-{}", layout.prefix(), auth.max(1)),
         },
     })
+}
+
+/// Returns the names of the alarms that are active in `state`.
+pub(crate) fn alarms_of(state: &State) -> Vec<String> {
+    let alarms = [(state.no_space, "NOSPACE"), (state.corrupt, "CORRUPT")];
+    let active = alarms.into_iter().filter(|(is_active, _)| *is_active);
+    active.map(|(_, name)| name.to_owned()).collect()
 }

@@ -7,7 +7,7 @@ use super::suspension::Suspension;
 use crate::bolt::Database;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Layout;
-use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, Restored, restore_with_progress};
+use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, Restored, restore_with_progress, revision_after};
 use crate::store::{Store, StoreError};
 use std::sync::Arc;
 
@@ -102,15 +102,20 @@ impl Restore {
     async fn load(&self, copy: &str, database: Arc<Database>) -> Result<Restored> {
         let Self { store, name, .. } = self;
         let replaced = self.check().await?;
-        // The tenant keeps writing during the restore.
-        let by = self.bump.max(replaced.map_or(0, |_| BUMP_MARGIN));
-        let mark_compacted = by > 0;
-        let (bump, revision_min) = (Bump { by, mark_compacted }, replaced.unwrap_or(0));
-        let restoring = restore_with_progress(store, copy, database, bump, revision_min, |_, _| {});
+        let bump = match self.bump > 0 || replaced.is_some() {
+            true => Bump::COMPACTED,
+            false => Bump::default(),
+        };
+        let raise = |newest| raised(newest, self.bump, replaced);
+        let restoring = restore_with_progress(store, copy, database, bump, raise, |_, _| {});
         let restored = restoring.await?;
         let old = catalog::details(store, name, catalog::layout(store, name).await?).await?;
         if replaced.is_none() && old.is_written {
             return Err(Error::InstanceExists);
+        }
+        if replaced.is_some() && old.entry.revision >= Some(restored.revision) {
+            let reason = "the instance's revision has passed the copy's: run the command again";
+            return Err(StoreError::Unavailable(reason.into()).into());
         }
         let kept = Settings {
             overrides: old.entry.overrides,
@@ -122,6 +127,15 @@ impl Restore {
     }
 }
 
+/// Returns the revision of a copy whose file ends at `newest`. It has a margin above the `replaced`
+/// instance, which keeps writing, but it does not pass the revision that a later recovery would take
+/// from the clock.
+fn raised(newest: i64, bump: i64, replaced: Option<i64>) -> i64 {
+    let above_replaced = replaced.map_or(0, |it| it.max(newest).saturating_add(BUMP_MARGIN));
+    let wanted = newest.saturating_add(bump).max(above_replaced);
+    wanted.min(revision_after(newest.max(wanted - BUMP_MARGIN)))
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -129,6 +143,19 @@ mod tests {
     use crate::store::memory::Memory;
     use std::future::{pending, ready};
     use std::io::Write;
+
+    #[test]
+    fn gap_counts_once_and_a_later_recovery_stays_ahead() {
+        const MARGIN: i64 = BUMP_MARGIN;
+        assert_eq!(raised(7, 0, None), 7);
+        assert_eq!(raised(7, 5, None), 12);
+        assert_eq!(raised(7, 0, Some(90)), 90 + MARGIN);
+        assert_eq!(raised(7, 83 + MARGIN, Some(90)), 90 + MARGIN);
+        assert_eq!(raised(7, 1 << 55, Some(90)), 7 + (1 << 55));
+        let bumped = revision_after(0) - 1_000_000;
+        let restored = raised(7, bumped - 7 + MARGIN, Some(bumped));
+        assert!(bumped < restored && restored <= revision_after(0));
+    }
 
     #[tokio::test]
     async fn cancelled_restore_leaves_the_old_state() {

@@ -3,13 +3,12 @@
 use super::decide::recovery::{Archived, Backup};
 use super::{Manager, explain_restore};
 use crate::backup::restore::{Latest, latest, restore};
-use crate::backup::{Archive, CredentialArgs, IdentityArgs, Target};
+use crate::backup::{Archive, BackupError, CredentialArgs, IdentityArgs, Target};
 use crate::bolt::Database;
 use crate::error::{Error, UsageError};
-use crate::mvcc::keyspace::State;
-use crate::mvcc::keyspace::clock::{now_ms, revision_floor};
+use crate::mvcc::keyspace::clock::now_ms;
+use crate::mvcc::keyspace::{Layout, State};
 use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, restore_with_progress, revision_after};
-use crate::mvcc::tenant::catalog;
 use crate::mvcc::tenant::restore::Settings as TenantSettings;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::server::settings::Backend;
@@ -50,6 +49,8 @@ struct Part {
     recorded: Option<Recorded>,
     /// `None` if the instance has no backup yet.
     backup: Option<(Archive, Latest)>,
+    /// Why the archive of a tenant has no usable state.
+    damage: Option<anyhow::Error>,
 }
 
 fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
@@ -69,7 +70,7 @@ fn snapshot_of(options: &Restore) -> Option<PathBuf> {
 }
 
 /// Returns the archive that ends last, unless all are empty.
-async fn newest(archives: Vec<Archive>) -> Result<Option<(Archive, Latest)>> {
+async fn newest(archives: Vec<Archive>) -> Result<Option<(Archive, Latest)>, BackupError> {
     let mut found = Vec::new();
     for archive in archives {
         found.extend(latest(&archive).await?.map(|end| (archive, end)));
@@ -93,6 +94,7 @@ impl Manager {
                     name: self.instance.clone(),
                     recorded: None,
                     backup: Some((root.clone(), end)),
+                    damage: None,
                 }],
             }));
         };
@@ -104,8 +106,16 @@ impl Manager {
             let mut candidates = vec![root.of_tenant(Some(&name))];
             // While tenants are turned off, the backup writes the server's instance to the root.
             candidates.extend(recorded.is_own.then(|| root.clone()));
-            let backup = newest(candidates).await;
-            let backup = backup.with_context(|| format!("the instance {}", some_of(&[&name])))?;
+            let (backup, damage) = match newest(candidates).await {
+                Err(error) if error.lacks_state() && !recorded.is_own => (None, Some(error.into())),
+                found => {
+                    let about = || format!("the instance {}", some_of(&[&name]));
+                    (
+                        found.map_err(anyhow::Error::from).with_context(about)?,
+                        None,
+                    )
+                }
+            };
             if let Some((_, end)) = backup.as_ref().filter(|it| it.0.url == root.url) {
                 origin.clone_from(&end.origin);
             }
@@ -113,6 +123,7 @@ impl Manager {
                 name,
                 recorded: Some(recorded),
                 backup,
+                damage,
             });
         }
         Ok(Some(Contents {
@@ -135,7 +146,9 @@ impl Manager {
                 Some(Target::Time(time)) => time.millis(),
                 _ => i64::MAX,
             };
-            let has_existed = |it: &Recorded| it.deleted_ms.is_none_or(|at| at > time_ms);
+            let has_existed = |it: &Recorded| {
+                !it.is_later_than(time_ms) && it.deleted_ms.is_none_or(|at| at > time_ms)
+            };
             let Some(contents) = self.contents(&archive, has_existed).await? else {
                 ensure!(options.at.is_none(), "{} holds no backup", archive.url);
                 return Ok(false);
@@ -148,9 +161,7 @@ impl Manager {
         let path = self.on_disk(aside::begin_restore).await?;
         let store = open_store(Backend::Local(path.clone()), BlockCache::default()).await?;
         let restored = match &source {
-            Some((root, keys, contents)) => {
-                load(&store, &path, root, keys, contents, options).await
-            }
+            Some((_, keys, contents)) => load(&store, &path, keys, contents, options).await,
             None => self.load_snapshot(&store, options).await,
         };
         restored.and(store.close().await.map_err(|it| Error::from(it).into()))?;
@@ -186,8 +197,7 @@ impl Manager {
         ensure!(options.at.is_none(), UsageError::new(problem));
         let path = snapshot_of(options).context("the snapshot has disappeared")?;
         let opened = tokio::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
-        let bump = (revision_floor(), BUMP_MARGIN);
-        load_instance(store, &self.instance, opened.0, bump, &options.url).await
+        load_instance(store, &self.instance, opened.0, 0, &options.url).await
     }
 
     /// Compares the archive with the end of the stopped member's log. The archive counts as
@@ -209,6 +219,10 @@ impl Manager {
             };
             let mut last = None;
             for (part, state) in contents.instances.iter().zip(states.await?) {
+                // The damaged archive may have had writes that this server lacks.
+                if let Some(damage) = &part.damage {
+                    bail!("the instance {}: {damage:#}", some_of(&[&part.name]));
+                }
                 let state = state.map(State::decode).transpose()?;
                 let own = state.as_ref().map_or(1, |it| it.revision);
                 let end = part.backup.as_ref().map(|it| &it.1);
@@ -305,91 +319,92 @@ impl Manager {
 async fn load(
     store: &Store,
     path: &Path,
-    root: &Archive,
     identities: &IdentityArgs,
     contents: &Contents,
     options: &Restore,
 ) -> Result<()> {
     let target = options.at.unwrap_or_default();
-    for Part {
-        name,
-        recorded,
-        backup,
-    } in &contents.instances
-    {
-        let loading = async {
-            let target = match (target, recorded, backup) {
-                (Target::Revision(_), Some(_), _) => {
-                    bail!("each tenant has its own revisions: give --restore-at a time")
-                }
-                // The archive of an idle tenant ends soon after its last change.
-                (Target::Time(time), Some(_), Some((_, end)))
-                    if end.time < time && root.idle().await?.covers(name, time) =>
-                {
-                    Target::Latest
-                }
-                _ => target,
-            };
-            if let Some((archive, _)) = backup {
-                let file = tempfile::tempfile_in(path).context("cannot create a temporary file")?;
-                let (keys, output) = (identities.load()?, file.try_clone()?);
-                let state = restore(archive.clone(), keys, None, target, output).await?;
-                let (data, shown) = (database(&file)?.0, state.to_string());
-                let highest = state.revision + state.bump_revision - BUMP_MARGIN;
-                let bump = (revision_after(highest) - 1, 1);
-                load_instance(store, name, data, bump, &shown).await?;
-            } else {
-                store.instance_prefix(name).await.map_err(Error::from)?;
-            }
-            if let Some(recorded) = recorded {
-                TenantSettings::from(recorded.settings())
-                    .save(store, name)
-                    .await?;
-            }
-            match recorded.filter(|_| backup.is_none()).map(|it| it.is_own) {
-                Some(true) => tracing::warn!(
-                    instance = name,
-                    "the instance has no backup yet, so it starts empty"
-                ),
-                // The tenant's archive may be missing from a copy, and its clients would take an
-                // empty keyspace for the truth.
-                Some(false) => {
-                    let layout = catalog::layout(store, name).await?;
-                    Suspension::save(Some(Suspension::ByRestore), store, &layout).await?;
-                    tracing::error!(
-                        instance = name,
-                        "the tenant has no backup, so it is suspended: run `kvtool instance \
-                         restore`, or `kvtool instance resume` to serve it empty"
-                    );
-                }
-                None => {}
-            }
-            Ok(())
-        };
-        let loaded: Result<()> = loading.await;
-        match recorded {
-            Some(_) => loaded
-                .with_context(|| format!("cannot restore the instance {}", some_of(&[name])))?,
+    for part in &contents.instances {
+        let loaded = load_part(store, path, identities, part, target).await;
+        match part.recorded {
+            Some(_) => loaded.with_context(|| {
+                format!("cannot restore the instance {}", some_of(&[&part.name]))
+            })?,
             None => loaded?,
         }
     }
     Ok(())
 }
 
-/// The backup lacks the last changes, so clients must not trust what they have cached. The
-/// revision rises to `least`, and then by `by`.
+/// Restores one instance. A tenant whose archive lacks the state is suspended instead, because its
+/// clients would take an empty keyspace for the truth.
+async fn load_part(
+    store: &Store,
+    path: &Path,
+    identities: &IdentityArgs,
+    part: &Part,
+    target: Target,
+) -> Result<()> {
+    let Part { name, recorded, .. } = part;
+    let is_tenant = recorded.is_some_and(|it| !it.is_own);
+    if matches!(target, Target::Revision(_)) && recorded.is_some() {
+        bail!("each tenant has its own revisions: give --restore-at a time");
+    }
+    let lack = match (&part.backup, &part.damage) {
+        (Some((archive, _)), _) => {
+            let file = tempfile::tempfile_in(path).context("cannot create a temporary file")?;
+            let (keys, output) = (identities.load()?, file.try_clone()?);
+            match restore(archive.clone(), keys, None, target, output).await {
+                Err(error) if is_tenant && error.lacks_state() => {
+                    Some(format!("{:#}", anyhow::Error::from(error)))
+                }
+                state => {
+                    let state = state?;
+                    let (data, shown) = (database(&file)?.0, state.to_string());
+                    let highest = state.revision + state.bump_revision - BUMP_MARGIN;
+                    load_instance(store, name, data, highest, &shown).await?;
+                    None
+                }
+            }
+        }
+        (None, Some(damage)) => Some(format!("{damage:#}")),
+        (None, None) => Some("the instance has no backup yet".to_owned()),
+    };
+    let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
+    if let Some(recorded) = recorded {
+        TenantSettings::from(recorded.settings())
+            .save(store, name)
+            .await?;
+    }
+    match lack {
+        Some(reason) if is_tenant => {
+            Suspension::save(Some(Suspension::ByRestore), store, &layout).await?;
+            tracing::error!(
+                instance = name,
+                reason,
+                "the tenant cannot be restored, so it is suspended: run `kvtool instance restore`, \
+                 or `kvtool instance resume` to serve it empty"
+            );
+        }
+        Some(reason) => tracing::warn!(instance = name, "{reason}, so it starts empty"),
+        None => {}
+    }
+    Ok(())
+}
+
+/// The backup lacks the last changes, so clients must not trust what they have cached. They
+/// may have seen the revision `highest`.
 async fn load_instance(
     store: &Store,
     name: &str,
     data: Database,
-    (least, by): (i64, i64),
+    highest: i64,
     shown: &str,
 ) -> Result<()> {
-    let bump = Bump {
-        by,
-        mark_compacted: true,
-    };
-    let loaded = restore_with_progress(store, name, Arc::new(data), bump, least, |_, _| {});
+    let (bump, next) = (Bump::COMPACTED, |newest: i64| {
+        revision_after(newest.max(highest))
+    });
+    let loaded = restore_with_progress(store, name, Arc::new(data), bump, next, |_, _| {});
     let revision = loaded.await?.revision;
     tracing::warn!(
         instance = name,

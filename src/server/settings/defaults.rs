@@ -89,6 +89,8 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("fdb-trace-dir", ""),
     ("fdb-transaction-tag", ""),
     ("fdb-priority", "default"),
+    ("fdb-auto-throttle", "false"),
+    ("fdb-create-instances", "true"),
     ("shard-group", ""),
     ("shard-master", ""),
     ("shard-cacert", ""),

@@ -5,8 +5,8 @@ use super::disk_cache::disk_cache;
 use super::membership::Membership;
 use super::memory::MemoryPlan;
 use super::standby::standby;
-use super::{Layers, Settings, parse};
-use crate::api::tenant::Access;
+use super::{Backend, Layers, Settings, parse};
+use crate::api::tenant::{Access, KAMAJI};
 use crate::error::UsageError;
 use crate::store::disk_cache;
 use std::path::PathBuf;
@@ -28,6 +28,10 @@ pub(crate) struct Extras {
     pub(crate) access: Access,
     /// The number of the change of `--instance-from` that this server may make, or 0.
     pub(crate) tenancy_change: u64,
+    /// Whether the server creates the instances that its store lacks.
+    pub(crate) creates_instances: bool,
+    /// Whether FoundationDB measures the load of the transaction tag.
+    pub(crate) reports_load: bool,
     /// The desired members, if the cluster manages them.
     pub(crate) membership: Option<Membership>,
     /// The data directory of a server that runs under the name `etcd`.
@@ -46,9 +50,22 @@ impl Extras {
             standby: standby(layers, settings)?.map(Arc::new),
             access: access(layers, settings)?,
             tenancy_change: parse(layers.get("instance-from-change"), str::parse)?,
+            creates_instances: !matches!(settings.home, Backend::Fdb(_))
+                || parse(layers.get("fdb-create-instances"), str::parse)?,
+            reports_load: reports_load(layers)?,
             membership: Membership::validate(layers, settings)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })
+    }
+}
+
+fn reports_load(layers: &Layers) -> Result<bool, UsageError> {
+    let setting = layers.get("fdb-auto-throttle");
+    match parse(setting, str::parse)? {
+        true if layers.get("fdb-transaction-tag").text.is_empty() => {
+            Err(setting.refuse("requires --fdb-transaction-tag"))
+        }
+        reports_load => Ok(reports_load),
     }
 }
 
@@ -58,8 +75,16 @@ fn access(layers: &Layers, settings: &Settings) -> Result<Access, UsageError> {
         return Err(operators.refuse("requires --instance-from"));
     }
     let names = operators.text.split(',').map(str::trim);
+    let operators = Vec::from_iter(names.filter(|it| !it.is_empty()).map(str::to_owned));
+    let rule = layers.get("instance-from");
+    let is_kamaji = rule.text == KAMAJI;
+    if is_kamaji && operators.is_empty() {
+        return Err(rule.refuse("requires --instances-operators with the common name of the DataStore's client certificate"));
+    }
+    let creates: bool = parse(layers.get("instances-create"), str::parse)?;
     Ok(Access {
-        operators: Vec::from_iter(names.filter(|it| !it.is_empty()).map(str::to_owned)),
-        creates: parse(layers.get("instances-create"), str::parse)?,
+        operators,
+        creates: creates && !is_kamaji,
+        is_kamaji,
     })
 }

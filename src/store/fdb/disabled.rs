@@ -14,6 +14,7 @@ use crate::pb::kvtool::admin::v1::FoundationDbStatus;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 pub(super) use options::LIMITS;
+pub(crate) use options::{Heartbeat, Probed};
 pub use options::{Options, Tls};
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -50,6 +51,14 @@ impl Fdb {
     /// Always fails, with an error that names the missing feature.
     pub async fn open(_: &Options) -> Result<Self, StoreError> {
         Err(unsupported())
+    }
+
+    pub(crate) fn report_load(&self) {
+        match self.0 {}
+    }
+
+    pub(crate) async fn probe(&self, _: &[u8]) -> Probed {
+        match self.0 {}
     }
 
     pub(super) fn begin_use(&self, _: &Bytes) {

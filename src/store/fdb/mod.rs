@@ -11,6 +11,7 @@
 //! - `watches`: change notifications based on FoundationDB watches.
 //! - `election`: leader election through a heartbeat record.
 //! - `instances`: maps each instance to the directory `("kvtool", NAME)` in the directory layer.
+//! - `probe`: notices a lock, or coordinators that have moved.
 //! - `status`: the health of the cluster.
 //! - `disabled`: replaces this module in a build without the feature `foundationdb`.
 
@@ -33,6 +34,7 @@ mod packs;
 #[cfg(test)]
 #[path = "../../../tests/support/port.rs"]
 mod port;
+mod probe;
 mod status;
 #[cfg(test)]
 mod tests;
@@ -53,9 +55,11 @@ use foundationdb::{Database, FdbError, Transaction};
 use futures_util::future::BoxFuture;
 use guard_cache::{GuardCache, Prefixes};
 pub(super) use options::LIMITS;
+pub(crate) use options::{Heartbeat, Probed};
 pub use options::{Options, Tls};
 use parking_lot::Mutex;
 use std::io::Write;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -87,6 +91,8 @@ pub struct Fdb(Arc<Shared>);
 struct Shared {
     connection: Connection,
     tag: Option<String>,
+    /// Whether FoundationDB learns how much the tag reads and writes.
+    reports_load: AtomicBool,
     batch_priority: bool,
     admission: Throttle,
     guards: GuardCache,
@@ -108,6 +114,9 @@ enum Mode {
     Buffered,
     /// Read-your-writes is disabled, so the client caches neither reads nor writes.
     Direct,
+    /// Like `Direct`, for a commit. FoundationDB throttles any tag of a commit automatically, so it
+    /// has none unless that is wanted.
+    Commit,
     /// Like `Direct`, but at system immediate priority, which bypasses throttling. This is for the
     /// small election records, since a delayed heartbeat costs the leadership.
     Urgent,
@@ -118,6 +127,8 @@ pub struct Connection {
     database: Database,
     /// The temporary cluster file, kept for as long as the client library may read it.
     _file: Option<NamedTempFile>,
+    /// The operator's cluster file, and what it held before the connection was made.
+    read_from: Option<(PathBuf, Vec<u8>)>,
 }
 
 /// The newest version that this process knows of.
@@ -164,8 +175,14 @@ impl Shared {
         if mode == Mode::Urgent {
             return transaction.set_option(TransactionOption::PrioritySystemImmediate);
         }
-        if let Some(tag) = &self.tag {
-            transaction.set_option(TransactionOption::AutoThrottleTag(tag.clone()))?;
+        match self.tag.clone() {
+            Some(tag) if self.reports_load.load(Ordering::Relaxed) => {
+                transaction.set_option(TransactionOption::AutoThrottleTag(tag))?;
+            }
+            Some(tag) if mode != Mode::Commit => {
+                transaction.set_option(TransactionOption::Tag(tag))?
+            }
+            _ => {}
         }
         if self.batch_priority {
             transaction.set_option(TransactionOption::PriorityBatch)?;
@@ -303,21 +320,21 @@ impl Shared {
         known: Option<i64>,
         packing: Packing,
     ) -> Result<Option<ApplyError>, FdbError> {
+        // Neither a cached read version nor one without the tag is subject to a throttle.
+        if mode != Mode::Urgent && (known.is_some() || self.tag.is_some()) {
+            let begin = || {
+                #[cfg(test)]
+                self.costs.note(|| call_counter::Call::Begin);
+                // Only the tag and the priority matter here. Each further option would cost a call.
+                self.new_transaction(Mode::Buffered)
+            };
+            self.admission.wait(begin).await?;
+        }
         if let Some(guard) = &batch.guard {
             if let Some(version) = known {
-                if mode != Mode::Urgent {
-                    let begin = || {
-                        #[cfg(test)]
-                        self.costs.note(|| call_counter::Call::Begin);
-                        // Only the tag and the priority matter here. Each further option would cost
-                        // a call.
-                        self.new_transaction(Mode::Buffered)
-                    };
-                    self.admission.wait(begin).await?;
-                    // The wait may be long, and the cluster may have been restored during it.
-                    if self.guards.seen_at(guard).is_none() {
-                        return Ok(Some(ApplyError::Conflict));
-                    }
+                // The wait may be long, and the cluster may have been restored during it.
+                if mode != Mode::Urgent && self.guards.seen_at(guard).is_none() {
+                    return Ok(Some(ApplyError::Conflict));
                 }
                 transaction.set_read_version(version);
                 let after = [&guard.key, b"\0".as_slice()].concat();
@@ -392,6 +409,10 @@ impl Connection {
         };
         let failed = |error| errors::open(error, &name);
         let path = cluster_file.map(|path| path.to_string_lossy());
+        let read_from = file
+            .is_none()
+            .then(|| probe::read_cluster_file(cluster_file))
+            .flatten();
         let database = Database::new(path.as_deref()).map_err(failed)?;
         let milliseconds = TRANSACTION_TIMEOUT.as_millis() as i32;
         let wanted = [
@@ -414,6 +435,7 @@ impl Connection {
         Ok(Self {
             database,
             _file: file,
+            read_from,
         })
     }
 
@@ -451,6 +473,7 @@ impl Fdb {
         Ok(Self(Arc::new(Shared {
             connection,
             tag: options.tag.clone(),
+            reports_load: AtomicBool::new(false),
             batch_priority: options.batch_priority,
             admission: Throttle::default(),
             guards: GuardCache::default(),
@@ -464,6 +487,11 @@ impl Fdb {
             #[cfg(test)]
             costs: call_counter::CallLog::default(),
         })))
+    }
+
+    /// Lets FoundationDB measure the load of the tag, for quotas and automatic throttling.
+    pub(crate) fn report_load(&self) {
+        self.0.reports_load.store(true, Ordering::Relaxed);
     }
 
     /// Sets the disk cache. Only the first call has an effect.
@@ -535,7 +563,7 @@ impl Fdb {
     ///
     /// Fails as [`apply`](Self::apply) does.
     pub async fn apply_with(&self, batch: Batch, packing: Packing) -> Result<(), ApplyError> {
-        self.apply_as(Mode::Direct, batch, packing).await
+        self.apply_as(Mode::Commit, batch, packing).await
     }
 
     async fn apply_as(&self, mode: Mode, batch: Batch, packing: Packing) -> Result<(), ApplyError> {

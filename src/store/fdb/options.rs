@@ -1,4 +1,4 @@
-//! Connection options and size limits, which do not depend on the client library.
+//! The types and size limits that do not depend on the client library.
 
 use crate::store::Limits;
 use std::path::PathBuf;
@@ -44,4 +44,19 @@ pub struct Tls {
     pub ca_file: Option<PathBuf>,
     /// FoundationDB's peer verification rule.
     pub verify_peers: Option<String>,
+}
+
+/// The term and the heartbeat in an election record. They only rise while the database is not restored.
+pub(crate) type Heartbeat = (u64, u64);
+
+/// What a server finds when it reads its election record once.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
+pub(crate) enum Probed {
+    Read(Option<Heartbeat>),
+    /// A restore or a switchover has locked the database.
+    Locked,
+    /// The cluster does not respond, and the cluster file has changed since it was read.
+    Moved,
+    Unavailable,
 }

@@ -55,6 +55,8 @@ pub(in crate::api::tls) struct Extensions<'a> {
     pub(in crate::api::tls) require_explicit_policy: Option<usize>,
     pub(in crate::api::tls) inhibit_policy_mapping: Option<usize>,
     pub(in crate::api::tls) inhibit_any_policy: Option<usize>,
+    /// The encoded ID of the issuer's key, if there is one.
+    pub(in crate::api::tls) authority_key_id: &'a [u8],
     /// The OID of a critical extension that cannot be evaluated.
     pub(in crate::api::tls) unknown_critical: Option<String>,
 }
@@ -123,7 +125,10 @@ impl<'a> Extensions<'a> {
             INHIBIT_ANY_POLICY => self.inhibit_any_policy = count(value.number(INTEGER)?),
             // The remaining extensions are not used, but Go rejects them if they are malformed.
             CRL_POINTS => drop(value.read(SEQUENCE)?.all(check_crl_point)?),
-            AUTHORITY_KEY_ID => check_authority_key_id(extension)?,
+            AUTHORITY_KEY_ID => {
+                check_authority_key_id(extension)?;
+                self.authority_key_id = value.0;
+            }
             SUBJECT_KEY_ID | AUTHORITY_ACCESS if extension.is_critical => return None,
             SUBJECT_KEY_ID => require(value.read(OCTET_STRING).is_some())?,
             AUTHORITY_ACCESS => drop(value.read(SEQUENCE)?.all(check_access)?),

@@ -134,6 +134,9 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         true => None,
         false => Some(Source::open(&location_b, hash).await?),
     };
+    for source in [&source_a].into_iter().chain(&source_b) {
+        source.warn_of_others().await;
+    }
     let source_b = source_b.as_ref().unwrap_or(&source_a);
     let bar = progress::keys();
     let query = |revision: Option<i64>| {

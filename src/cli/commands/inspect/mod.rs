@@ -197,6 +197,7 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         HashCheck::Skip,
     )
     .await?;
+    source.warn_of_others().await;
     if args.kubernetes {
         return kubernetes::run(&args, &source).await;
     }

@@ -6,9 +6,19 @@ mod restore;
 
 use super::confirm::confirm;
 use crate::client::tenant::{explain, tenants_client};
+use crate::error::{Error, UsageError};
+use crate::mvcc::instance::open;
+use crate::mvcc::keyspace::Layout;
+use crate::mvcc::tenant::catalog;
 use crate::pb::kvtool::admin::v1::SuspendTenantRequest;
-use crate::pb::kvtool::control::v1::{AllowRequest, Allowance, CreateRequest, DeleteRequest};
+use crate::pb::kvtool::control::v1::{
+    AllowRequest, Allowance, CreateRequest, DeleteRequest, Instance,
+};
 use crate::retry::is_transient;
+use crate::server::open_store;
+use crate::server::settings::{Backend, FdbArgs};
+use crate::store::local::BlockCache;
+use crate::store::{check_name, fdb};
 use crate::units::limit;
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
@@ -24,8 +34,8 @@ use tonic::{Response, Status};
 /// a store, any of them will do. Limits and suspensions are stored with the instance, and every
 /// server that has it open applies them within a second.
 ///
-/// An instance that reaches its size limit rejects writes, like a full etcd. After the limit is
-/// raised, its owner must clear the alarm (`etcdctl alarm disarm`). Requests above a rate limit
+/// An instance that reaches its size limit rejects writes, like a full etcd. Its alarm ends
+/// once a tenth of the limit is free again. Requests above a rate limit
 /// fail with etcd's "too many requests" error. Each server counts rates separately.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -53,7 +63,7 @@ pub struct InstanceArgs {
 enum Action {
     /// List all instances
     ///
-    /// The load is that of the responding server during one second. The table is sorted by it, and
+    /// The load is that of all given servers during one second. The table is sorted by it, and
     /// JSON and YAML by name.
     #[command(after_help = "Examples:\n  kvtool instance list -o json")]
     List {
@@ -63,15 +73,26 @@ enum Action {
     /// Create an instance before its first client connects
     #[command(after_help = "\
 Examples:
-  kvtool instance create team-a --size 2GiB --requests 500")]
+  kvtool instance create team-a --size 2GiB --requests 500
+  kvtool instance create default --store fdb --if-not-exists")]
     Create {
         /// Instance name, as it appears in client certificates
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
         bounds: LimitArgs,
+        /// Succeed and change nothing if the instance exists
+        #[arg(long)]
+        if_not_exists: bool,
+        /// Write to this store directly, without a server
+        ///
+        /// This creates the instance that servers with --fdb-create-instances=false wait for.
+        #[arg(long, value_parser = ["fdb"], conflicts_with_all = ["size", "requests", "write_bytes"])]
+        store: Option<String>,
         #[command(flatten)]
         common: Common,
+        #[command(flatten)]
+        fdb: Box<FdbArgs>,
     },
     /// Show or change the limits of an instance
     #[command(after_help = "\
@@ -162,20 +183,42 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
         Action::Restore(args) => restore::run(*args).await,
         Action::Create {
             name,
-            bounds,
+            store: Some(_),
+            if_not_exists,
             common,
+            fdb,
+            ..
+        } => {
+            let instance = create_in_store(name, &fdb, if_not_exists).await;
+            fdb::shut_down();
+            list::print_one(&common, instance.context("no instance was created")?, None)
+        }
+        Action::Create {
+            name,
+            bounds,
+            if_not_exists,
+            common,
+            ..
         } => {
             let mut client = common.instances().await?;
             let request = CreateRequest {
                 allowance: Some(bounds.to_proto()),
-                name,
+                name: name.clone(),
             };
-            let made = client.create(common.request(request)).await;
-            list::print_one(
-                &common,
-                unwrap_response(made, "no instance was created")?,
-                Some(false),
-            )
+            let mut made = client.create(common.request(request)).await;
+            let exists = if_not_exists
+                && made
+                    .as_ref()
+                    .is_err_and(|it| it.code() == Error::InstanceExists.code());
+            if exists {
+                let unchanged = AllowRequest {
+                    name,
+                    ..AllowRequest::default()
+                };
+                made = client.allow(common.request(unchanged)).await;
+            }
+            let instance = unwrap_response(made, "no instance was created")?;
+            list::print_one(&common, instance, (!exists).then_some(false))
         }
         Action::Quota {
             name,
@@ -212,6 +255,27 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
                 .print(&deleted, |it| format!("deleted {}", it.deleted))
         }
     }
+}
+
+async fn create_in_store(name: String, fdb: &FdbArgs, if_not_exists: bool) -> Result<Instance> {
+    check_name(&name).map_err(|error| UsageError::new(error.to_string()))?;
+    let store = open_store(
+        Backend::Fdb(Box::new(fdb.options()?)),
+        BlockCache::default(),
+    )
+    .await?;
+    if !open::is_stored(&store, &name).await? {
+        let layout = Layout::new(store.instance_prefix(&name).await.map_err(Error::from)?);
+        open::initialize(&store, &layout).await?;
+    } else if !if_not_exists {
+        return Err(Status::from(Error::InstanceExists).into());
+    }
+    let revision = catalog::find(&store, &name).await?.revision;
+    Ok(Instance {
+        name,
+        revision,
+        ..Instance::default()
+    })
 }
 
 async fn suspend(NameArgs { name, common }: NameArgs, is_suspended: bool) -> Result<()> {

@@ -3,7 +3,7 @@
 use super::connection::Common;
 use super::unwrap_response;
 #[cfg(feature = "backup")]
-use crate::backup::{self, Archive, CredentialArgs, IdentityArgs, Target, catalog::Catalog};
+use crate::backup::{self, Archive, CredentialArgs, IdentityArgs, Target};
 use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
 use crate::client::Transport;
 use crate::client::tenant::{self, tenants_client};
@@ -68,7 +68,8 @@ pub(super) struct RestoreArgs {
     /// Increase the revision by this amount, and mark all history as compacted
     ///
     /// Clients that have seen newer revisions need this. The default is about a billion, or 0 for a
-    /// single snapshot file. A replaced instance always gets a higher revision than it had.
+    /// single snapshot file. A replaced instance always gets a higher revision than it had. The
+    /// increase is smaller if it would pass the revision that the next recovery starts at.
     #[arg(long, value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX))]
     bump_revision: Option<i64>,
     #[command(flatten)]
@@ -156,8 +157,20 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     all_tenants::each(&manifest, &args.common.output, draw, restore_one).await
 }
 
-/// Leaves out the server's own instance, and the tenants that were deleted by `time_ms`.
+/// Leaves out the server's own instance, and the tenants that did not exist at `time_ms`.
 fn without_others(mut manifest: Manifest, time_ms: i64) -> Result<Manifest> {
+    let later = manifest
+        .tenants
+        .iter()
+        .filter(|(_, it)| it.is_later_than(time_ms));
+    let later = Vec::from_iter(later.map(|(name, _)| name.clone()));
+    manifest.tenants.retain(|_, it| !it.is_later_than(time_ms));
+    if !later.is_empty() {
+        progress::warn(format_args!(
+            "the instances {} are left out, because they were created later",
+            some_of(&later)
+        ));
+    }
     let mut deleted = Vec::new();
     manifest.tenants.retain(|name, recorded| {
         let is_deleted = recorded.deleted_ms.is_some_and(|at| at <= time_ms);
@@ -259,16 +272,7 @@ impl Source<'_> {
             }
             #[cfg(feature = "backup")]
             Self::Archive(archive, args) => {
-                let (root, mut target) = (archive, args.at.unwrap_or_default());
-                let archive = root.of_tenant(tenant);
-                // The archive of an idle tenant ends soon after its last change.
-                if let (Target::Time(time), Some(name)) = (target, tenant)
-                    && root.idle().await?.covers(name, time)
-                    && let Some(last) = Catalog::read_existing(&archive).await?.periods.last()
-                    && last.end.time < time
-                {
-                    target = Target::Latest;
-                }
+                let (archive, target) = (archive.of_tenant(tenant), args.at.unwrap_or_default());
                 let file = crate::input::TemporaryFile::new(Path::new(""))?.file;
                 let (identities, output) = (args.identities.load()?, file.try_clone()?);
                 let restored =

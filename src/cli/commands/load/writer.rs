@@ -18,6 +18,7 @@ use crate::pb::etcdserverpb::{
 };
 use crate::pb::mvccpb::KeyValue;
 use crate::retry::{Backoff, is_oversized, may_succeed_later, timed_out};
+use crate::upstream::tenants::warn_of_own_only;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
@@ -151,6 +152,7 @@ impl Writer {
             ..Counts::default()
         };
         let mut client = dialer.connect().await?;
+        warn_of_own_only(&dialer, &client).await;
         Ok(Self {
             // A server that is unavailable is retried with the first batch.
             is_kine: matches!(Kine::detect(&mut client).await, Ok(Some(_))),

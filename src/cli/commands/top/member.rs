@@ -149,6 +149,15 @@ impl<'a> Poller<'a> {
             }
         }
         poll.tenants = self.tenants(&client).await;
+        let listed = self
+            .previous_tenants
+            .iter()
+            .flat_map(|(tenants, _)| tenants);
+        poll.problems.extend(
+            listed
+                .flat_map(Tenant::alarm_texts)
+                .map(|it| format!("{url}: {it}")),
+        );
         let (mut is_kvtool, mut metrics_problem) = (false, None);
         match in_time(Metrics::fetch(&self.metrics_url)).await {
             Ok(metrics) => {

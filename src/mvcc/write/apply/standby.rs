@@ -51,8 +51,9 @@ pub(crate) enum Update {
     StartLease(i64),
     /// Records that all copied leases have been started.
     LeasesStarted,
-    /// Skips this many revisions, in a keyspace that accepts writes.
-    Bump(i64),
+    /// Skips revisions in a keyspace that accepts writes: `by` of them, and at least those up to
+    /// `floor`. Several servers may pass the same floor.
+    Bump { by: i64, floor: i64 },
 }
 
 impl Update {
@@ -72,8 +73,11 @@ impl Update {
 
     /// Applies the update on top of the batch's earlier changes.
     pub(crate) async fn apply(&self, overlay: &mut Overlay) -> Result<()> {
-        if let Self::Bump(revisions) = *self {
-            skip_to(overlay, overlay.state.revision.saturating_add(revisions));
+        if let Self::Bump { by, floor } = *self {
+            let revision = overlay.state.revision.saturating_add(by).max(floor);
+            if revision > overlay.state.revision {
+                skip_to(overlay, revision);
+            }
             return Ok(());
         }
         let before = match overlay.standby {
@@ -129,8 +133,10 @@ impl Update {
             Self::StartLease(id) => lease::start(overlay, id).await?,
             Self::LeasesStarted => record.leases_started = true,
             // Another update came first.
-            Self::Skip { .. } | Self::Checkpoint { .. } | Self::FormerSource(_) | Self::Bump(_) => {
-            }
+            Self::Skip { .. }
+            | Self::Checkpoint { .. }
+            | Self::FormerSource(_)
+            | Self::Bump { .. } => {}
         }
         if record != before {
             record.version += 1;

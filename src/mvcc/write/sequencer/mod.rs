@@ -325,11 +325,15 @@ impl Sequencer {
 
     /// Fails all remaining requests after a permanent store failure.
     async fn fail(self, reason: Error, waiting: VecDeque<Pending>, mut receiver: Receiver) {
-        // Operators delete and replace tenants routinely, and the tenancy logs that with the name.
-        if reason != Error::InstanceDeleted || !self.context.job.runs_everywhere {
+        // Operators delete and replace tenants routinely, and whoever has opened an instance logs that.
+        if reason != Error::InstanceDeleted {
             tracing::error!(%reason, "the store has failed");
         }
-        let error = Error::Store(StoreError::Fatal(reason.to_string().into()));
+        let error = match reason {
+            // The store is healthy, and a retry reaches whatever has replaced the instance.
+            Error::InstanceDeleted | Error::InstanceRestored => reason.clone(),
+            _ => Error::Store(StoreError::Fatal(reason.to_string().into())),
+        };
         self.context.failed.send_replace(Some(reason));
         receiver.close();
         for pending in waiting.into_iter().chain(self.deferred.into_requests()) {

@@ -76,6 +76,18 @@ pub struct RawSettings {
     #[command(flatten)]
     #[serde(flatten)]
     pub(super) fdb: FdbArgs,
+    /// Let FoundationDB measure the load of --fdb-transaction-tag [default: false]
+    ///
+    /// Quotas need this. FoundationDB then also throttles the tag automatically when a storage
+    /// server is busy, which can stop all requests for minutes. Manual throttles always apply.
+    #[arg(long, boolean(), help_heading = "FoundationDB")]
+    fdb_auto_throttle: Option<String>,
+    /// Create instances that FoundationDB lacks [default: true]
+    ///
+    /// With false, the server waits for its own instance and refuses unknown tenants, so it never
+    /// serves an empty keyspace around a restore. `kvtool instance create` creates an instance.
+    #[arg(long, boolean(), help_heading = "FoundationDB")]
+    fdb_create_instances: Option<String>,
     #[command(flatten)]
     #[serde(flatten)]
     shard: ShardArgs,

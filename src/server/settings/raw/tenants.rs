@@ -11,7 +11,8 @@ pub(super) struct TenantFlags {
     /// Select each connection's instance by client certificate
     ///
     /// RULE is the certificate field that names the instance: client-cert (the common name),
-    /// client-cert:san-dns or client-cert:san-uri. Requires an https client URL and
+    /// client-cert:san-dns or client-cert:san-uri. With the RULE kamaji, Kamaji creates, moves and
+    /// deletes an instance for each control plane. Requires an https client URL and
     /// --trusted-ca-file. Without this flag, all connections use --instance.
     #[arg(long, value_name = "RULE", help_heading = "Multi-tenancy")]
     instance_from: Option<String>,

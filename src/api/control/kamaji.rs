@@ -1,0 +1,235 @@
+//! Lets Kamaji's own requests create, move and delete an instance for each control plane.
+//!
+//! Kamaji is an operator that never names an instance. It gives each control plane a user with one
+//! role, and keeps its keys under `/ROLE/`. So the instance has the name of the role, which Kamaji
+//! calls the schema. The users and roles stay in the server's own instance.
+
+use super::Control;
+use crate::api::origin::HeldInstance;
+use crate::api::tenant::CertificateTenancy;
+use crate::error::{Error, Result};
+use crate::mvcc::tenant::catalog;
+use crate::mvcc::tenant::suspension::Suspension;
+use crate::mvcc::{Instance, Overrides};
+use crate::pb::etcdserverpb::*;
+use crate::store::Consistency;
+use bytes::Bytes;
+use tonic::Status;
+
+/// The control planes of a server.
+pub(crate) struct ControlPlanes {
+    control: Control,
+    tenants: CertificateTenancy,
+}
+
+/// One control plane, whose instance may not exist.
+pub(crate) struct ControlPlane<'a> {
+    planes: &'a ControlPlanes,
+    schema: String,
+    /// Whether the request covers the whole prefix.
+    is_whole: bool,
+}
+
+/// Returns the schema whose prefix holds a range, and whether the range is the whole prefix.
+fn schema_of<'a>(key: &'a [u8], end: &[u8]) -> Option<(&'a str, bool)> {
+    let rest = key.strip_prefix(b"/")?;
+    let schema = &rest[..rest.iter().position(|it| *it == b'/')?];
+    let prefix = &key[..schema.len() + 2];
+    let is_last = end == [b"/", schema, b"0"].concat();
+    let is_within = end.is_empty() || is_last || end.starts_with(prefix);
+    let schema = str::from_utf8(schema)
+        .ok()
+        .filter(|it| is_within && !it.is_empty())?;
+    Some((schema, is_last && key == prefix))
+}
+
+impl ControlPlanes {
+    pub(crate) fn new(control: Control, tenants: CertificateTenancy) -> Self {
+        Self { control, tenants }
+    }
+
+    /// Returns whether Kamaji's connections get this handle.
+    pub(crate) fn is_reached_through(&self, instance: &Instance) -> bool {
+        instance.is_for_operators() && instance.open_id() == self.control.own.open_id()
+    }
+
+    /// Returns the control plane whose prefix holds a range.
+    pub(crate) fn of(&self, key: &[u8], end: &[u8]) -> Option<ControlPlane<'_>> {
+        let (schema, is_whole) = schema_of(key, end)?;
+        Some(ControlPlane {
+            planes: self,
+            schema: schema.to_owned(),
+            is_whole,
+        })
+    }
+
+    /// Creates the instance of a role before its user gets it.
+    pub(crate) async fn prepare(&self, grant: &AuthUserGrantRoleRequest) -> Result<(), Status> {
+        let AuthUserGrantRoleRequest { user, role } = grant.clone();
+        if self.tenants.access().operators.contains(&user) {
+            return Ok(());
+        }
+        let own = &self.control.own;
+        let roles = own
+            .user(AuthUserGetRequest { name: user.clone() })
+            .await?
+            .roles;
+        // A second role would lock the user's first control plane out.
+        if roles.iter().any(|it| *it != role) {
+            let problem =
+                "the user already has a control plane: give each its own dataStoreUsername";
+            tracing::warn!(user, "{problem}");
+            return Err(Status::failed_precondition(format!("kvtool: {problem}")));
+        }
+        own.role(AuthRoleGetRequest { role: role.clone() }).await?;
+        self.control.check_tenant(&role)?;
+        // After a change of --instance-from, the user's keys can be in an instance of its own name.
+        if user != role
+            && self.exists(&user).await?
+            && !self.has_role(&user).await?
+            && !self.exists(&role).await?
+        {
+            let problem = "an instance has the user's name, and would be left behind: copy it to \
+                           the name of the schema with `kvtool instance restore`, or delete it";
+            tracing::warn!(user, schema = role, "{problem}");
+            return Err(Status::failed_precondition(format!("kvtool: {problem}")));
+        }
+        Ok(self.create(&role).await?)
+    }
+
+    async fn exists(&self, name: &str) -> Result<bool> {
+        Ok(self
+            .control
+            .own
+            .store()
+            .find_instance(name)
+            .await?
+            .is_some())
+    }
+
+    async fn has_role(&self, role: &str) -> Result<bool> {
+        let request = AuthRoleGetRequest {
+            role: role.to_owned(),
+        };
+        match self.control.own.role(request).await {
+            Err(Error::RoleNotFound) => Ok(false),
+            found => found.map(|_| true),
+        }
+    }
+
+    async fn create(&self, name: &str) -> Result<()> {
+        match catalog::create(self.control.own.store(), name, Overrides::default()).await {
+            Ok(_) => tracing::info!(name, "created the instance of a control plane"),
+            Err(Error::InstanceExists) => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+}
+
+impl ControlPlane<'_> {
+    /// Opens the instance, or returns `None` if it does not exist.
+    async fn open(&self) -> Result<Option<HeldInstance>, Status> {
+        self.planes.control.check_tenant(&self.schema)?;
+        if !self.planes.exists(&self.schema).await? {
+            return Ok(None);
+        }
+        Ok(Some(
+            self.planes.tenants.open_as_operator(&self.schema).await?,
+        ))
+    }
+
+    /// Fails if the instance is missing or waits for a restore, because Kamaji would otherwise move
+    /// an empty control plane.
+    pub(crate) async fn open_to_read(&self) -> Result<HeldInstance, Status> {
+        let (instance, held) = self.open().await?.ok_or(Error::InstanceNotFound)?;
+        let view = instance.store().view(Consistency::Linearizable).await;
+        match Suspension::load(&view.map_err(Error::from)?, instance.layout()).await? {
+            Some(Suspension::ByRestore) => Err(Error::InstanceSuspended.into()),
+            _ => Ok((instance, held)),
+        }
+    }
+
+    /// Kamaji moves the keys before it adds the user, so a put creates the instance.
+    pub(crate) async fn put(&self, request: PutRequest) -> Result<PutResponse, Status> {
+        let ControlPlanes { control, tenants } = self.planes;
+        control.check_tenant(&self.schema)?;
+        let (instance, _held) = match tenants.open_as_operator(&self.schema).await {
+            Err(Error::InstanceNotFound) => {
+                self.planes.create(&self.schema).await?;
+                tenants.open_as_operator(&self.schema).await?
+            }
+            opened => opened?,
+        };
+        Ok(instance.put(request).await?)
+    }
+
+    /// Deletes the keys. It deletes their instance instead if that loses nothing else: the request
+    /// covers all of the instance's keys, and Kamaji has already deleted the role.
+    pub(crate) async fn delete(
+        &self,
+        request: DeleteRangeRequest,
+    ) -> Result<DeleteRangeResponse, Status> {
+        let mut response = DeleteRangeResponse {
+            header: Some(self.planes.control.own.header()),
+            ..DeleteRangeResponse::default()
+        };
+        let Some((instance, _held)) = self.open().await? else {
+            return Ok(response);
+        };
+        let name = &self.schema;
+        if self.is_whole && !request.prev_kv && !self.planes.has_role(name).await? {
+            let (first, last) = (Bytes::from_static(&[0]), Bytes::from_static(&[0]));
+            let before = count(&instance, first, request.key.clone()).await?;
+            let after = count(&instance, request.range_end.clone(), last).await?;
+            if before + after == 0 {
+                response.deleted = count(&instance, request.key, request.range_end).await?;
+                self.planes.control.remove(name.clone()).await?;
+                tracing::info!(name, "deleted the instance of a control plane");
+                return Ok(response);
+            }
+            tracing::warn!(
+                name,
+                "the instance of a deleted control plane stays, because it has keys outside its prefix"
+            );
+        }
+        Ok(instance.delete_range(request).await?)
+    }
+}
+
+async fn count(instance: &Instance, key: Bytes, range_end: Bytes) -> Result<i64> {
+    let request = RangeRequest {
+        key,
+        range_end,
+        count_only: true,
+        ..RangeRequest::default()
+    };
+    Ok(instance.range(request).await?.count)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_range_within_one_prefix_has_a_schema() {
+        for (key, end, expected) in [
+            ("/a/", "/a0", Some(("a", true))),
+            ("/a/b", "/a0", Some(("a", false))),
+            ("/a/b/", "/a/b0", Some(("a", false))),
+            ("/a/", "", Some(("a", false))),
+            ("/a/", "/b0", None),
+            ("/a/", "/a00", None),
+            ("/a/", "\0", None),
+            ("/a", "/b", None),
+            ("//", "/0", None),
+            ("a/b", "", None),
+        ] {
+            assert_eq!(
+                schema_of(key.as_bytes(), end.as_bytes()),
+                expected,
+                "{key} {end}"
+            );
+        }
+    }
+}
