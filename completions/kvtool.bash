@@ -8844,7 +8844,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__serve)
-            opts="-w -o -h -V --name --data-dir --store --instance --instance-from --instance-from-change --instances-operators --instances-create --instances-max --instances-size --instances-requests --instances-write-bytes --listen-client-urls --listen-client-http-urls --listen-metrics-urls --listen-control-urls --enable-grpc-gateway --cors --host-whitelist --advertise-client-urls --forward-writes --grpc-keepalive-interval --grpc-keepalive-timeout --cert-file --key-file --trusted-ca-file --client-cert-auth --client-crl-file --client-cert-allowed-hostname --client-cert-allowed-cn --auto-tls --self-signed-cert-validity --tls-min-version --tls-max-version --cipher-suites --auth-token --auth-token-ttl --bcrypt-cost --listen-peer-urls --initial-advertise-peer-urls --initial-cluster --initial-cluster-state --initial-cluster-token --cluster-size --restore-from --restore-at --restore-identity --restore-instance-credentials --heartbeat-interval --election-timeout --set-member-localaddr --strict-reconfig-check --max-learners --corrupt-check-time --compact-hash-check-enabled --compact-hash-check-time --initial-corrupt-check --auto-repair --follow --follow-proxy --follow-cacert --follow-cert --follow-key --follow-user --follow-password-file --peer-cert-file --peer-key-file --peer-client-cert-file --peer-client-key-file --peer-trusted-ca-file --peer-auto-tls --peer-client-cert-auth --peer-crl-file --peer-cert-allowed-cn --peer-cert-allowed-hostname --peer-skip-client-san-verification --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --fdb-auto-throttle --fdb-create-instances --shard-group --shard-master --shard-cacert --shard-cert --shard-key --shard-user --shard-password-file --shard-auth-file --shard-allowed-hosts --shard-pipeline --shard-control-url --shard-snapshot-dir --max-request-bytes --max-txn-ops --quota-backend-bytes --max-memory --cache-bytes --cache-dir --cache-dir-bytes --max-concurrent-streams --auto-compaction-mode --auto-compaction-retention --watch-progress-notify-interval --log-level --warning-unary-request-duration --log-format --log-outputs --audit-log --etcd-version --config-file --endpoint --print-config --output --help --version"
+            opts="-w -o -h -V --name --data-dir --store --instance --instance-from --instance-from-change --instances-operators --instances-create --instances-max --instances-size --instances-requests --instances-write-bytes --listen-client-urls --listen-client-http-urls --listen-metrics-urls --listen-control-urls --enable-grpc-gateway --cors --host-whitelist --advertise-client-urls --forward-writes --grpc-keepalive-interval --grpc-keepalive-timeout --cert-file --key-file --trusted-ca-file --client-cert-auth --client-crl-file --client-cert-allowed-hostname --client-cert-allowed-cn --auto-tls --self-signed-cert-validity --tls-min-version --tls-max-version --cipher-suites --root-password-file --auth-token --auth-token-ttl --bcrypt-cost --listen-peer-urls --initial-advertise-peer-urls --initial-cluster --initial-cluster-state --initial-cluster-token --cluster-size --shutdown-wait --restore-from --restore-at --restore-identity --restore-instance-credentials --heartbeat-interval --election-timeout --set-member-localaddr --strict-reconfig-check --max-learners --corrupt-check-time --compact-hash-check-enabled --compact-hash-check-time --initial-corrupt-check --auto-repair --follow --follow-proxy --follow-cacert --follow-cert --follow-key --follow-user --follow-password-file --peer-cert-file --peer-key-file --peer-client-cert-file --peer-client-key-file --peer-trusted-ca-file --peer-auto-tls --peer-client-cert-auth --peer-crl-file --peer-cert-allowed-cn --peer-cert-allowed-hostname --peer-skip-client-san-verification --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --fdb-auto-throttle --fdb-create-instances --shard-group --shard-master --shard-cacert --shard-cert --shard-key --shard-user --shard-password-file --shard-auth-file --shard-allowed-hosts --shard-pipeline --shard-control-url --shard-snapshot-dir --max-request-bytes --max-txn-ops --quota-backend-bytes --max-memory --cache-bytes --cache-dir --cache-dir-bytes --max-concurrent-streams --auto-compaction-mode --auto-compaction-retention --watch-progress-notify-interval --log-level --warning-unary-request-duration --log-format --log-outputs --audit-log --etcd-version --config-file --endpoint --print-config --output --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9037,6 +9037,21 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --root-password-file)
+                    local oldifs
+                    if [ -n "${IFS+x}" ]; then
+                        oldifs="$IFS"
+                    fi
+                    IFS=$'\n'
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    if [ -n "${oldifs+x}" ]; then
+                        IFS="$oldifs"
+                    fi
+                    if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
+                        compopt -o filenames
+                    fi
+                    return 0
+                    ;;
                 --auth-token)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -9070,6 +9085,10 @@ _kvtool() {
                     return 0
                     ;;
                 --cluster-size)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --shutdown-wait)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

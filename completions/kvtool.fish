@@ -91,6 +91,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l self-signed-cert
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l tls-min-version -d 'Minimum TLS version: TLS1.2 or TLS1.3 [default: TLS1.2]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l tls-max-version -d 'Maximum TLS version [default: the newest supported]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cipher-suites -d 'TLS 1.2 cipher suites, comma-separated [default: all supported]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l root-password-file -d 'Turn authentication on, with the password of the user root in this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l auth-token -d 'Auth token type: simple or jwt [default: simple]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l auth-token-ttl -d 'Idle lifetime of a simple token in seconds [default: 300]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l bcrypt-cost -d 'bcrypt cost factor for passwords (4 to 31) [default: 10]' -r
@@ -101,6 +102,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l initial-cluster-
 existing\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l initial-cluster-token -d 'Unique token for a new cluster [default: etcd-cluster]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cluster-size -d 'Let the cluster manage its membership, with this many members' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l shutdown-wait -d 'How long a signal waits until the cluster can spare this server [default: 0s]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-from -d 'Backup archive to restore if all servers are empty' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-at -d 'Restore this time or revision, or `latest`, as a copy' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-identity -d 'File with the age secret keys of an encrypted --restore-from' -r -F

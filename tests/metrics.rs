@@ -509,6 +509,8 @@ fn every_metric_is_documented_with_its_type() {
         })
         // This server has no tenants. `tests/tenants.rs` checks their metrics.
         .filter(|(name, _)| !name.starts_with("kvtool_instance"))
+        // It has no certificate. `tests/tls.rs` checks that metric.
+        .filter(|(name, _)| !name.starts_with("kvtool_certificate"))
         // It has no disk cache. `tests/disk_cache.rs` checks those metrics.
         .filter(|(name, _)| !name.starts_with("kvtool_disk_cache"))
         // It is not on FoundationDB. `tests/faults/replicated.rs` checks those metrics.

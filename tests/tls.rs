@@ -476,3 +476,32 @@ async fn writes_are_forwarded_over_tls() {
         assert!(begin.elapsed() < TIMEOUT, "no write was forwarded: {log}");
     }
 }
+
+#[tokio::test]
+async fn metrics_show_when_the_certificates_expire() {
+    let (directory, watched) = (tempfile::tempdir().unwrap(), free_port());
+    let files = CertificateAuthority::new().issue_files(directory.path());
+    let (mut params, key) = (
+        rcgen::CertificateParams::default(),
+        rcgen::KeyPair::generate().unwrap(),
+    );
+    params.not_after = rcgen::date_time_ymd(2100, 1, 1);
+    let pem = params.self_signed(&key).unwrap().pem();
+    let flags = [
+        format!("--cert-file={}", files.certificate.display()),
+        format!("--key-file={}", files.key.display()),
+        format!("--trusted-ca-file={}", files.authority.display()),
+        format!("--listen-metrics-urls=http://127.0.0.1:{watched}"),
+    ];
+    let _server = serve(directory.path(), free_port(), &flags);
+    // A chain ends with its first certificate, and the trust with the last CA, which is that of 4096.
+    for file in [&files.certificate, &files.authority] {
+        fs::write(file, fs::read_to_string(file).unwrap() + &pem).unwrap();
+    }
+    let page = support::client::get(watched, "/metrics").await;
+    for (certificate, expiry) in [("own", 4_102_444_800_i64), ("ca", 67_090_118_400)] {
+        let labels = format!("{{port=\"client\",certificate=\"{certificate}\"}}");
+        let line = format!("kvtool_certificate_expiry_timestamp_seconds{labels} {expiry}\n");
+        assert!(page.contains(&line), "{page}");
+    }
+}

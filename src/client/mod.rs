@@ -554,7 +554,7 @@ fn connect_error_message(url: &str, cause: &str) -> String {
         "check the host name"
     } else if cause.to_lowercase().contains("certificate") {
         "check --cacert, --cert and --key"
-    } else if url.starts_with("https") {
+    } else if url.starts_with("https") && !cause.contains("route") {
         "check that the server uses TLS on that port"
     } else {
         "check the address and that a server is listening there"

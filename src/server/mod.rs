@@ -69,7 +69,7 @@ use backend::Opener;
 use discovery::Discovery;
 use fdb_wait::{Witness, is_interruption};
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, FusedFuture, select};
+use futures_util::future::{BoxFuture, FusedFuture, OptionFuture, select};
 use listeners::{bind_again, bind_all};
 use manager::Manager;
 use resources::OwnedResources;
@@ -124,13 +124,14 @@ async fn serve_until(
     if let Some(path) = settings.home.directory() {
         takeover::check_beside(path)?;
     }
-    let mut signal = pin!(signal.fuse());
     let memory = memory_group::Directory::of(settings)?;
     let manager = Manager::of(
         settings,
         extras.membership.clone(),
         memory.as_ref().map(|it| it.path()),
     );
+    let spared = OptionFuture::from(manager.as_ref().map(|it| it.spared()));
+    let mut signal = pin!(signal.then(|()| spared).map(drop).boxed().fuse());
     // Bind first, so that configuration errors surface before the data is touched.
     let mut ports = bind(settings, node.clone()).await?;
     let witness = Witness::default();
@@ -224,6 +225,7 @@ async fn serve_store(
         creates_instance: extras.creates_instances,
         witness,
         tenancy_change: extras.tenancy_change,
+        root_password: extras.root_password,
         manager,
         host,
     };

@@ -54,6 +54,7 @@ pub(super) struct Serving<'a> {
     pub creates_instance: bool,
     pub witness: &'a Witness,
     pub tenancy_change: u64,
+    pub root_password: Option<String>,
     pub manager: Option<&'a Arc<Manager>>,
     pub host: Host<'a>,
 }
@@ -245,8 +246,12 @@ impl Serving<'_> {
             }
         }
         let wish = self.wish(options);
+        let agreeing = async {
+            self.agree_on_tenants(&instance, &wish).await?;
+            self.require_root_password(&instance).await
+        };
         let agreed = tokio::select! {
-            agreed = extend_start(self.agree_on_tenants(&instance, &wish)) => agreed.map(Some),
+            agreed = extend_start(agreeing) => agreed.map(Some),
             never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
             () = &mut stop => Ok(None),
         };
@@ -308,6 +313,22 @@ impl Serving<'_> {
         }
     }
 
+    async fn require_root_password(&self, own: &Instance) -> Result<()> {
+        while let Some(password) = &self.root_password {
+            match own.require_root_password(password).await {
+                Err(
+                    Error::Store(StoreError::ViewExpired)
+                    | Error::LeaderChanged
+                    | Error::LeaderLost,
+                ) => {}
+                Err(error) if is_transient(&error) => {}
+                done => return done.context("cannot apply --root-password-file"),
+            }
+            tokio::time::sleep(OPEN_PAUSE).await;
+        }
+        Ok(())
+    }
+
     /// Finishes the forwarded requests, closes the keyspace and gives up the leadership.
     async fn shut_down(&self, instance: &Instance) {
         if let Some(port) = &self.peer_port {
@@ -323,7 +344,9 @@ impl Serving<'_> {
     fn metrics(&self) -> Metrics {
         let (version, slow_after) = (self.settings.version, self.settings.slow_after);
         let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
+        let of_peers = self.settings.group.as_ref().and_then(|it| it.tls.as_ref());
         Metrics::new(version, slow_after, traffic.unwrap_or_default())
+            .with_certificates(self.settings.tls.iter().chain(of_peers).cloned().collect())
             .with_disk_cache(self.cache.clone())
     }
 

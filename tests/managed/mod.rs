@@ -292,3 +292,56 @@ async fn a_learner_does_not_hide_a_lost_quorum() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn server_exits_only_once_the_cluster_can_spare_it() {
+    const WAITS: &str = "keeps running until";
+    let mut site = Site::start(3, 3, &["--shutdown-wait=10m"]);
+    site.settle().await;
+    site.group.kill(1);
+    site.group.server(2).signal("TERM");
+    assert!(site.group.server(2).wait_for_log(WAITS));
+    site.put("a").await;
+    site.group.start(1);
+    assert!(site.group.server(2).wait_exit().success());
+    site.group.start(2);
+    let members = site.settle().await;
+
+    // A pod that is being deleted never sees the new size.
+    for number in [1, 2] {
+        site.restart_with_own_size(number, 3);
+        site.settle().await;
+    }
+    site.move_leader(members[1]).await;
+    site.group.server(2).signal("TERM");
+    assert!(site.group.server(2).wait_exit().success());
+    site.group.server(1).signal("TERM");
+    assert!(site.group.server(1).wait_for_log(WAITS));
+    site.put("b").await;
+    site.resize(1);
+    assert!(site.group.server(1).wait_exit().success());
+    assert_eq!(site.settle().await, members[..1]);
+    assert_eq!(site.keys(0).await, "a b");
+    assert!(site.group.server(0).terminate().success());
+}
+
+#[tokio::test]
+async fn root_password_file_applies_before_the_first_client_is_served() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("password");
+    fs::write(&file, "\u{feff}first\r\n").unwrap();
+    let flag = format!("--root-password-file={}", file.display());
+    let mut site = Site::start(3, 3, &[&flag, "--bcrypt-cost=4"]);
+    let endpoint = format!("--endpoints={}", site.group.endpoint(2));
+    let dump = |user: &[&str]| site::kvtool(&[&["dump", &endpoint], user].concat());
+    eventually("root can log in", async || {
+        assert!(!dump(&[]).0);
+        dump(&["--user=root:first"]).0
+    })
+    .await;
+    fs::write(&file, "second").unwrap();
+    site.group.kill(2);
+    site.group.start(2);
+    eventually("the new password", async || dump(&["--user=root:second"]).0).await;
+    assert!(!dump(&["--user=root:first"]).0);
+}

@@ -20,6 +20,7 @@ pub use process::descriptors_max;
 pub use text::CONTENT_TYPE;
 
 use super::grpc::call_metrics::{CODES, Calls};
+use super::tls;
 use super::version::EtcdVersion;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::DowngradeInfo;
@@ -49,6 +50,7 @@ pub struct Metrics {
     traffic: Arc<Traffic>,
     shard: Option<Arc<ShardCalls>>,
     disk_cache: Option<Arc<DiskCache>>,
+    certificates: Vec<tls::Options>,
 }
 
 /// Returns the metrics page served before the keyspace is open.
@@ -97,6 +99,7 @@ impl Metrics {
             traffic,
             shard: None,
             disk_cache: None,
+            certificates: Vec::new(),
         }
     }
 
@@ -116,6 +119,14 @@ impl Metrics {
     /// Adds the metrics of a disk cache to the page.
     pub(crate) fn with_disk_cache(self, disk_cache: Option<Arc<DiskCache>>) -> Self {
         Self { disk_cache, ..self }
+    }
+
+    /// Adds the expiry times of these ports' certificates to the page.
+    pub(crate) fn with_certificates(self, certificates: Vec<tls::Options>) -> Self {
+        Self {
+            certificates,
+            ..self
+        }
     }
 
     /// Returns the etcd version reported to clients.
@@ -141,12 +152,34 @@ impl Metrics {
             peers::write_management(&mut page, raft);
         }
         tenants::write(&mut page, tenants);
+        self.write_certificates(&mut page);
         self.write_calls(&mut page);
         if let Some(shard) = &self.shard {
             shard.write(&mut page);
         }
         process::write(&mut page, self.started);
         page.into_text()
+    }
+
+    fn write_certificates(&self, page: &mut Page) {
+        let name = "kvtool_certificate_expiry_timestamp_seconds";
+        if !self.certificates.is_empty() {
+            page.family(
+                name,
+                "gauge",
+                "When a certificate expires, in seconds since 1970.",
+            );
+        }
+        for options in &self.certificates {
+            let port = options.side.to_string();
+            for (certificate, expiry) in options.expiries() {
+                page.sample(
+                    name,
+                    &[("port", &port), ("certificate", certificate)],
+                    expiry,
+                );
+            }
+        }
     }
 
     fn write_server(&self, page: &mut Page, downgrade: &DowngradeInfo) {

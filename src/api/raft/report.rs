@@ -8,6 +8,7 @@ use crate::store::raft::{Facts, History, Management, Member, Members, Raft};
 use prost::Message as _;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response};
 
@@ -60,6 +61,13 @@ pub(crate) struct Report {
     pub(crate) least_term: u64,
     #[prost(uint64, tag = "17")]
     pub(crate) least_index: u64,
+    /// The next three fields are those of [`Management`].
+    #[prost(uint64, repeated, tag = "18")]
+    pub(crate) connected: Vec<u64>,
+    #[prost(bool, tag = "19")]
+    pub(crate) is_stopping: bool,
+    #[prost(bool, tag = "20")]
+    pub(crate) is_leaving: bool,
 }
 
 impl Report {
@@ -68,6 +76,9 @@ impl Report {
         self.desired = management.desired_hash();
         self.urls.clone_from(&management.urls);
         self.no_space.clone_from(&management.no_space.lock());
+        self.connected.clone_from(&management.connected.lock());
+        self.is_stopping = management.is_stopping.load(SeqCst);
+        self.is_leaving = management.is_leaving.load(SeqCst);
         (self.least_term, self.least_index) = *management.committed_elsewhere.lock();
     }
 }

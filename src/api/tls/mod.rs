@@ -317,6 +317,24 @@ fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
     })
 }
 
+impl Options {
+    /// Returns when the chain in the certificate's file expires, and when the last trusted CA does.
+    /// During a rotation, the file of the CAs still has the old one.
+    pub(crate) fn expiries(&self) -> impl Iterator<Item = (&'static str, i64)> {
+        let times = |path: &Path| {
+            let all = read(path)
+                .ok()
+                .and_then(|it| pem_file::certificates(&it).ok());
+            all.into_iter()
+                .flatten()
+                .filter_map(|it| Some(x509::Certificate::parse(&it).ok()?.not_after))
+        };
+        let own = times(&self.certificate).min().map(|it| ("own", it));
+        let authority = self.authorities.as_deref().and_then(|it| times(it).max());
+        own.into_iter().chain(authority.map(|it| ("ca", it)))
+    }
+}
+
 /// Reads and parses a PEM file. An error in its content names the file and becomes a `variant`.
 fn read_pem<T>(
     path: &Path,

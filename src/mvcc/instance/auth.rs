@@ -403,6 +403,54 @@ impl Instance {
         }
     }
 
+    /// Turns authentication on, and makes `password` that of the user root. Other servers may be doing
+    /// the same.
+    pub(crate) async fn require_root_password(&self, password: &str) -> Result<()> {
+        let (name, password) = (ROOT.to_owned(), password.to_owned());
+        let (_, rules) = self.newest_rules_unchecked().await?;
+        let mut changes = Vec::new();
+        match rules.users.get(ROOT) {
+            None => changes.push(Change::UserAdd(AuthUserAddRequest {
+                name: name.clone(),
+                password,
+                ..AuthUserAddRequest::default()
+            })),
+            Some(user) if user.options.is_some_and(|it| it.no_password) => {
+                return Err(Error::NoPasswordUser);
+            }
+            Some(user) => {
+                let (given, stored) =
+                    (Passwords::truncate(password.clone()), user.password.clone());
+                // A change would end the sessions of all of root's clients.
+                if !self.inner.passwords.verify(ROOT, given, stored).await? {
+                    let request = AuthUserChangePasswordRequest {
+                        name: name.clone(),
+                        password,
+                        ..AuthUserChangePasswordRequest::default()
+                    };
+                    changes.push(Change::UserChangePassword(request));
+                }
+            }
+        }
+        if !rules.state.enabled {
+            changes.extend([
+                Change::RoleAdd(AuthRoleAddRequest { name: name.clone() }),
+                Change::UserGrantRole(AuthUserGrantRoleRequest {
+                    user: name.clone(),
+                    role: name,
+                }),
+                Change::Enable(AuthEnableRequest {}),
+            ]);
+        }
+        for change in changes {
+            match self.change_auth(change).await {
+                Ok(_) | Err(Error::UserExists | Error::RoleExists) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
     /// Returns a user's roles.
     ///
     /// # Errors

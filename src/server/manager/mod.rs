@@ -7,12 +7,14 @@
 //! - `start`: joins a cluster, or bootstraps one if no server has data.
 //! - `stopped`: starts a member, sets it aside or recovers the cluster from it.
 //! - `running`: changes the membership, and watches the other servers.
+//! - `leaving`: delays the exit until the cluster can spare the server.
 //! - `archive`: restores `--restore-from`, and checks it.
 //! - `request`: how `force-new-cluster --online` reaches the server.
 
 #[cfg(feature = "backup")]
 mod archive;
 mod decide;
+mod leaving;
 pub(crate) mod request;
 mod running;
 mod start;
@@ -49,6 +51,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 /// The pause between two rounds in which a server looks at the others.
@@ -86,6 +89,8 @@ pub(super) struct Manager {
     /// Whether a peer has reported that the last member was removed.
     was_expelled: AtomicBool,
     must_stop: AtomicBool,
+    /// Whether a member runs that the cluster may not be able to spare.
+    is_needed: watch::Sender<bool>,
     /// Whether the server starts a new member once the current one has stopped.
     restarts: AtomicBool,
 }
@@ -136,6 +141,7 @@ impl Manager {
             survivors: Mutex::default(),
             was_expelled: AtomicBool::default(),
             must_stop: AtomicBool::default(),
+            is_needed: watch::Sender::default(),
             restarts: AtomicBool::default(),
         }))
     }
@@ -194,9 +200,12 @@ impl Manager {
             return Err(error.into());
         }
         let (manager, member, traffic) = (self.clone(), raft.clone(), port.traffic());
+        self.is_needed.send_replace(true);
         tokio::spawn(async move {
             tokio::select! {
                 _ = member.failed() => {}
+                never = manager.report_connections(&member, &traffic) => match never {},
+                never = manager.leave(&member) => match never {},
                 never = manager.lead(&member, &traffic) => match never {},
                 never = manager.watch(&member) => match never {},
                 never = manager.check_archive(&member) => match never {},
@@ -229,8 +238,16 @@ impl Manager {
 
     /// Asks all other servers, and counts a slow one as silent.
     async fn survey_in_time(&self, caller: u64) -> Vec<Reply<'_>> {
+        self.survey_some_in_time(caller, |_| true).await
+    }
+
+    async fn survey_some_in_time(
+        &self,
+        caller: u64,
+        is_wanted: impl Fn(&Server) -> bool,
+    ) -> Vec<Reply<'_>> {
         let mut asking = Vec::new();
-        for server in self.others() {
+        for server in self.others().filter(|it| is_wanted(it)) {
             asking.push(async move {
                 let reply = timeout(SURVEY_TIMEOUT, self.ask(caller, server)).await;
                 reply.unwrap_or_else(|_| Reply::new(server, Err("the request timed out".into())))
@@ -341,6 +358,7 @@ impl Manager {
             }
         }
         self.has_bootstrapped.store(false, Ordering::Relaxed);
+        self.connected(raft).await;
     }
 
     /// Refuses clients with the reason why the server is not ready, until the future is dropped.
@@ -377,6 +395,8 @@ impl Manager {
 
     /// Prepares the next start, if the server goes on without the stopped member.
     pub(super) fn stopped(&self, raft: &Raft) {
+        self.is_needed.send_replace(false);
+        self.status.connected.lock().clear();
         let is_marked = marker::is_forked(&self.path) || marker::is_rolled_back(&self.path);
         let was_stopped = self.must_stop.swap(false, Ordering::Relaxed);
         let restarts = self.restarts_itself() && (was_stopped || is_marked || raft.was_removed());

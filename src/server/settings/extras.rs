@@ -8,9 +8,14 @@ use super::standby::standby;
 use super::{Backend, Layers, Settings, parse};
 use crate::api::tenant::{Access, KAMAJI};
 use crate::error::UsageError;
+use crate::input::Input;
 use crate::store::disk_cache;
-use std::path::PathBuf;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+
+/// The most that is read of a file with a password.
+const PASSWORD_FILE_BYTES_MAX: u64 = 4096;
 
 /// The validated further settings.
 #[derive(Clone)]
@@ -32,6 +37,8 @@ pub(crate) struct Extras {
     pub(crate) creates_instances: bool,
     /// Whether FoundationDB measures the load of the transaction tag.
     pub(crate) reports_load: bool,
+    /// The password with which the server turns authentication on.
+    pub(crate) root_password: Option<String>,
     /// The desired members, if the cluster manages them.
     pub(crate) membership: Option<Membership>,
     /// The data directory of a server that runs under the name `etcd`.
@@ -53,9 +60,27 @@ impl Extras {
             creates_instances: !matches!(settings.home, Backend::Fdb(_))
                 || parse(layers.get("fdb-create-instances"), str::parse)?,
             reports_load: reports_load(layers)?,
+            root_password: root_password(layers, settings)?,
             membership: Membership::validate(layers, settings)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })
+    }
+}
+
+fn root_password(layers: &Layers, settings: &Settings) -> Result<Option<String>, UsageError> {
+    let setting = layers.get("root-password-file");
+    if setting.text.is_empty() {
+        return Ok(None);
+    }
+    if settings.tenants.is_some() || !layers.get("follow").text.is_empty() {
+        return Err(setting.refuse("conflicts with --instance-from and --follow: each tenant has its own users, and a standby has those of its source"));
+    }
+    let input = Input::open(Path::new(&setting.text)).and_then(Input::into_text);
+    let text = input.and_then(|it| io::read_to_string(it.take(PASSWORD_FILE_BYTES_MAX)));
+    let text = text.map_err(|error| setting.refuse(format!("cannot read the file: {error}")))?;
+    match text.lines().next().filter(|it| !it.is_empty()) {
+        Some(password) => Ok(Some(password.to_owned())),
+        None => Err(setting.refuse("the first line of the file must hold the password")),
     }
 }
 

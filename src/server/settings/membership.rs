@@ -4,8 +4,10 @@ use super::{Backend, ClusterConfig, HostUrl, Layers, Settings, parse};
 use crate::error::UsageError;
 use crate::input::Input;
 use crate::store::raft::{Member, Members};
+use crate::units::duration;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 /// The most that is read of a file with the size.
 const SIZE_FILE_BYTES_MAX: u64 = 1024;
@@ -48,6 +50,8 @@ pub(crate) struct Membership {
     pub(crate) size: usize,
     pub(crate) size_file: Option<PathBuf>,
     pub(crate) restore: Option<Restore>,
+    /// How long a signal waits until the cluster can spare the server.
+    pub(crate) shutdown_wait: Duration,
 }
 
 impl Membership {
@@ -62,6 +66,7 @@ impl Membership {
             size: config.initial.len(),
             size_file: None,
             restore: None,
+            shutdown_wait: Duration::ZERO,
         }
     }
 
@@ -72,7 +77,10 @@ impl Membership {
     ) -> Result<Option<Self>, UsageError> {
         let size = layers.get("cluster-size");
         if size.text.is_empty() {
-            return match layers.find_explicit("restore-") {
+            return match layers
+                .find_explicit("restore-")
+                .or(layers.find_explicit("shutdown-wait"))
+            {
                 Some(setting) => {
                     Err(setting.refuse("requires --cluster-size, which is 1 for a single member"))
                 }
@@ -95,6 +103,7 @@ impl Membership {
             servers,
             size_file,
             restore: restore(layers)?,
+            shutdown_wait: parse(layers.get("shutdown-wait"), duration::parse)?,
         }))
     }
 }

@@ -6,7 +6,7 @@ use crate::stats::Counter;
 use parking_lot::Mutex;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use tokio::sync::oneshot;
 
 /// The most earlier stores that a status names.
@@ -37,6 +37,12 @@ pub(crate) struct Management {
     pub(crate) replaced: Mutex<Vec<PathBuf>>,
     /// The term and the index of the newest entry that another server has reported as committed.
     pub(crate) committed_elsewhere: Mutex<(u64, u64)>,
+    /// The members to which this one can send, including itself.
+    pub(crate) connected: Mutex<Vec<u64>>,
+    /// Whether the server has got a signal, and waits until the cluster can spare it.
+    pub(crate) is_stopping: AtomicBool,
+    /// Whether it may exit at any moment, so that no other server can count on it.
+    pub(crate) is_leaving: AtomicBool,
 }
 
 /// What a member reports to `kvtool status` and `kvtool backup`, in a header of its status.

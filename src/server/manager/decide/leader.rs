@@ -98,8 +98,11 @@ impl Leader<'_> {
         };
         // While a new size spreads, the leader may still have the old one, or a mistyped one. All
         // servers that stay must therefore agree, and so must a quorum of the present voters.
+        // A server that is being stopped consents, since it may never learn the new size.
+        let consents = |it: &Peer<'_>| it.report.is_stopping && !self.desired.contains(it.server);
         let agrees = |it: &Peer<'_>| {
-            it.waiting().is_none() && it.report.desired == survey.own.report.desired
+            it.waiting().is_none()
+                && (it.report.desired == survey.own.report.desired || consents(it))
         };
         let agreeing = || survey.responding().filter(agrees);
         let votes = agreeing().filter(|it| self.voter_at(it.server).is_some());

@@ -5,9 +5,11 @@
 //! - `bootstrap`: whether a server without a member joins a cluster, starts one or waits.
 //! - `review`: whether a member may run.
 //! - `leader`: the membership changes, and what a cluster with a leader still lacks.
+//! - `departure`: whether the cluster can spare a server that is to stop.
 //! - `recovery`: the advice for a cluster without a quorum, and what the advised command does.
 
 pub(super) mod bootstrap;
+pub(super) mod departure;
 pub(super) mod leader;
 pub(super) mod recovery;
 pub(super) mod review;

@@ -41,6 +41,13 @@ pub(super) struct ClusterFlags {
     /// holds the number, and a change of that file needs no restart.
     #[arg(long, value_name = "COUNT|FILE", help_heading = "Cluster")]
     cluster_size: Option<String>,
+    /// How long a signal waits until the cluster can spare this server [default: 0s]
+    ///
+    /// The server keeps serving until the other members have a quorum without it, or have removed
+    /// it. After a start, it is ready only once it has connected to all members that are up.
+    /// Requires --cluster-size.
+    #[arg(long, value_name = "DURATION", help_heading = "Cluster")]
+    shutdown_wait: Option<String>,
     /// Backup archive to restore if all servers are empty
     ///
     /// This is the URL that `kvtool backup run` writes to, or a snapshot file. Requires

@@ -62,6 +62,11 @@ pub(super) struct TlsFlags {
 #[derive(Debug, Default, Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) struct AuthFlags {
+    /// Turn authentication on, with the password of the user root in this file
+    ///
+    /// At each start, before it serves a client, the server adds that user or resets its password.
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Authentication")]
+    root_password_file: Option<String>,
     /// Auth token type: simple or jwt [default: simple]
     ///
     /// For JSON Web Tokens, use jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,ttl=DURATION.

@@ -1,0 +1,107 @@
+//! Delays the exit of a server with `--shutdown-wait` until the cluster can spare it.
+
+use super::decide::departure::{is_connected, may_leave, successor};
+use super::decide::survey::Survey;
+use super::{Manager, POLL_INTERVAL, Warnings};
+use crate::api::raft::{Described, Traffic};
+use crate::store::raft::Raft;
+use std::convert::Infallible;
+use std::future::pending;
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+
+/// Two voters can never spare one, so a server waits only as long as a smaller size takes to arrive.
+const PAIR_WAIT_MAX: Duration = Duration::from_secs(150);
+/// How long a name may lead to the address that a server had before its restart.
+const DNS_CACHE_TIME: Duration = Duration::from_secs(60);
+
+impl Manager {
+    /// Completes when the server may exit, after it has got a signal.
+    pub(in crate::server) async fn spared(&self) {
+        let wait = self.membership.shutdown_wait;
+        if wait.is_zero() {
+            return;
+        }
+        self.status.is_stopping.store(true, SeqCst);
+        let mut is_needed = self.is_needed.subscribe();
+        if timeout(wait, is_needed.wait_for(|it| !it)).await.is_err() {
+            tracing::warn!(
+                "--shutdown-wait has passed, so this server stops although the cluster needs it"
+            );
+        }
+        self.status.is_leaving.store(true, SeqCst);
+    }
+
+    /// Publishes to which members this one can send.
+    pub(super) async fn report_connections(&self, raft: &Raft, traffic: &Traffic) -> Infallible {
+        loop {
+            let connected = traffic
+                .get()
+                .into_iter()
+                .filter(|(_, it)| it.is_connected());
+            *self.status.connected.lock() = connected.map(|it| it.0).chain([raft.id()]).collect();
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Waits for a signal, and then until the other voters keep their quorum without this member.
+    pub(super) async fn leave(&self, raft: &Raft) -> Infallible {
+        while !self.status.is_stopping.load(SeqCst) {
+            sleep(POLL_INTERVAL).await;
+        }
+        let (begin, since, mut warnings) =
+            (Instant::now(), raft.progress().applied, Warnings::default());
+        loop {
+            self.status.is_leaving.store(true, SeqCst);
+            let decide = |survey: &Survey<'_>| {
+                let is_pair = survey.own.cluster.voters().count() == 2;
+                (
+                    may_leave(survey, since, begin.elapsed() > DNS_CACHE_TIME)
+                        || is_pair && begin.elapsed() > PAIR_WAIT_MAX,
+                    successor(survey),
+                )
+            };
+            let Some((false, successor)) = self.decide_among_members(raft, decide).await else {
+                self.is_needed.send_replace(false);
+                return pending().await;
+            };
+            self.status.is_leaving.store(false, SeqCst);
+            // Only a leader that stays is sure to learn a new size.
+            if let Some(id) = successor.filter(|_| raft.leadership().borrow().leads()) {
+                let _ = raft.transfer(id).await;
+            }
+            warnings.note(Some("this server keeps running until the other members have a quorum without it, or until they have removed it".to_owned()));
+            // Servers that ask at the same time all wait, so each takes another pause.
+            sleep(POLL_INTERVAL.mul_f64(rand::random_range(1.0..8.0))).await;
+        }
+    }
+
+    /// Waits until this member can stand in for any other.
+    pub(super) async fn connected(&self, raft: &Raft) {
+        let connecting = async {
+            while self.decide_among_members(raft, is_connected).await == Some(false) {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        if !self.membership.shutdown_wait.is_zero()
+            && timeout(DNS_CACHE_TIME, connecting).await.is_err()
+        {
+            tracing::warn!("this server cannot connect to all members that the others reach");
+        }
+    }
+
+    /// Asks the servers that host members. Returns `None` if this server's member has stopped.
+    async fn decide_among_members<T>(
+        &self,
+        raft: &Raft,
+        decide: impl FnOnce(&Survey<'_>) -> T,
+    ) -> Option<T> {
+        let cluster = raft.members().borrow().clone();
+        let replies = self
+            .survey_some_in_time(raft.id(), |it| it.member_in(&cluster).is_some())
+            .await;
+        let described = Described::of(raft).await.ok()?;
+        Some(decide(&Survey::new(&self.server, &described, &replies)))
+    }
+}
