@@ -3,11 +3,14 @@
 #   docker build -f deploy/Dockerfile -t kvtool .
 #
 # `--target foundationdb` adds FoundationDB's client library, and `--target kubeadm` runs as root.
+# `--target foundationdb-upgrade --build-arg FDB_NEXT_VERSION=...` adds a second client library.
 # `--build-arg KVTOOL_COMMIT=...` sets the commit that `kvtool --version` shows.
 
 # The client library must have the same major and minor version as the FoundationDB cluster.
 ARG FDB_VERSION=7.3.63
 ARG FDB_IMAGE=foundationdb/foundationdb:${FDB_VERSION}
+ARG FDB_NEXT_VERSION=${FDB_VERSION}
+ARG FDB_NEXT_IMAGE=foundationdb/foundationdb:${FDB_NEXT_VERSION}
 ARG RUST_IMAGE=rust:1.95-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
 
@@ -39,6 +42,12 @@ FROM ${FDB_IMAGE} AS foundationdb-release
 
 FROM base AS foundationdb
 COPY --from=foundationdb-release /usr/lib/libfdb_c.so /usr/lib/
+
+FROM ${FDB_NEXT_IMAGE} AS foundationdb-next-release
+
+FROM foundationdb AS foundationdb-upgrade
+COPY --from=foundationdb-next-release /usr/lib/libfdb_c.so /usr/lib/fdb/next/
+ENV FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY=/usr/lib/fdb/next
 
 # kubeadm's manifest names no user, and only root can read its keys and its data directory.
 FROM base AS kubeadm

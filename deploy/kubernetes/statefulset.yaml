@@ -36,7 +36,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: kvtool}
 ---
-# The servers read the size again while they run, so a new one restarts no pod.
+# The servers read this again while they run, so a change restarts no pod.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -49,6 +49,7 @@ kind: Service
 metadata:
   name: kvtool
 spec:
+  type: ClusterIP
   ipFamilyPolicy: PreferDualStack
   selector: {app.kubernetes.io/name: kvtool}
   ports:
@@ -72,6 +73,8 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: kvtool
+  # The next upgrade compares its values with these.
+  annotations: {kvtool/chart: "kvtool", kvtool/tls-mode: none}
 spec:
   serviceName: kvtool-members
   replicas: 3
@@ -81,30 +84,20 @@ spec:
     matchLabels: {app.kubernetes.io/name: kvtool}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: kvtool}
+      labels: {"app.kubernetes.io/name":"kvtool"}
     spec:
       automountServiceAccountToken: false
       # Service links would add KVTOOL_* variables that are not settings.
       enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      securityContext: {"fsGroup":10001,"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}
+      terminationGracePeriodSeconds: 3630
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {app.kubernetes.io/name: kvtool}
+        - {"labelSelector":{"matchLabels":{"app.kubernetes.io/name":"kvtool"}},"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsatisfiable":"ScheduleAnyway"}
       containers:
         - name: kvtool
           image: "registry.example/kvtool:0.3.0"
           imagePullPolicy: IfNotPresent
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           # The address 0.0.0.0 includes IPv6.
           args:
             - serve
@@ -124,6 +117,8 @@ spec:
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
+            # An image of 0.3.0 ignores this variable, whereas it would refuse the flag.
+            - {name: KVTOOL_SHUTDOWN_WAIT, value: 3600s}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -145,11 +140,11 @@ spec:
           resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"1Gi"}}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            - {name: config, mountPath: /etc/kvtool, readOnly: true}
             - {name: data, mountPath: /var/lib/kvtool}
-            - {name: size, mountPath: /etc/kvtool, readOnly: true}
       volumes:
         - {name: tmp, emptyDir: {}}
-        - {name: size, configMap: {name: kvtool}}
+        - {name: config, configMap: {name: "kvtool"}}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -127,3 +127,16 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="KvtoolNeedsOperator"}', value: 1}
+
+  - name: A certificate raises an alert two weeks before it expires
+    interval: 1m
+    input_series:
+      - {series: 'kvtool_certificate_expiry_timestamp_seconds', values: 1209900+0x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="KvtoolCertificateExpires"}', value: 1}

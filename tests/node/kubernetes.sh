@@ -2,13 +2,20 @@
 # Sets up Kubernetes on the machines of machine.sh, from the programs in /shared/bin.
 : "${work:?}"
 
-# image NAME:TAG PROGRAM: writes an image with one program to /shared/images.
-image() {
-    local directory=$work/image program=${1%%:*} library
-    install -D "$2" "$directory/tree/usr/local/bin/$program"
-    for library in /lib*/ld-linux* $(ldd "$2" 2>/dev/null | grep -o ' /[^ ]*' || true); do
-        install -D "$library" "$directory/tree/lib/${library##*/}"
+# with_libraries DIRECTORY FILE...: copies the shared libraries that the files need.
+with_libraries() {
+    local library
+    for library in /lib*/ld-linux* $(ldd "${@:2}" 2>/dev/null | grep -o ' /[^ ]*' || true); do
+        install -D "$library" "$1/${library##*/}"
     done
+}
+
+# image NAME:TAG PROGRAM [LIBRARY]: writes an image with one program to /shared/images.
+image() {
+    local directory=$work/image program=${1%%:*}
+    install -D "$2" "$directory/tree/usr/local/bin/$program"
+    [ $# -lt 3 ] || install -D -t "$directory/tree/usr/lib" "$3"
+    with_libraries "$directory/tree/lib" "${@:2}"
     ln -s lib "$directory/tree/lib64"
     tar --create --file "$directory/layer" --directory "$directory/tree" .
     cat >"$directory/config" <<EOF
@@ -122,7 +129,9 @@ start_addons() {
     bind $2
     kubernetes cluster.local in-addr.arpa ip6.arpa {
         kubeconfig /etc/kubernetes/admin.conf
+        ttl 30
     }
+    cache 30
 }
 EOF
 }

@@ -1,17 +1,32 @@
 # docs/guides/kubernetes.md explains how to install and operate this chart.
 
+# A parent chart can name this value in the `condition` of its dependency.
+enabled: true
+# The objects are named RELEASE-kvtool. Each alias of the chart needs its own nameOverride, which replaces
+# "kvtool". A running release cannot change its name.
+nameOverride: ""
+fullnameOverride: ""
+# The chart reads imageRegistry, imagePullSecrets, storageClass, defaultStorageClass and
+# compatibility.openshift.adaptSecurityContext (auto, force or disabled).
+global: {}
+# The changes that `helm upgrade` refuses unless they are listed here: tls, auth, backup and instance.
+confirm: []
+
 image:
   # kvtool is in no registry. `packaging/build image` makes an image with this name.
   repository: localhost/kvtool
   # The default is the chart's appVersion.
   tag: ""
+  # A digest, such as sha256:..., takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
 # The number of members, or of servers on FoundationDB. Change it with `helm upgrade`.
 replicas: 3
-# The number of pods, while `replicas` drops to half of the members or fewer. The old members must
-# still vote for their own removal.
+# How long a pod that is to stop keeps running while the quorum depends on it.
+shutdownWaitSeconds: 3600
+# The least number of pods. Only pods of 0.3.0 need this, while `replicas` drops to half or fewer.
 keepPods: 0
 
 storage:
@@ -30,13 +45,45 @@ tls:
   # existing: the Secrets NAME-server, NAME-client and NAME-peer have tls.crt, tls.key and ca.crt.
   # none: traffic is neither encrypted nor authenticated.
   mode: generated
+  # Whether clients need a certificate. Without one, they need a password (`auth`).
+  clientAuth: true
+  # With cert-manager, your issuer of the server's and the client's certificate, such as
+  # {kind: ClusterIssuer, name: etcd}. Every certificate from its CA is then admitted as a client.
+  issuerRef: {}
+  # With existing, other names of the Secrets, such as {server: a, client: b, peer: c}.
+  secrets: {}
   # Further DNS names and IP addresses for the server's certificate.
   hosts: []
   addresses: []
 
+# With `secret` or `rootPassword`, the servers turn authentication on before they serve a client.
+auth:
+  # A Secret with the password of the user root, and the key that holds it.
+  secret: ""
+  key: password
+  # The password itself, from which the chart creates the Secret NAME-root.
+  rootPassword: ""
+
+service:
+  # Other types expose only the client port. `networkPolicy.clients` must admit the outside clients.
+  type: ClusterIP
+  annotations: {}
+
 tenants:
   # Each client certificate selects its own instance. That in NAME-client belongs to the operator.
   enabled: false
+  # The values of --instance-from, such as kamaji, and of --instances-operators.
+  from: client-cert
+  operators: [root]
+  # Raise this number by one with each change of `enabled` or `from`.
+  change: 0
+
+# What a cluster with empty volumes starts from, instead of backup.url: another archive, or a snapshot
+# file in an extra volume. It uses the volume, the credentials and the identity of `backup`.
+restore:
+  from: ""
+  # A moment in the archive, such as 2026-12-26T14:03:00Z. The default is the latest.
+  at: ""
 
 backup:
   # An s3://, gs:// or az:// URL, or /archive with `volume`. Without it, there is no backup.
@@ -64,12 +111,17 @@ backup:
 # must then have the client library, as the target `foundationdb` of deploy/Dockerfile does.
 foundationdb:
   connectionString: ""
-  # A ConfigMap whose key `cluster-file` has the connection string.
+  # A ConfigMap whose key `cluster-file` has the connection string. A change of either restarts no pod.
   configMap: ""
   # A Secret with tls.crt, tls.key and ca.crt.
   tlsSecret: ""
   # The default is the namespace and the name of the release.
   instance: ""
+  # Whether the installation creates that instance if it is missing. The servers never do.
+  createInstance: true
+  # Images of other FoundationDB versions, such as foundationdb/foundationdb:7.4.5. The servers also
+  # load their client libraries, so that FoundationDB can be upgraded.
+  clientImages: []
 
 networkPolicy:
   enabled: true
@@ -84,14 +136,25 @@ networkPolicy:
 monitoring:
   # A PodMonitor and the alerts are installed if the cluster has the Prometheus Operator's resources.
   enabled: true
+  # kube-prometheus-stack selects them only with {release: NAME}, where NAME is its own release.
   labels: {}
 
-# Further flags of `kvtool serve`, such as --auto-compaction-retention=1h.
+# Further flags of `kvtool serve`, such as --auto-compaction-retention=1h. None may repeat one of the chart's.
 extraArgs: []
+# The following values apply to all pods, including the backup's.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+podLabels: {}
+podAnnotations: {}
+# These two are merged into the chart's contexts, which meet the `restricted` Pod Security Standard.
+podSecurityContext: {}
+containerSecurityContext: {}
 clusterDomain: cluster.local
 serviceAccountName: ""
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
+# These two apply to the servers. By default, they are spread over nodes. A constraint needs no selector.
 affinity: {}
-podAnnotations: {}
+topologySpreadConstraints: []

@@ -1,5 +1,27 @@
+{{- define "kvtool.backup" -}}
+{{- $backup := .Values.backup -}}
+- backup
+- run
+- {{ quote $backup.url }}
+- {{ print "--keep=" $backup.keep | quote }}
+- --listen-metrics=0.0.0.0:2381
+- --endpoints={{ include "kvtool.scheme" . }}://{{ include "kvtool.name" . }}:2379
+# The cluster may still be starting.
+- --dial-timeout=1m
+{{- range $backup.recipients }}
+- {{ print "--recipient=" . | quote }}
+{{- end }}
+{{- if $backup.instanceCredentials }}
+- --instance-credentials
+{{- end }}
+{{- if .Values.tenants.enabled }}
+- --all-tenants
+{{- end }}
+{{- end -}}
+
+{{- include "kvtool.defaults" . -}}
 {{- $name := include "kvtool.name" . -}}
-{{- $hasTls := ne .Values.tls.mode "none" -}}
+{{- $secrets := include "kvtool.secrets" . | fromYaml -}}
 {{- $backup := .Values.backup -}}
 {{- if $backup.url -}}
 apiVersion: apps/v1
@@ -12,37 +34,15 @@ spec:
     matchLabels: {app.kubernetes.io/name: {{ $name }}-backup}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: {{ $name }}-backup}
+      {{- include "kvtool.podMetadata" (list . (print $name "-backup")) | nindent 6 }}
     spec:
       {{- include "kvtool.pod" . | nindent 6 }}
       containers:
         - name: backup
           {{- include "kvtool.container" . | nindent 10 }}
           args:
-            - backup
-            - run
-            - {{ quote $backup.url }}
-            - {{ print "--keep=" $backup.keep | quote }}
-            - --listen-metrics=0.0.0.0:2381
-            - --endpoints={{ include "kvtool.scheme" . }}://{{ $name }}:2379
-            # The cluster may still be starting.
-            - --dial-timeout=1m
-            {{- range $backup.recipients }}
-            - {{ print "--recipient=" . | quote }}
-            {{- end }}
-            {{- if $backup.instanceCredentials }}
-            - --instance-credentials
-            {{- end }}
-            {{- if .Values.tenants.enabled }}
-            - --all-tenants
-            {{- end }}
-            {{- range $backup.extraArgs }}
-            - {{ quote . }}
-            {{- end }}
-          {{- if $hasTls }}
-          env:
-            {{- include "kvtool.clientVariables" . | nindent 12 }}
-          {{- end }}
+            {{- include "kvtool.args" (dict "own" (include "kvtool.backup" . | fromYamlArray) "extra" $backup.extraArgs) | nindent 12 }}
+          env: {{ concat (include "kvtool.clientVariables" . | fromYamlArray) (.Values.extraEnv | default list) | toJson }}
           {{- with $backup.credentialsSecret }}
           envFrom:
             - secretRef: {name: {{ quote . }}}
@@ -52,18 +52,28 @@ spec:
           resources: {{ toJson $backup.resources }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
-            {{- if $hasTls }}
+            {{- if $secrets.client }}
             - {name: client, mountPath: /tls/client, readOnly: true}
+            {{- else if $secrets.server }}
+            - {name: server, mountPath: /tls/server, readOnly: true}
             {{- end }}
             {{- if $backup.volume }}
             - {name: archive, mountPath: /archive}
             {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
-        {{- if $hasTls }}
-        - {name: client, secret: {secretName: {{ $name }}-client, defaultMode: 288}}
+        {{- if $secrets.client }}
+        - {name: client, secret: {secretName: {{ quote $secrets.client }}, defaultMode: 288}}
+        {{- else if $secrets.server }}
+        - {name: server, secret: {secretName: {{ quote $secrets.server }}, items: [{key: ca.crt, path: ca.crt}]}}
         {{- end }}
         {{- with $backup.volume }}
         - {{ merge (dict "name" "archive") . | toJson }}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
 {{- end }}

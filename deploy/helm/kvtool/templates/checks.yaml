@@ -1,37 +1,117 @@
 {{- /* Refuses values that would lose data or the quorum. This file renders nothing. */ -}}
+{{- include "kvtool.defaults" . -}}
 {{- $name := include "kvtool.name" . -}}
 {{- $backup := .Values.backup -}}
 {{- if gt (len $name) 52 }}
 {{- fail "the name of the release is too long: use at most 45 characters" }}
 {{- end }}
-{{- if and .Values.tenants.enabled (eq .Values.tls.mode "none") }}
-{{- fail "tenants.enabled needs client certificates: set another tls.mode" }}
+{{- $secrets := include "kvtool.secrets" . | fromYaml }}
+{{- $isRaft := not (include "kvtool.fdb" .) }}
+{{- if and .Values.tenants.enabled (or (not $secrets.client) $secrets.root) }}
+{{- fail "tenants.enabled needs client certificates, and no root password: check tls.mode, tls.clientAuth and auth" }}
+{{- end }}
+{{- if and (not $secrets.client) (not $secrets.root) (or $secrets.server (ne (.Values.service.type | default "ClusterIP") "ClusterIP")) }}
+{{- fail "every client could read and write all keys: set auth.secret, or use client certificates" }}
+{{- end }}
+{{- if and .Values.auth.secret .Values.auth.rootPassword }}
+{{- fail "set only one of auth.secret and auth.rootPassword" }}
+{{- end }}
+{{- if and (compact (values .Values.tls.secrets)) (ne .Values.tls.mode "existing") }}
+{{- fail "tls.secrets needs tls.mode=existing" }}
+{{- end }}
+{{- if and .Values.tls.issuerRef (ne .Values.tls.mode "cert-manager") }}
+{{- fail "tls.issuerRef needs tls.mode=cert-manager" }}
+{{- end }}
+{{- if and (or .Values.restore.from .Values.restore.at) (not (and $isRaft .Values.restore.from)) }}
+{{- fail "restore.at needs restore.from, and both need the Raft backend: for FoundationDB, use `kvtool snapshot restore`" }}
 {{- end }}
 {{- if $backup.url }}
 {{- if not (or $backup.recipients $backup.unencrypted) }}
 {{- fail "backup.url needs backup.recipients, or else backup.unencrypted=true" }}
 {{- end }}
-{{- if and $backup.recipients $backup.restore (not $backup.identitySecret) (not (include "kvtool.fdb" .)) }}
+{{- if and $backup.recipients $backup.restore (not $backup.identitySecret) $isRaft }}
 {{- fail "the servers need backup.identitySecret to restore an encrypted archive: set it, or backup.restore=false" }}
 {{- end }}
-{{- if ne (hasPrefix "/archive" $backup.url) (not (empty $backup.volume)) }}
+{{- if and (not .Values.restore.from) (ne (hasPrefix "/archive" $backup.url) (not (empty $backup.volume))) }}
 {{- fail "backup.volume and a backup.url in /archive require each other" }}
 {{- end }}
 {{- end }}
+
+{{- /* The remaining checks compare an upgrade with the running release. `helm template` skips them. */}}
+{{- $unless := "If the values of the release are missing, add --reuse-values. Otherwise" }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $annotations := .metadata.annotations | default dict }}
+{{- $isOwn := eq (get $annotations "kvtool/chart") $.Chart.Name }}
+{{- if and (eq $.Chart.Name "kvtool") (not (hasKey $annotations "kvtool/chart")) }}
+{{- $isOwn = contains (print "$(POD)." .metadata.name "-members.$(NAMESPACE)") (toJson .spec.template.spec.containers) }}
+{{- end }}
+{{- if and $isOwn (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (ne .metadata.name $name) }}
+{{- fail (printf "the name %s would replace %s with an empty cluster. %s keep nameOverride and fullnameOverride as they were." $name .metadata.name $unless) }}
+{{- end }}
+{{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if ne (empty .spec.volumeClaimTemplates) (not (empty (include "kvtool.fdb" $))) }}
-{{- fail "an upgrade cannot change the backend: install another release, and move the data with `kvtool migrate`" }}
+{{- $container := first .spec.template.spec.containers }}
+{{- $flags := dict }}
+{{- range $container.args }}{{ $_ := set $flags (splitn "=" 2 .)._0 ((splitn "=" 2 .)._1 | default "true") }}{{ end }}
+{{- if ne (not (empty .spec.volumeClaimTemplates)) $isRaft }}
+{{- fail (printf "an upgrade cannot change the backend. %s install another release, and move the data with `kvtool migrate`." $unless) }}
 {{- end }}
-{{- if .spec.volumeClaimTemplates }}
-{{- $hadTls := contains "--peer-cert-file" (toJson .spec.template.spec.containers) }}
-{{- if eq $hadTls (eq $.Values.tls.mode "none") }}
-{{- fail "an upgrade cannot turn TLS on or off, because that changes the peer URLs: install another release" }}
+{{- if and $isRaft (ne (hasKey $flags "--peer-cert-file") (hasKey $secrets "peer")) }}
+{{- fail (printf "an upgrade cannot turn TLS on or off, because that changes the peer URLs. %s install another release." $unless) }}
 {{- end }}
-{{- /* A removed member is not ready, so the pods beyond the ready ones no longer count. */ -}}
+{{- $rule := $.Values.tenants.enabled | ternary $.Values.tenants.from "" }}
+{{- $change := get $flags "--instance-from-change" | default 0 | int }}
+{{- if and (ne (get $flags "--instance-from") $rule) (le (int $.Values.tenants.change) $change) (not (contains "-instance-from" (toJson $.Values.extraArgs))) }}
+{{- fail (printf "the upgrade changes tenants.enabled or tenants.from, so clients would get other keys. %s set tenants.change=%d." $unless (add1 $change)) }}
+{{- end }}
+
+{{- /* A release of 0.3.0 has not recorded its mode. */}}
+{{- $server := dig "metadata" "annotations" dict (lookup "v1" "Secret" $.Release.Namespace (print $name "-server")) }}
+{{- $mode := hasKey $server "checksum" | ternary "generated" (hasKey $server "cert-manager.io/certificate-name" | ternary "cert-manager" "existing") }}
+{{- $mode = dig "annotations" "kvtool/tls-mode" (hasKey $flags "--cert-file" | ternary $mode "none") .metadata }}
+{{- if and (eq $mode "generated") (ne $.Values.tls.mode $mode) (not (hasKey $server "helm.sh/resource-policy")) }}
+{{- fail "the upgrade would delete the Secrets of the running pods: upgrade with tls.mode=generated first" }}
+{{- end }}
+{{- $changes := dict }}
+{{- if not (has $.Values.tls.mode (list $mode "existing")) }}
+{{- $_ := set $changes "tls" (printf "changes tls.mode from %s to %s" $mode $.Values.tls.mode) }}
+{{- else if and (hasKey $flags "--client-cert-auth") (not $secrets.client) }}
+{{- $_ := set $changes "tls" "stops asking for client certificates" }}
+{{- end }}
+{{- if and (hasKey $flags "--root-password-file") (not $secrets.root) }}
+{{- $_ := set $changes "auth" "removes the root password from the pods, while authentication stays on" }}
+{{- end }}
+{{- if and (lookup "apps/v1" "Deployment" $.Release.Namespace (print $name "-backup")) (not $backup.url) }}
+{{- $_ := set $changes "backup" "ends the backup" }}
+{{- end }}
+{{- if and (not $isRaft) (ne (get $flags "--instance") (include "kvtool.instance" $)) }}
+{{- $_ := set $changes "instance" "serves another instance of FoundationDB" }}
+{{- end }}
+{{- range $key, $text := $changes }}
+{{- if not (has $key $.Values.confirm) }}
+{{- fail (printf "the upgrade %s. %s set 'confirm={%s}'." $text $unless $key) }}
+{{- end }}
+{{- end }}
+
+{{- if $isRaft }}
+{{- /* A removed member is not ready, so the pods beyond the ready ones no longer count. */}}
 {{- $size := dig "data" "size" (toString .spec.replicas) (lookup "v1" "ConfigMap" $.Release.Namespace $name) | int }}
-{{- $members := max $size (dig "readyReplicas" 0 .status) }}
-{{- if le (mul 2 (max $.Values.replicas $.Values.keepPods)) $members }}
-{{- fail (printf "stopping all but %d of %d members would lose the quorum: upgrade with keepPods=%d, wait until only %d of the pods are ready, and then upgrade with keepPods=0" (int $.Values.replicas) $members $members (int $.Values.replicas)) }}
+{{- $ready := dig "readyReplicas" 0 .status | int }}
+{{- $members := max $size $ready }}
+{{- $pods := max $.Values.replicas $.Values.keepPods }}
+{{- if lt $pods (int .spec.replicas) }}
+{{- range $index := until (int $.Values.replicas) }}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $index) }}
+{{- range dig "status" "conditions" list $pod }}
+{{- if and (eq .type "Ready") (ne .status "True") (lt $pods $size) (gt (mul 2 $ready) $size) }}
+{{- fail (printf "no member is removed while %s is not ready, and the cluster needs the other pods: repair that pod first" $pod.metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $waits := and (contains "KVTOOL_SHUTDOWN_WAIT" (toJson $container.env)) (ge (int .spec.template.spec.terminationGracePeriodSeconds) 300) (eq (dig "currentRevision" "" .status) (dig "updateRevision" "" .status)) }}
+{{- if and (not $waits) (le (mul 2 $pods) $members) }}
+{{- fail (printf "these pods may stop before they have left the cluster, and all but %d of %d would take the quorum with them: upgrade with keepPods=%d, wait until only %d of the pods are ready, and then upgrade with keepPods=0" (int $.Values.replicas) $members $members (int $.Values.replicas)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- include "kvtool.defaults" . -}}
 {{- $name := include "kvtool.name" . -}}
 {{- if and .Values.monitoring.enabled (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1") -}}
 apiVersion: monitoring.coreos.com/v1
@@ -23,8 +24,17 @@ metadata:
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
   groups:
-    {{- (.Files.Get "alerts/alerts.yaml" | fromYaml).groups | toYaml | nindent 4 }}
-    {{- if .Values.backup.url }}
-    {{- (.Files.Get "alerts/backup-alerts.yaml" | fromYaml).groups | toYaml | nindent 4 }}
+    {{- $jobs := dict "alerts/alerts.yaml" (print "etcd-" $name) }}
+    {{- if .Values.backup.url }}{{ $_ := set $jobs "alerts/backup-alerts.yaml" (print $name "-backup") }}{{ end }}
+    {{- range $file, $job := $jobs }}
+    {{- range $group := ($.Files.Get $file | fromYaml).groups }}
+    {{- range $rule := $group.rules }}
+    {{- /* Each metric gets the selector of this release, and each alert its labels. */}}
+    {{- $selector := printf "${1}{namespace=%q, job=%q}" $.Release.Namespace $job }}
+    {{- $_ := set $rule "expr" (regexReplaceAll `\b(up|(?:kvtool|etcd|process)_\w+)\b(\{.*?\})?` $rule.expr $selector) }}
+    {{- $_ := merge $rule.labels (dict "namespace" $.Release.Namespace "job" $job) }}
+    {{- end }}
+    - {{ toJson $group }}
+    {{- end }}
     {{- end }}
 {{- end }}

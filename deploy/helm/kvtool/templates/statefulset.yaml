@@ -1,32 +1,96 @@
+{{- define "kvtool.serve" -}}
 {{- $name := include "kvtool.name" . -}}
 {{- $scheme := include "kvtool.scheme" . -}}
-{{- $hasTls := ne .Values.tls.mode "none" -}}
+{{- $secrets := include "kvtool.secrets" . | fromYaml -}}
+- serve
+- --name=$(POD)
+- --listen-client-urls={{ $scheme }}://0.0.0.0:2379
+- --listen-metrics-urls=http://0.0.0.0:2381
+- --advertise-client-urls={{ $scheme }}://$(POD).{{ $name }}-members.$(NAMESPACE).svc:2379
+{{- if $secrets.server }}
+- --cert-file=/tls/server/tls.crt
+- --key-file=/tls/server/tls.key
+{{- end }}
+{{- if $secrets.client }}
+- --trusted-ca-file=/tls/server/ca.crt
+- --client-cert-auth
+{{- end }}
+{{- if $secrets.root }}
+- {{ print "--root-password-file=/tls/root/" (.Values.auth.key | default "password") | quote }}
+{{- end }}
+{{- if .Values.tenants.enabled }}
+- --instance-from={{ .Values.tenants.from }}
+- {{ print "--instances-operators=" (join "," .Values.tenants.operators) | quote }}
+{{- end }}
+{{- with .Values.tenants.change }}
+- --instance-from-change={{ int . }}
+{{- end }}
+{{- if include "kvtool.fdb" . }}
+- {{ print "--instance=" (include "kvtool.instance" .) | quote }}
+{{ include "kvtool.fdbArgs" . }}
+{{- else }}
+- --data-dir=/var/lib/kvtool/data
+- --cluster-size=/etc/kvtool/size
+- --listen-peer-urls={{ $scheme }}://0.0.0.0:2380
+- --initial-advertise-peer-urls={{ $scheme }}://$(POD).{{ $name }}-members:2380
+- --initial-cluster={{ range $index := until 9 }}{{ if $index }},{{ end }}{{ $name }}-{{ $index }}={{ $scheme }}://{{ $name }}-{{ $index }}.{{ $name }}-members:2380{{ end }}
+{{- end }}
+{{- if $secrets.peer }}
+- --peer-cert-file=/tls/peer/tls.crt
+- --peer-key-file=/tls/peer/tls.key
+- --peer-trusted-ca-file=/tls/peer/ca.crt
+- --peer-client-cert-auth
+# Only the members have a certificate from their CA, and DNS lags behind a pod's address.
+- --peer-skip-client-san-verification
+{{- end }}
+{{- with include "kvtool.restoreFrom" . }}
+- {{ print "--restore-from=" . | quote }}
+- --restore-instance-credentials={{ $.Values.backup.instanceCredentials }}
+{{- end }}
+{{- with .Values.restore.at }}
+- {{ print "--restore-at=" . | quote }}
+{{- end }}
+{{- if get $secrets "archive-key" }}
+- --restore-identity=/tls/archive-key/identity
+{{- end }}
+{{- end -}}
+
+{{- include "kvtool.defaults" . -}}
+{{- $name := include "kvtool.name" . -}}
 {{- $isRaft := not (include "kvtool.fdb" .) -}}
 {{- $fdb := .Values.foundationdb -}}
 {{- $backup := .Values.backup -}}
-{{- $restores := and $isRaft $backup.url $backup.restore -}}
-{{- $secrets := dict -}}
-{{- if $hasTls }}
-{{- range $isRaft | ternary (list "server" "client" "peer") (list "server" "client") }}
-{{- $_ := set $secrets . (print $name "-" .) }}
-{{- end }}
-{{- end }}
-{{- if and (not $isRaft) $fdb.tlsSecret }}{{ $_ := set $secrets "foundationdb" $fdb.tlsSecret }}{{ end }}
-{{- if and $restores $backup.identitySecret }}{{ $_ := set $secrets "archive-key" $backup.identitySecret }}{{ end }}
-{{- if $isRaft -}}
-# The servers read the size again while they run, so a new one restarts no pod.
+{{- $restores := include "kvtool.restoreFrom" . -}}
+{{- $secrets := include "kvtool.secrets" . | fromYaml -}}
+{{- if not $fdb.configMap -}}
+# The servers read this again while they run, so a change restarts no pod.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
 data:
+  {{- if $isRaft }}
   size: {{ .Values.replicas | quote }}
+  {{- else }}
+  cluster-file: {{ quote $fdb.connectionString }}
+  {{- end }}
+---
+{{ end -}}
+{{- with .Values.auth.rootPassword -}}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-root
+data:
+  {{ $.Values.auth.key | default "password" | quote }}: {{ b64enc . }}
 ---
 {{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  # The next upgrade compares its values with these.
+  annotations: {kvtool/chart: {{ quote .Chart.Name }}, kvtool/tls-mode: {{ .Values.tls.mode }}}
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ max .Values.replicas .Values.keepPods }}
@@ -36,74 +100,29 @@ spec:
     matchLabels: {app.kubernetes.io/name: {{ $name }}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: {{ $name }}}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      {{- include "kvtool.podMetadata" (list . $name) | nindent 6 }}
     spec:
       {{- include "kvtool.pod" . | nindent 6 }}
+      {{- if $isRaft }}
+      terminationGracePeriodSeconds: {{ add .Values.shutdownWaitSeconds 30 }}
+      {{- end }}
       {{- with .Values.affinity }}
       affinity: {{ toJson . }}
       {{- end }}
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {app.kubernetes.io/name: {{ $name }}}
+        {{- $byNode := dict "topologyKey" "kubernetes.io/hostname" "maxSkew" 1 "whenUnsatisfiable" "ScheduleAnyway" }}
+        {{- range .Values.topologySpreadConstraints | default (list $byNode) }}
+        - {{ merge (deepCopy .) (dict "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" $name))) | toJson }}
+        {{- end }}
+      {{- with include "kvtool.libraries" . }}
+      initContainers: {{- . | nindent 8 }}
+      {{- end }}
       containers:
         - name: kvtool
           {{- include "kvtool.container" . | nindent 10 }}
           # The address 0.0.0.0 includes IPv6.
           args:
-            - serve
-            - --name=$(POD)
-            - --listen-client-urls={{ $scheme }}://0.0.0.0:2379
-            - --listen-metrics-urls=http://0.0.0.0:2381
-            - --advertise-client-urls={{ $scheme }}://$(POD).{{ $name }}-members.$(NAMESPACE).svc:2379
-            {{- if $hasTls }}
-            - --cert-file=/tls/server/tls.crt
-            - --key-file=/tls/server/tls.key
-            - --trusted-ca-file=/tls/server/ca.crt
-            - --client-cert-auth
-            {{- end }}
-            {{- if .Values.tenants.enabled }}
-            - --instance-from=client-cert
-            - --instances-operators=root
-            {{- end }}
-            {{- if $isRaft }}
-            - --data-dir=/var/lib/kvtool/data
-            - --cluster-size=/etc/kvtool/size
-            - --listen-peer-urls={{ $scheme }}://0.0.0.0:2380
-            - --initial-advertise-peer-urls={{ $scheme }}://$(POD).{{ $name }}-members:2380
-            - --initial-cluster={{ range $index := until 9 }}{{ if $index }},{{ end }}{{ $name }}-{{ $index }}={{ $scheme }}://{{ $name }}-{{ $index }}.{{ $name }}-members:2380{{ end }}
-            {{- if $hasTls }}
-            - --peer-cert-file=/tls/peer/tls.crt
-            - --peer-key-file=/tls/peer/tls.key
-            - --peer-trusted-ca-file=/tls/peer/ca.crt
-            - --peer-client-cert-auth
-            # Only the members have a certificate from their CA, and DNS lags behind a pod's address.
-            - --peer-skip-client-san-verification
-            {{- end }}
-            {{- else }}
-            - --store=fdb
-            - {{ print "--instance=" ($fdb.instance | default (print .Release.Namespace "." $name)) | quote }}
-            {{- if $fdb.tlsSecret }}
-            - --fdb-tls-certificate-file=/tls/foundationdb/tls.crt
-            - --fdb-tls-key-file=/tls/foundationdb/tls.key
-            - --fdb-tls-ca-file=/tls/foundationdb/ca.crt
-            {{- end }}
-            {{- end }}
-            {{- if $restores }}
-            - {{ print "--restore-from=" $backup.url | quote }}
-            - --restore-instance-credentials={{ $backup.instanceCredentials }}
-            {{- if $backup.identitySecret }}
-            - --restore-identity=/tls/archive-key/identity
-            {{- end }}
-            {{- end }}
-            {{- range .Values.extraArgs }}
-            - {{ quote . }}
-            {{- end }}
+            {{- include "kvtool.args" (dict "own" (include "kvtool.serve" . | fromYamlArray) "extra" .Values.extraArgs) | nindent 12 }}
           env:
             - name: POD
               valueFrom:
@@ -111,17 +130,19 @@ spec:
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
-            {{- if $fdb.configMap }}
-            - name: KVTOOL_FDB_CONNECTION_STRING
-              valueFrom:
-                configMapKeyRef: {name: {{ quote $fdb.configMap }}, key: cluster-file}
-            {{- else if $fdb.connectionString }}
-            - {name: KVTOOL_FDB_CONNECTION_STRING, value: {{ quote $fdb.connectionString }}}
+            # An image of 0.3.0 ignores this variable, whereas it would refuse the flag.
+            {{- if $isRaft }}
+            - {name: KVTOOL_SHUTDOWN_WAIT, value: {{ int .Values.shutdownWaitSeconds }}s}
+            {{- else }}
+            - {name: KVTOOL_FDB_CREATE_INSTANCES, value: "false"}
             {{- end }}
-            {{- if $hasTls }}
-            # These variables are for `kubectl exec`.
+            {{- /* These variables are for `kubectl exec`. */}}
+            {{- if $secrets.server }}
             - {name: KVTOOL_ENDPOINTS, value: "https://localhost:2379"}
+            {{- end }}
             {{- include "kvtool.clientVariables" . | nindent 12 }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
             {{- end }}
           {{- if and $restores $backup.credentialsSecret }}
           envFrom:
@@ -148,9 +169,11 @@ spec:
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            - {name: config, mountPath: /etc/kvtool, readOnly: true}
             {{- if $isRaft }}
             - {name: data, mountPath: /var/lib/kvtool}
-            - {name: size, mountPath: /etc/kvtool, readOnly: true}
+            {{- else }}
+            - {name: libraries, mountPath: /fdb, readOnly: true}
             {{- end }}
             {{- range $key, $_ := $secrets }}
             - {name: {{ $key }}, mountPath: /tls/{{ $key }}, readOnly: true}
@@ -158,16 +181,23 @@ spec:
             {{- if and $restores $backup.volume }}
             - {name: archive, mountPath: /archive, readOnly: true}
             {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
-        {{- if $isRaft }}
-        - {name: size, configMap: {name: {{ $name }}}}
+        - {name: config, configMap: {name: {{ $fdb.configMap | default $name | quote }}}}
+        {{- if not $isRaft }}
+        - {name: libraries, emptyDir: {}}
         {{- end }}
         {{- range $key, $secret := $secrets }}
         - {name: {{ $key }}, secret: {secretName: {{ quote $secret }}, defaultMode: 288}}
         {{- end }}
         {{- if and $restores $backup.volume }}
         - {{ merge (dict "name" "archive") $backup.volume | toJson }}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   {{- if $isRaft }}
   volumeClaimTemplates:
@@ -177,6 +207,8 @@ spec:
         accessModes: [ReadWriteOnce]
         {{- if kindIs "string" .Values.storage.className }}
         storageClassName: {{ quote .Values.storage.className }}
+        {{- else if or .Values.global.storageClass .Values.global.defaultStorageClass }}
+        storageClassName: {{ or .Values.global.storageClass .Values.global.defaultStorageClass | quote }}
         {{- end }}
         resources:
           requests: {storage: {{ .Values.storage.size }}}

@@ -1,3 +1,4 @@
+{{- include "kvtool.defaults" . -}}
 {{- $name := include "kvtool.name" . -}}
 {{- $certificates := include "kvtool.certificates" . | fromYaml -}}
 {{- if eq .Values.tls.mode "generated" }}
@@ -29,8 +30,8 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}-{{ $kind }}
-  # A certificate is issued again when its names or its CA change.
-  annotations: {checksum: {{ quote $checksum }}}
+  # A certificate is issued again when its names or its CA change. It stays for tls.mode=existing.
+  annotations: {checksum: {{ quote $checksum }}, helm.sh/resource-policy: keep}
 type: kubernetes.io/tls
 {{- if eq (dig "metadata" "annotations" "checksum" "" $old) $checksum }}
 data: {{ toJson $old.data }}
@@ -49,7 +50,8 @@ metadata:
   name: {{ $name }}-self-signed
 spec:
   selfSigned: {}
-{{- range $ca := list "client-ca" "peer-ca" }}
+{{- /* Whoever has a certificate from the peers' CA can join, so that CA is never shared. */}}
+{{- range $ca := empty .Values.tls.issuerRef | ternary (list "client-ca" "peer-ca") (list "peer-ca") }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
@@ -61,7 +63,9 @@ spec:
   secretName: {{ $name }}-{{ $ca }}
   duration: 87600h
   # Certificates from before a renewal of the CA must stay valid.
-  privateKey: {algorithm: ECDSA, rotationPolicy: Never}
+  {{- /* The key may be that of tls.mode=generated. */}}
+  {{- $key := dig "data" "tls.key" "" (lookup "v1" "Secret" $.Release.Namespace (print $name "-" $ca)) | b64dec }}
+  privateKey: {algorithm: {{ contains "BEGIN RSA" $key | ternary "RSA" "ECDSA" }}, rotationPolicy: Never}
   issuerRef: {name: {{ $name }}-self-signed}
 ---
 apiVersion: cert-manager.io/v1
@@ -78,12 +82,12 @@ kind: Certificate
 metadata:
   name: {{ $name }}-{{ $kind }}
 spec:
-  commonName: {{ $wanted.commonName }}
+  commonName: {{ quote $wanted.commonName }}
   dnsNames: {{ toJson $wanted.hosts }}
   ipAddresses: {{ toJson ($wanted.addresses | default list) }}
   usages: [digital signature, server auth, client auth]
   secretName: {{ $name }}-{{ $kind }}
-  privateKey: {algorithm: ECDSA}
-  issuerRef: {name: {{ $name }}-{{ $wanted.ca }}}
+  privateKey: {algorithm: ECDSA, rotationPolicy: Always}
+  issuerRef: {{ and (ne $kind "peer") $.Values.tls.issuerRef | default (dict "name" (print $name "-" $wanted.ca)) | toJson }}
 {{- end }}
 {{- end }}
