@@ -152,14 +152,12 @@ impl ControlPlane<'_> {
 
     /// Kamaji moves the keys before it adds the user, so a put creates the instance.
     pub(crate) async fn put(&self, request: PutRequest) -> Result<PutResponse, Status> {
-        let ControlPlanes { control, tenants } = self.planes;
-        control.check_tenant(&self.schema)?;
-        let (instance, _held) = match tenants.open_as_operator(&self.schema).await {
-            Err(Error::InstanceNotFound) => {
+        let (instance, _held) = match self.open().await? {
+            Some(opened) => opened,
+            None => {
                 self.planes.create(&self.schema).await?;
-                tenants.open_as_operator(&self.schema).await?
+                self.planes.tenants.open_as_operator(&self.schema).await?
             }
-            opened => opened?,
         };
         Ok(instance.put(request).await?)
     }

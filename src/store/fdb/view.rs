@@ -14,6 +14,8 @@ use std::time::{Duration, Instant};
 
 /// A view of this age may expire at any moment, so its reader must be prepared to open another.
 const EXPIRY_AGE: Duration = Duration::from_secs(3);
+/// Attempts of a read whose version a storage server lacks, although the view is young.
+const ATTEMPTS_MAX: u8 = 4;
 /// Maximum number of nearby appended keys, and maximum bytes, fetched by one range read.
 const GROUP_KEYS_MAX: usize = 32;
 const GROUP_BYTES: usize = 64 << 10;
@@ -44,13 +46,28 @@ impl FdbView {
         }
     }
 
-    /// Converts the error of a read that started when the view had this age. A transaction times
-    /// out even while idle, and even if its version is still readable, so a timeout of an old view
-    /// does not mean that the cluster is unavailable.
-    fn read_error(&self, age: Duration, error: FdbError) -> StoreError {
-        match error.code() {
-            errors::TIMED_OUT if age >= EXPIRY_AGE => StoreError::ViewExpired,
-            _ => errors::read(error),
+    /// Decides what follows a failed read that started when the view had this age. Returns `Ok` if
+    /// the read is worth another attempt, which is so if another storage server may have the version.
+    ///
+    /// A transaction times out even while idle, and even if its version is still readable, so a
+    /// timeout of an old view does not mean that the cluster is unavailable.
+    fn check_retry(
+        &self,
+        age: Duration,
+        attempts: &mut u8,
+        error: FdbError,
+    ) -> Result<(), StoreError> {
+        *attempts += 1;
+        match errors::read(error) {
+            StoreError::ViewExpired
+                if *attempts < ATTEMPTS_MAX && self.begun.elapsed() < EXPIRY_AGE =>
+            {
+                Ok(())
+            }
+            _ if error.code() == errors::TIMED_OUT && age >= EXPIRY_AGE => {
+                Err(StoreError::ViewExpired)
+            }
+            error => Err(error),
         }
     }
 
@@ -78,9 +95,13 @@ impl FdbView {
         if let Some(appended) = self.shared.appended(key).filter(|it| it.has(key)) {
             return self.get_appended(&appended, key).await;
         }
-        let age = self.begun.elapsed();
-        let value = self.transaction.get(key, true).await;
-        let value = value.map_err(|error| self.read_error(age, error))?;
+        let (age, mut attempts) = (self.begun.elapsed(), 0);
+        let value = loop {
+            match self.transaction.get(key, true).await {
+                Ok(value) => break value,
+                Err(error) => self.check_retry(age, &mut attempts, error)?,
+            }
+        };
         let value = value.map(|value| Bytes::copy_from_slice(&value));
         self.shared.guards.seen(key, &value, self.version);
         Ok(value)
@@ -299,9 +320,13 @@ impl FdbView {
             reverse: direction == Direction::Backward,
             ..RangeOption::default()
         };
-        let age = self.begun.elapsed();
-        let records = self.transaction.get_range(&options, 1, true).await;
-        records.map_err(|error| self.read_error(age, error))
+        let (age, mut attempts) = (self.begun.elapsed(), 0);
+        loop {
+            match self.transaction.get_range(&options, 1, true).await {
+                Ok(records) => return Ok(records),
+                Err(error) => self.check_retry(age, &mut attempts, error)?,
+            }
+        }
     }
 }
 
