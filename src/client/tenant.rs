@@ -64,7 +64,7 @@ impl Tenant {
         self.instance.as_ref().map_or("", |instance| &instance.name)
     }
 
-    /// Returns a sentence for each alarm of a tenant.
+    /// Describes each alarm of a tenant.
     pub(crate) fn alarm_texts(&self) -> impl Iterator<Item = String> {
         let show = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
         let alarms = self.alarms.iter().filter(|_| !self.is_own);

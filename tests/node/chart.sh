@@ -4,7 +4,7 @@
 
 chart='/shared/deploy/helm/kvtool --set resources.requests.cpu=10m,backup.resources.requests.cpu=10m'
 # An election takes up to two seconds, and the writer gives up a request after two more.
-gap_max_ms=5000
+gap_max_ms=${KVTOOL_NODE_GAP_MS:-5000}
 
 # Boots the machine a with Kubernetes on etcd.
 start_kubernetes() {
@@ -33,7 +33,7 @@ start_writer() {
     on a 'cat >writer && chmod +x writer' <<'SCRIPT'
 #!/bin/bash
 for ((number = 0; ; number++)); do
-    /client put "written/$number" x >/dev/null 2>&1 && echo "written/$number $(date +%s%3N)" >>/acknowledged
+    /client put "written/$number" x >/dev/null 2>>/refused && echo "written/$number $(date +%s%3N)" >>/acknowledged
     sleep 0.1
 done
 SCRIPT
@@ -99,7 +99,7 @@ check_upgrades() {
     on a 'pkill -CONT --full "^kvtool serve --name=kvtool-1"'
     patiently has_pods 2
     patiently has_members 2
-    gap_max_ms=15000 check_writes 'a shrink with a member down, which the Service keeps until its probe fails'
+    gap_max_ms=$((3 * gap_max_ms)) check_writes 'a shrink with a member down, which the Service keeps until its probe fails'
 
     change replicas=3
     patiently has_pods 3
@@ -111,14 +111,17 @@ check_upgrades() {
     # The volume is lost, and the new release has a password instead of certificates.
     on a 'systemctl stop writer && /client put last x'
     patiently on a "env $variables kvtool dump --backup s3://backups/prod --prefix last | grep last"
-    on a "helm uninstall kvtool --wait --cascade foreground && find /volumes -mindepth 2 -delete
+    on a "helm uninstall kvtool --cascade foreground
+        kubectl wait --for delete statefulset/kvtool --timeout 2m
+        find /volumes -mindepth 2 -delete
         sed -i /kvtool/d /etc/hosts
         helm install kvtool $chart --set tls.mode=none,auth.rootPassword=secret,restore.from=s3://backups/prod \
             --set backup.credentialsSecret=archive-store"
     patiently has_pods 3
     make_client '--endpoints kvtool:2379 --user root:secret'
     eventually on a '/client get last | grep last'
-    on a '! etcdctl --endpoints kvtool:2379 get last && kubectl exec kvtool-0 -- kvtool status --cluster --check
+    on a '! etcdctl --endpoints kvtool:2379 get last'
+    on a 'kubectl exec kvtool-0 -- kvtool status --cluster --check
         /client get --prefix written/ --keys-only | sort | comm -23 expected - | cmp /dev/null'
 }
 
@@ -162,5 +165,5 @@ check_foundationdb() {
 
     on a "$fdbcli 'writemode on; clearrange \"\" \\xff' && kubectl delete pod kvtool-0"
     patiently on a 'kubectl logs kvtool-0 | grep "FoundationDB has no instance"'
-    on a "! /client get greeting && ! $fdbcli 'getrangekeys \"\" \\xff 1' | grep '^\`'"
+    on a "! /client get greeting 2>/dev/null && ! $fdbcli 'getrangekeys \"\" \\xff 1' | grep '^\`'"
 }
