@@ -4,9 +4,10 @@ use super::catalog::Catalog;
 use super::error::BackupError;
 use super::{Archive, ArchiveError, Time};
 use crate::error::UsageError;
-use crate::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, some_of};
+use crate::upstream::tenants::{FOLDER, MANIFEST, MANIFEST_BYTES_MAX, Manifest, some_of};
 use anyhow::Result;
 use bytes::Bytes;
+use futures_util::TryStreamExt;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -98,6 +99,13 @@ impl Archive {
     async fn put_json(&self, object: &str, value: &impl Serialize) -> Result<(), ArchiveError> {
         let text = serde_json::to_string(value).map_err(ArchiveError::store)?;
         self.overwrite(object, text).await
+    }
+
+    /// Returns whether there is any archive of a tenant below this one.
+    pub(crate) async fn has_tenants(&self) -> Result<bool, ArchiveError> {
+        let folder = FOLDER.into();
+        let first = || async { self.store.list(Some(&folder)).try_next().await };
+        Ok(self.retries.retry(first).await?.is_some())
     }
 
     /// Returns whether this archive belongs to one tenant of its source.

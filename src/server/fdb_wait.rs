@@ -1,28 +1,29 @@
 //! Lets a server outlast the operations on FoundationDB: a restore, a failover and new coordinators.
 //!
 //! Each of them ends the server's connection. The server then waits, unready, until it finds its
-//! instance again. It creates no instance from then on, because a missing one may belong to a restore.
+//! instance again. It never creates that instance again, because a missing one may belong to a restore.
 
 use super::settings::Settings;
 use super::storage::open_store;
 use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::mvcc::instance::open::is_stored;
-use crate::mvcc::keyspace::Layout;
+use crate::mvcc::keyspace::{Layout, lookup};
 use crate::mvcc::snapshot::revision_after_state;
 use crate::mvcc::tenant::catalog;
 use crate::store::directory::FLOOR_KEY;
-use crate::store::fdb::{Heartbeat, Probed};
-use crate::store::{ApplyError, Batch, BatchId, Consistency, Op, Store, StoreError};
+use crate::store::fdb::Probed;
+use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, StoreError};
 use anyhow::Result;
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use parking_lot::Mutex;
 use std::future::pending;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
-/// The pause between two reads of the election record, or two attempts to connect.
+/// The pause between two probes of FoundationDB.
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Why a server has stopped serving, and must connect again.
@@ -36,11 +37,40 @@ pub(super) enum Interruption {
     Moved,
 }
 
+/// How far an instance has come. It only goes back if FoundationDB is restored, or fails over.
+#[derive(Debug, Clone, Copy, Default)]
+struct Mark {
+    cluster: u64,
+    revision: i64,
+    /// A number that this server keeps raising, because tenants have revisions of their own. Other
+    /// servers do not write it, so they cannot hide that it has gone back.
+    count: u64,
+}
+
+/// What a server has found after it has connected again.
+#[derive(Debug, PartialEq, Eq)]
+enum Finding {
+    Continued,
+    Older,
+    OtherCluster,
+}
+
+fn compare(seen: Mark, stored: Mark) -> Finding {
+    if stored.cluster != seen.cluster {
+        return Finding::OtherCluster;
+    }
+    match stored.count < seen.count || stored.revision < seen.revision {
+        true => Finding::Older,
+        false => Finding::Continued,
+    }
+}
+
 /// What a server remembers from one connection to the next.
 #[derive(Default)]
 pub(super) struct Witness {
-    /// The newest heartbeat in the server's own instance.
-    seen: Mutex<Option<Heartbeat>>,
+    /// The server's own instance when it was last served.
+    seen: Mutex<Option<Mark>>,
+    has_found_older: AtomicBool,
     /// Why the server waits.
     pub(super) problem: Arc<Mutex<Option<String>>>,
 }
@@ -71,20 +101,56 @@ impl Witness {
         self.seen.lock().take();
     }
 
+    /// Returns whether a restore may have left tenants out, which must then not start empty.
+    pub(super) fn has_found_older(&self) -> bool {
+        self.has_found_older.load(Ordering::Relaxed)
+    }
+
+    /// Notes how far `own` has come, and returns the highest count.
+    pub(super) fn note(&self, own: &Instance, count: u64) -> u64 {
+        let mut seen = self.seen.lock();
+        let count = count.max(seen.unwrap_or_default().count);
+        let (cluster, revision) = (own.cluster_id(), own.state().revision);
+        seen.insert(Mark {
+            cluster,
+            revision,
+            count,
+        })
+        .count
+    }
+
     /// Completes when the server must stop serving `own`.
-    pub(super) async fn interrupted(&self, own: &Instance) -> Interruption {
+    pub(super) async fn interrupted(&self, own: &Instance, name: &str) -> Interruption {
         let Store::Fdb(fdb) = own.store() else {
             return pending().await;
         };
+        let key = count_key(own.layout(), name);
         loop {
-            let before = *self.seen.lock();
-            match fdb.probe(&own.layout().leader()).await {
-                // The instance itself notices that it was deleted or replaced.
-                Probed::Read(None) | Probed::Unavailable => {}
-                Probed::Read(heartbeat) if heartbeat < before => return Interruption::Vanished,
-                Probed::Read(heartbeat) => *self.seen.lock() = heartbeat,
+            match fdb.probe(&key).await {
+                Probed::Read(record) => {
+                    let count = decode(&record);
+                    // The instance itself notices that it was deleted or replaced.
+                    if count < self.note(own, count) && record.is_some() {
+                        return Interruption::Vanished;
+                    }
+                    let batch = Batch {
+                        id: BatchId::NOBODY,
+                        guard: Some(Guard {
+                            key: key.clone(),
+                            expected: record,
+                        }),
+                        ops: vec![Op::Set(
+                            key.clone(),
+                            Bytes::copy_from_slice(&(count + 1).to_be_bytes()),
+                        )],
+                    };
+                    if let Ok(Ok(())) = timeout(2 * PAUSE, own.store().apply(batch)).await {
+                        self.note(own, count + 1);
+                    }
+                }
                 Probed::Locked => return Interruption::Locked,
                 Probed::Moved => return Interruption::Moved,
+                Probed::Unavailable => {}
             }
             sleep(PAUSE).await;
         }
@@ -94,17 +160,16 @@ impl Witness {
     /// cluster file again.
     pub(super) async fn wait_for_instance(&self, settings: &Settings) -> Result<Store> {
         loop {
-            let name = &settings.instance;
             let problem = match self.connect(settings).await {
-                Ok(Some(store)) => {
+                Ok(Ok(store)) => {
                     self.problem.lock().take();
                     return Ok(store);
                 }
-                Ok(None) => format!(
-                    "FoundationDB has no instance {name}: restore it, or create an empty one with \
-                     `kvtool instance create {name} --store fdb`"
-                ),
-                Err(error) if is_worth_waiting(&error) => error.root_cause().to_string(),
+                Ok(Err(problem)) => problem,
+                // After an exit, the server would no longer know what it has served.
+                Err(error) if is_worth_waiting(&error) || self.seen.lock().is_some() => {
+                    error.root_cause().to_string()
+                }
                 Err(error) => return Err(error),
             };
             if self.problem.lock().replace(problem.clone()).as_ref() != Some(&problem) {
@@ -114,21 +179,38 @@ impl Witness {
         }
     }
 
-    async fn connect(&self, settings: &Settings) -> Result<Option<Store>> {
-        let store = open_store(settings.home.clone(), settings.blocks).await?;
-        if !is_stored(&store, &settings.instance).await? {
-            return Ok(None);
-        }
-        let (own, seen) = (
-            catalog::layout(&store, &settings.instance).await?,
-            *self.seen.lock(),
+    /// Returns the store, or why it must not be served.
+    async fn connect(&self, settings: &Settings) -> Result<Result<Store, String>> {
+        let (store, name) = (
+            open_store(settings.home.clone(), settings.blocks).await?,
+            &settings.instance,
         );
-        if let (Store::Fdb(fdb), Some(_)) = (&store, seen) {
-            let Probed::Read(heartbeat) = fdb.probe(&own.leader()).await else {
-                return Err(Error::Timeout.into());
-            };
-            if heartbeat < seen {
-                tracing::warn!("FoundationDB has an older state than this server has served");
+        if !is_stored(&store, name).await? {
+            return Ok(Err(format!(
+                "FoundationDB has no instance {name}: restore it, or create an empty one with \
+                 `kvtool instance create {name} --store fdb`"
+            )));
+        }
+        let Some(seen) = *self.seen.lock() else {
+            return Ok(Ok(store));
+        };
+        let own = catalog::layout(&store, name).await?;
+        let stored = read_mark(&store, &own, &settings.options.name).await?;
+        match compare(seen, stored) {
+            Finding::Continued => {}
+            Finding::OtherCluster => {
+                return Ok(Err(format!(
+                    "the instance {name} no longer has the cluster ID {:x}: check the cluster file, \
+                     or restart this server to serve the other instance",
+                    seen.cluster
+                )));
+            }
+            Finding::Older => {
+                tracing::warn!(
+                    "FoundationDB has an older state than this server has served, so the server raises \
+                     the revisions, and creates no tenant until it is restarted"
+                );
+                self.has_found_older.store(true, Ordering::Relaxed);
                 let mut layouts = vec![own];
                 if settings.tenants.is_some() {
                     let all = store.instances().await.map_err(Error::from)?;
@@ -137,11 +219,32 @@ impl Witness {
                 for layout in layouts {
                     set_floor(&store, &layout).await?;
                 }
+                *self.seen.lock() = Some(stored);
             }
-            *self.seen.lock() = heartbeat;
         }
-        Ok(Some(store))
+        Ok(Ok(store))
     }
+}
+
+fn count_key(layout: &Layout, server: &str) -> Bytes {
+    layout.meta(&format!("count {server}"))
+}
+
+/// Returns the number in a record, or 0.
+fn decode(record: &Option<Bytes>) -> u64 {
+    record
+        .clone()
+        .and_then(|mut it| it.try_get_u64().ok())
+        .unwrap_or_default()
+}
+
+async fn read_mark(store: &Store, layout: &Layout, server: &str) -> Result<Mark, Error> {
+    let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
+    Ok(Mark {
+        cluster: decode(&view.get(&layout.meta("cluster")).await?),
+        revision: state.revision,
+        count: decode(&view.get(&count_key(layout, server)).await?),
+    })
 }
 
 /// Makes the next open of an instance continue above all revisions that clients may have seen.
@@ -160,4 +263,28 @@ async fn set_floor(store: &Store, layout: &Layout) -> Result<(), Error> {
         ApplyError::Conflict | ApplyError::Unknown => Error::Timeout,
         error => error.into(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_older_state_of_the_same_cluster_has_its_revisions_raised() {
+        let mark = |cluster, revision, count| Mark {
+            cluster,
+            revision,
+            count,
+        };
+        for (stored, finding) in [
+            (mark(1, 5, 9), Finding::Continued),
+            (mark(1, 8, 10), Finding::Continued),
+            (mark(1, 4, 9), Finding::Older),
+            // Another server has already written to the restored instance.
+            (mark(1, 8, 8), Finding::Older),
+            (mark(2, 4, 0), Finding::OtherCluster),
+        ] {
+            assert_eq!(compare(mark(1, 5, 9), stored), finding, "{stored:?}");
+        }
+    }
 }

@@ -151,9 +151,7 @@ async fn serve_until(
                 if signal.is_terminated() {
                     return Ok(());
                 }
-                tracing::warn!(
-                    "{error:#}: this server connects again, and creates no instance until it is restarted"
-                );
+                tracing::warn!("{error:#}, so this server connects again");
                 extras.creates_instances = false;
             }
             outcome
@@ -219,7 +217,7 @@ async fn serve_store(
         memory_plan: extras.memory,
         standby: extras.standby,
         access: Access {
-            creates: extras.access.creates && extras.creates_instances,
+            creates: extras.access.creates && !witness.has_found_older(),
             ..extras.access
         },
         creates_instance: extras.creates_instances,

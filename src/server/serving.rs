@@ -143,7 +143,7 @@ impl Serving<'_> {
                     true => Interruption::Vanished.into(),
                     false => anyhow!("{reason}"),
                 }),
-                reason = self.witness.interrupted(&instance) => failure = Some(reason.into()),
+                reason = self.witness.interrupted(&instance, &self.settings.options.name) => failure = Some(reason.into()),
                 reason = self.store.failed() => failure = Some(anyhow!("{reason}")),
                 reason = tenancy_record::changed(&instance, &wish) => failure = Some(anyhow!("{reason}")),
                 () = &mut stop => {}
@@ -204,6 +204,7 @@ impl Serving<'_> {
             return Ok(bound);
         }
         self.shut_down(&instance).await;
+        self.witness.note(&instance, 0);
         failure.map_or(Ok(None), Err)
     }
 

@@ -8,16 +8,18 @@ use crate::api::tenant::{KAMAJI, Rule};
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::mvcc::keyspace::background::follow_record;
-use crate::mvcc::tenant::{catalog, replace};
+use crate::mvcc::tenant::catalog::{self, META_TENANCY as META};
+use crate::mvcc::tenant::replace;
 use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use std::future::pending;
 use std::pin::pin;
 
-const META: &str = "tenancy";
 /// The rule of a cluster without tenants.
 const NONE: &str = "none";
+/// The rule of a cluster whose tenants are from a release without the record.
+const UNKNOWN: &str = "unknown";
 /// Attempts to write the record while other servers do.
 const ATTEMPTS_MAX: u32 = 10;
 
@@ -77,7 +79,7 @@ enum Decision {
     Refuse(Record),
 }
 
-/// Decides what a starting server does. Releases up to 0.3.0 and restores leave no record, so
+/// Decides what a starting server does. Releases up to 0.3.0 and snapshots leave no record, so
 /// `has_only_tenants` says whether all keys are in other instances.
 fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decision {
     let wished = |changes| Record {
@@ -88,10 +90,13 @@ fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decisi
         Some(record) => record,
         None if wish.rule.is_none() && wish.has_tls && has_only_tenants => Record {
             changes: 0,
-            rule: "RULE".to_owned(),
+            rule: UNKNOWN.to_owned(),
         },
         None => return Decision::Write(wished(0)),
     };
+    if record.rule == UNKNOWN && wish.rule.is_some() {
+        return Decision::Write(wished(record.changes));
+    }
     if record.rule == wish.rule() {
         return Decision::Serve;
     }
@@ -105,6 +110,7 @@ fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decisi
 /// Says what a change from `record` to the wished rule does to the existing keys.
 fn consequence(record: &Record, wish: &Wish, own: &str) -> String {
     match (record.rule.as_str(), wish.rule) {
+        _ if wish.is_kamaji => "each client gets the instance that its user's role names, or is refused, and no keys move".to_owned(),
         (NONE, _) => format!(
             "the existing keys stay in the instance {own}, which only operators can use, and each \
              tenant starts empty"
@@ -113,7 +119,6 @@ fn consequence(record: &Record, wish: &Wish, own: &str) -> String {
             "all clients share the instance {own}, and the tenants' keys stay stored but are not \
              served"
         ),
-        _ if wish.is_kamaji => "each client gets the instance that its user's role names, or is refused, and no keys move".to_owned(),
         _ => "each client gets the instance that another field of its certificate names, and no \
               keys move"
             .to_owned(),
@@ -123,6 +128,7 @@ fn consequence(record: &Record, wish: &Wish, own: &str) -> String {
 fn refusal(record: &Record, wish: &Wish, own: &str) -> String {
     let describe = |rule: &str| match rule {
         NONE => "no --instance-from".to_owned(),
+        UNKNOWN => "tenants".to_owned(),
         rule => format!("--instance-from {rule}"),
     };
     format!(
@@ -157,17 +163,36 @@ pub(super) async fn check(own: &Instance, wish: &Wish) -> Result<Option<String>>
             }),
         };
         match (store.apply(batch).await, stored) {
-            (Ok(()), None) => return Ok(None),
-            (Ok(()), Some(before)) => {
+            (Ok(()), Some(before)) if before.changes != record.changes => {
                 let consequence = consequence(&before, wish, own.name());
                 tracing::warn!(rule = record.rule, "changed --instance-from: {consequence}");
                 return Ok(None);
             }
+            (Ok(()), _) => return Ok(None),
             (Err(ApplyError::Conflict | ApplyError::Unknown), _) => {}
             (Err(error), _) => return Err(error.into()),
         }
     }
     Err(Error::Timeout)
+}
+
+/// Gives the restored instance `own` the record that the archive of its tenants has, if any.
+#[cfg(feature = "backup")]
+pub(super) async fn restore(
+    store: &crate::store::Store,
+    own: &str,
+    archived: Option<&str>,
+) -> Result<()> {
+    let record = match archived {
+        Some(text) => Record::decode(text.as_bytes())?,
+        None => Record {
+            changes: 0,
+            rule: UNKNOWN.to_owned(),
+        },
+    };
+    let key = catalog::layout(store, own).await?.meta(META);
+    let (id, guard, ops) = (BatchId::NOBODY, None, vec![Op::Set(key, record.encode())]);
+    Ok(store.apply(Batch { id, guard, ops }).await?)
 }
 
 /// Returns whether clients have written only to other instances. On FoundationDB, those may belong
@@ -211,7 +236,14 @@ mod tests {
         for (stored, rule, change, has_only_tenants, expected) in [
             (None, off, 0, false, write("0 none")),
             (None, on, 0, true, write("0 client-cert")),
-            (None, off, 0, true, refuse("0 RULE")),
+            (None, off, 0, true, refuse("0 unknown")),
+            (
+                Some("0 unknown"),
+                uri,
+                0,
+                false,
+                write("0 client-cert:san-uri"),
+            ),
             (None, off, 1, true, write("1 none")),
             (Some("0 client-cert"), on, 1, false, Decision::Serve),
             (

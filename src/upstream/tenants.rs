@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 
 /// The name of the [`Manifest`], and of the folder beside it that has the snapshots or archives.
 pub(crate) const MANIFEST: &str = "tenants.json";
-const FOLDER: &str = "tenants";
+pub(crate) const FOLDER: &str = "tenants";
 /// The limit on a manifest, which holds about 300,000 instances.
 pub(crate) const MANIFEST_BYTES_MAX: u64 = 64 << 20;
 const FORMAT: u32 = 1;
@@ -35,6 +35,9 @@ pub(crate) struct Manifest {
     pub(crate) cluster: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) origin: Option<Origin>,
+    /// The cluster's record of its `--instance-from`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) tenancy: Option<String>,
     pub(crate) tenants: BTreeMap<String, Recorded>,
 }
 
@@ -92,6 +95,7 @@ impl Manifest {
             format: FORMAT,
             cluster: listed.cluster_id,
             origin: None,
+            tenancy: listed.tenancy.clone(),
             tenants: listed.tenants.iter().map(record).collect(),
         }
     }

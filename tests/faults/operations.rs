@@ -199,8 +199,19 @@ async fn servers_follow_a_switchover_and_a_failover() {
     second.signal("STOP");
     let _agent = agent(tool(&first, &format!("dr_agent {back}")));
     succeed(tool(&first, &format!("fdbdr abort --dstonly {back}")));
+    // A new server leads first, and writes past the old revision.
+    let new = serve(&first.file(), "");
+    while put(&new, "switched").await <= lost {}
+    let unrelated = Cluster::own(TEST).expect("there are two already");
+    succeed(kvtool("instance create default", &unrelated.file()));
+    use_cluster(&unrelated);
+    assert_waits(&server, "no longer has the cluster ID").await;
+    std::fs::write(&file, "").expect("writes");
+    assert_waits(&server, "not a valid cluster file").await;
     use_cluster(&first);
-    assert!(server.wait_for_log("the cluster file has changed"));
     let (value, revision) = served(&server).await;
-    assert!(value == "switched" && revision > lost, "{value} {revision}");
+    assert!(
+        value == "switched" && revision > lost + 1_000_000,
+        "{value} {revision}"
+    );
 }

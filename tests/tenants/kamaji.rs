@@ -279,6 +279,27 @@ async fn control_plane_is_created_moved_and_deleted_with_its_instance() {
     set_up(&mut target, &user, &schema).await.unwrap();
     assert_eq!(count(&new, "user").await, Ok(1));
 
+    let (mut connected, role) = (old.client("user").await, schema.clone());
+    connected.kv.range(everything()).await.unwrap();
+    let revoke = AuthUserRevokeRoleRequest {
+        name: user.clone(),
+        role: role.clone(),
+    };
+    source.auth.user_revoke_role(revoke).await.unwrap();
+    eventually("an open connection is refused", async || {
+        connected
+            .kv
+            .range(everything())
+            .await
+            .is_err_and(|it| it.code() == Code::PermissionDenied)
+    })
+    .await;
+    source
+        .auth
+        .user_grant_role(AuthUserGrantRoleRequest { user, role })
+        .await
+        .unwrap();
+
     // Before a move back, Kamaji deletes only the keys.
     assert_eq!(delete_keys(&mut source, &schema).await, 1);
     assert_eq!(count(&old, "user").await, Ok(0));

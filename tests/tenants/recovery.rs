@@ -471,3 +471,71 @@ async fn idle_moment_outlasts_a_deletion_a_restore_and_a_damaged_neighbor() {
     }
     assert_eq!(new.listed("later"), Value::Null);
 }
+
+#[tokio::test]
+async fn rebuild_needs_the_list_of_tenants_and_their_rule() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    site.client("one")
+        .await
+        .kv
+        .put(put("a", "kept".into()))
+        .await
+        .unwrap();
+    let mut backup = start_backup(&site);
+    wait_for_archived(&site, "one", "kept").await;
+    assert!(backup.terminate().success(), "{}", backup.log());
+    let archive = site.directory.path().join("operator/archive");
+    for refusal in [
+        "runs with --instance-from client-cert:san-dns",
+        "but no tenants.json",
+    ] {
+        let flag = format!("--restore-from={}", archive.display());
+        let mut new = TenantServer::stopped(vec![
+            "--store=raft".to_owned(),
+            "--cluster-size=1".to_owned(),
+            flag,
+        ]);
+        (new.mark, new.rule) = (site.mark, "client-cert");
+        new.start();
+        let server = new.server.as_ref().unwrap();
+        assert!(server.wait_for_log(refusal), "{}", server.log());
+        assert_eq!(server.logged("ready to serve"), 0);
+        drop(std::fs::remove_file(archive.join("tenants.json")));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn restore_on_foundationdb_wins_against_a_busy_tenant() {
+    let Some(cluster) = Cluster::own("a busy tenant's restore") else {
+        return;
+    };
+    let file = format!("--fdb-cluster-file={}", cluster.file().display());
+    let site = TenantServer::on(vec!["--store=fdb".to_owned(), file]);
+    let (name, mut one) = (site.name("one"), site.client("one").await);
+    one.kv.put(put("a", "kept".into())).await.unwrap();
+    site.operate(&["snapshot", "save", "one.db", "--tenant", &name], 0);
+    one.kv.put(put("a", "lost".into())).await.unwrap();
+    let mut writers = tokio::task::JoinSet::new();
+    for mut client in std::iter::repeat_n(one.clone(), 8) {
+        writers.spawn(async move {
+            loop {
+                if let Err(status) = client.kv.put(put("b", Vec::new())).await {
+                    assert!(!status.message().contains("has failed"), "{status}");
+                }
+            }
+        });
+    }
+    site.operate(
+        &[
+            "instance",
+            "restore",
+            &name,
+            "--snapshot=one.db",
+            "--replace",
+        ],
+        0,
+    );
+    assert!(writers.try_join_next().is_none());
+    assert_eq!(value_in(&mut one).await, "kept");
+    assert_eq!(site.listed("one")["suspended"], false);
+}

@@ -16,8 +16,8 @@ use crate::pb::kvtool::admin::v1::{
     tenants_server,
 };
 use crate::pb::kvtool::control::v1::Allowance;
-use crate::store::check_name;
 use crate::store::disk::check_room;
+use crate::store::{Consistency, check_name};
 use rustix::fs::fstatvfs;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -154,7 +154,20 @@ impl tenants_server::Tenants for Control {
         &self,
         request: Request<ListTenantsRequest>,
     ) -> Result<Response<ListTenantsResponse>, Status> {
-        let mut all = match request.into_inner().only_open {
+        let (only_open, mut tenancy) = (request.into_inner().only_open, None);
+        if !only_open {
+            let key = self.own.layout().meta(catalog::META_TENANCY);
+            let read = self
+                .own
+                .store()
+                .view_and_get(&key, Consistency::Linearizable)
+                .await;
+            tenancy = read
+                .map_err(Error::from)?
+                .1
+                .map(|it| String::from_utf8_lossy(&it).into_owned());
+        }
+        let mut all = match only_open {
             true => Vec::from_iter(self.open().await.values().map(unread)),
             false => catalog::list_details(self.own.store()).await?,
         };
@@ -163,6 +176,7 @@ impl tenants_server::Tenants for Control {
         Ok(Response::new(ListTenantsResponse {
             tenants: all.into_iter().map(|it| self.tenant(it, &open)).collect(),
             cluster_id: self.own.cluster_id(),
+            tenancy,
         }))
     }
 

@@ -12,7 +12,9 @@ use crate::store::{Consistency, Store};
 use futures_util::future::{BoxFuture, join_all, ready};
 use futures_util::{FutureExt, StreamExt};
 use parking_lot::Mutex;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
+use std::convert::Infallible;
+use std::future::pending;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +28,8 @@ const IDLE: Duration = Duration::from_secs(60);
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of instances that open in parallel. New ones conflict in the store's directory.
 const OPENS_AT_ONCE: usize = 16;
+/// The time within which a user of Kamaji loses its instance after its role.
+const REVOCATION_INTERVAL: Duration = Duration::from_millis(250);
 /// The number of certificate names whose CAs are compared.
 const ISSUERS_MAX: usize = 1 << 16;
 
@@ -54,6 +58,8 @@ struct Shared {
     warned: Mutex<Option<Instant>>,
     /// The first CA of each name, or `None` once a second one has been logged.
     issuers: Mutex<HashMap<String, Option<u64>>>,
+    /// The users of Kamaji that have connected, each with its role.
+    grants: Mutex<HashSet<(String, String)>>,
     /// Set on shutdown, after which no instance is opened.
     closing: watch::Sender<bool>,
 }
@@ -127,6 +133,7 @@ impl CertificateTenancy {
             closed: watch::Sender::default(),
             warned: Mutex::default(),
             issuers: Mutex::default(),
+            grants: Mutex::default(),
             closing: watch::Sender::default(),
         }))
     }
@@ -146,9 +153,52 @@ impl CertificateTenancy {
         tokio::select! {
             _ = stop => {}
             () = closing_idle => {}
+            never = self.open_alarmed() => match never {},
+            never = self.apply_revocations(), if self.0.access.is_kamaji => match never {},
             () = self.open_wanted(), if self.0.options.peers.is_some() => {}
         }
         self.close().await;
+    }
+
+    /// Opens the instances that had an alarm when the server started, so that the metrics show it, and
+    /// so that it can end.
+    async fn open_alarmed(&self) -> Infallible {
+        let all = catalog::list_details(&self.0.store)
+            .await
+            .unwrap_or_default();
+        for name in all
+            .iter()
+            .filter(|it| !it.alarms.is_empty())
+            .map(|it| &it.entry.name)
+        {
+            let is_tenant = name != self.0.operators.name() && replace::original_of(name).is_none();
+            if is_tenant && self.0.slots.available_permits() > 0 {
+                drop(self.open(name, true).await);
+            }
+        }
+        pending().await
+    }
+
+    /// Closes an instance when a user of Kamaji loses the role of that name. Its connections and watch
+    /// streams must then show again that they may use it.
+    async fn apply_revocations(&self) -> Infallible {
+        let (own, mut checked) = (&self.0.operators, None);
+        loop {
+            sleep(REVOCATION_INTERVAL).await;
+            let seen = (own.state().auth, self.0.grants.lock().len());
+            if checked == Some(seen) {
+                continue;
+            }
+            // The rules are read last, so they are at least as new as each grant in use.
+            let used = self.0.grants.lock().clone();
+            if let Ok(valid) = own.grants().await {
+                for grant in used.difference(&valid) {
+                    self.0.grants.lock().remove(grant);
+                    self.release(&grant.1).await;
+                }
+                checked = Some(seen).filter(|_| used.is_subset(&valid));
+            }
+        }
     }
 
     /// Opens the instances that other servers ask for, while this server leads and has room.
@@ -396,8 +446,9 @@ impl Shared {
             if !entry.is_idle() {
                 entry.used = Instant::now();
             }
-            // Leases expire, and the NOSPACE alarm ends, only while the instance is open.
-            let has_work = entry.instance.has_leases() || entry.instance.state().no_space;
+            // Leases expire, and the metrics show an alarm, only while the instance is open.
+            let state = entry.instance.state();
+            let has_work = entry.instance.has_leases() || state.no_space || state.corrupt;
             if entry.used.elapsed() >= IDLE && !has_work {
                 names.push(name.clone());
             }
@@ -446,6 +497,7 @@ impl Tenancy for CertificateTenancy {
                 true => Some(self.0.schema_of(name).await?),
                 false => None,
             };
+            let grant = schema.clone().map(|schema| (name.to_owned(), schema));
             let name = schema.as_deref().unwrap_or(name);
             let name = match origin.selected() {
                 selected if is_operator => selected.unwrap_or(own.name()),
@@ -461,6 +513,8 @@ impl Tenancy for CertificateTenancy {
                 }
                 _ => return Err(Error::InstanceInUse),
             };
+            // This follows the open, so that a revocation cannot close the instance too early.
+            self.0.grants.lock().extend(grant);
             Ok(match is_operator {
                 true => origin.seat.take(instance.for_operators(), held),
                 false => origin.seat.take(instance, held),

@@ -10,6 +10,7 @@ use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
 use crate::store::View;
 use bytes::Bytes;
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -449,6 +450,15 @@ impl Instance {
             }
         }
         Ok(())
+    }
+
+    /// Returns each user with each of its roles, as this server knows them.
+    pub(crate) async fn grants(&self) -> Result<HashSet<(String, String)>> {
+        let rules = self.rules().await?;
+        let users = rules.users.iter();
+        Ok(users
+            .flat_map(|(name, user)| user.roles.iter().map(|role| (name.clone(), role.clone())))
+            .collect())
     }
 
     /// Returns a user's roles.

@@ -8,6 +8,8 @@ use crate::mvcc::keyspace::{Layout, State, lookup};
 use crate::store::{Consistency, Store};
 use futures_util::future::try_join_all;
 
+/// The metadata record, in a server's own instance, of how its cluster selects tenants.
+pub(crate) const META_TENANCY: &str = "tenancy";
 /// Number of instances that are read concurrently.
 const CONCURRENT_READS: usize = 64;
 

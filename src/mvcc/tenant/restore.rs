@@ -8,7 +8,7 @@ use crate::bolt::Database;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, Restored, restore_with_progress, revision_after};
-use crate::store::{Store, StoreError};
+use crate::store::{Consistency, Store, StoreError};
 use std::sync::Arc;
 
 /// What an operator has set for an instance, and a snapshot does not hold.
@@ -75,7 +75,7 @@ impl Restore {
         };
         let error = match loaded {
             // After an error, the replacement may still take effect, so the copy must stay.
-            Ok(restored) if original.replace_with(&copy).await? => return Ok(restored),
+            Ok(restored) if replace(&original, &copy).await? => return Ok(restored),
             Ok(_) => StoreError::Fatal("another command has changed the instance".into()).into(),
             Err(error) => error,
         };
@@ -125,6 +125,23 @@ impl Restore {
         settings.unwrap_or(kept).save(store, copy).await?;
         Ok(restored)
     }
+}
+
+/// Puts `copy` in the place of a tenant. On FoundationDB, each write of the tenant conflicts with that,
+/// so a tenant that wins every time is suspended for the second try.
+async fn replace(original: &Original<'_>, copy: &str) -> Result<bool> {
+    let Original { store, layout, .. } = *original;
+    match original.replace_with(copy).await {
+        Err(Error::Store(StoreError::Unavailable(_))) if matches!(store, Store::Fdb(_)) => {}
+        replaced => return replaced,
+    }
+    let before = Suspension::load(&store.view(Consistency::Linearizable).await?, layout).await?;
+    Suspension::save(before.or(Some(Suspension::ByOperator)), store, layout).await?;
+    let replaced = original.replace_with(copy).await;
+    if replaced != Ok(true) {
+        Suspension::save(before, store, layout).await?;
+    }
+    replaced
 }
 
 /// Returns the revision of a copy whose file ends at `newest`. It has a margin above the `replaced`

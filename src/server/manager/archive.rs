@@ -14,6 +14,7 @@ use crate::mvcc::tenant::suspension::Suspension;
 use crate::server::settings::Backend;
 use crate::server::settings::membership::Restore;
 use crate::server::storage::open_store;
+use crate::server::tenancy_record;
 use crate::store::Store;
 use crate::store::local::{BlockCache, aside};
 use crate::store::raft::{
@@ -22,7 +23,7 @@ use crate::store::raft::{
 };
 use crate::upstream::origin::Origin;
 use crate::upstream::snapshot::{self, database};
-use crate::upstream::tenants::{Recorded, some_of};
+use crate::upstream::tenants::{MANIFEST, Recorded, some_of};
 use anyhow::{Context, Result, bail, ensure};
 use std::convert::Infallible;
 use std::future::pending;
@@ -40,6 +41,8 @@ struct Contents {
     cluster: u64,
     origin: Option<Origin>,
     instances: Vec<Part>,
+    /// Whether the cluster had tenants at the end, and then its record of how it selects them.
+    tenancy: Option<Option<String>>,
 }
 
 /// The archive of one instance.
@@ -87,9 +90,16 @@ impl Manager {
         is_wanted: impl Fn(&Recorded) -> bool,
     ) -> Result<Option<Contents>> {
         let Some(manifest) = root.manifest().await? else {
+            ensure!(
+                !root.has_tenants().await?,
+                "{} has the archives of tenants, but no {MANIFEST}: start without --restore-from, and \
+                 run `kvtool instance restore` for each tenant",
+                root.url
+            );
             return Ok(latest(root).await?.map(|end| Contents {
                 cluster: end.cluster,
                 origin: end.origin.clone(),
+                tenancy: None,
                 instances: vec![Part {
                     name: self.instance.clone(),
                     recorded: None,
@@ -99,6 +109,7 @@ impl Manager {
             }));
         };
         let (mut instances, mut origin) = (Vec::new(), manifest.origin);
+        let mut tenancy = Some(manifest.tenancy);
         for (name, recorded) in manifest.tenants {
             if !is_wanted(&recorded) {
                 continue;
@@ -118,6 +129,7 @@ impl Manager {
             };
             if let Some((_, end)) = backup.as_ref().filter(|it| it.0.url == root.url) {
                 origin.clone_from(&end.origin);
+                tenancy = None;
             }
             instances.push(Part {
                 name,
@@ -130,6 +142,7 @@ impl Manager {
             cluster: manifest.cluster,
             origin,
             instances,
+            tenancy,
         }))
     }
 
@@ -161,7 +174,7 @@ impl Manager {
         let path = self.on_disk(aside::begin_restore).await?;
         let store = open_store(Backend::Local(path.clone()), BlockCache::default()).await?;
         let restored = match &source {
-            Some((_, keys, contents)) => load(&store, &path, keys, contents, options).await,
+            Some((_, keys, contents)) => self.load(&store, &path, keys, contents, options).await,
             None => self.load_snapshot(&store, options).await,
         };
         restored.and(store.close().await.map_err(|it| Error::from(it).into()))?;
@@ -190,6 +203,36 @@ impl Manager {
         })
         .await?;
         Ok(true)
+    }
+
+    /// Restores all instances of an archive into `store`, whose directory is `path`.
+    async fn load(
+        &self,
+        store: &Store,
+        path: &Path,
+        identities: &IdentityArgs,
+        contents: &Contents,
+        options: &Restore,
+    ) -> Result<()> {
+        let target = options.at.unwrap_or_default();
+        for part in &contents.instances {
+            let loaded = load_part(store, path, identities, part, target).await;
+            match part.recorded {
+                Some(_) => loaded.with_context(|| {
+                    format!("cannot restore the instance {}", some_of(&[&part.name]))
+                })?,
+                None => loaded?,
+            }
+        }
+        // A server with another --instance-from would give the tenants other keys, or each other's.
+        if let Some(record) = &contents.tenancy {
+            store
+                .instance_prefix(&self.instance)
+                .await
+                .map_err(Error::from)?;
+            tenancy_record::restore(store, &self.instance, record.as_deref()).await?;
+        }
+        Ok(())
     }
 
     async fn load_snapshot(&self, store: &Store, options: &Restore) -> Result<()> {
@@ -313,27 +356,6 @@ impl Manager {
         }
         Ok(())
     }
-}
-
-/// Restores all instances of an archive into `store`, whose directory is `path`.
-async fn load(
-    store: &Store,
-    path: &Path,
-    identities: &IdentityArgs,
-    contents: &Contents,
-    options: &Restore,
-) -> Result<()> {
-    let target = options.at.unwrap_or_default();
-    for part in &contents.instances {
-        let loaded = load_part(store, path, identities, part, target).await;
-        match part.recorded {
-            Some(_) => loaded.with_context(|| {
-                format!("cannot restore the instance {}", some_of(&[&part.name]))
-            })?,
-            None => loaded?,
-        }
-    }
-    Ok(())
 }
 
 /// Restores one instance. A tenant whose archive lacks the state is suspended instead, because its

@@ -33,7 +33,7 @@ pub(crate) struct Extras {
     pub(crate) access: Access,
     /// The number of the change of `--instance-from` that this server may make, or 0.
     pub(crate) tenancy_change: u64,
-    /// Whether the server creates the instances that its store lacks.
+    /// Whether the server creates its own instance if the store lacks it.
     pub(crate) creates_instances: bool,
     /// Whether FoundationDB measures the load of the transaction tag.
     pub(crate) reports_load: bool,
@@ -57,8 +57,7 @@ impl Extras {
             standby: standby(layers, settings)?.map(Arc::new),
             access: access(layers, settings)?,
             tenancy_change: parse(layers.get("instance-from-change"), str::parse)?,
-            creates_instances: !matches!(settings.home, Backend::Fdb(_))
-                || parse(layers.get("fdb-create-instances"), str::parse)?,
+            creates_instances: creates_instances(layers, settings)?,
             reports_load: reports_load(layers)?,
             root_password: root_password(layers, settings)?,
             membership: Membership::validate(layers, settings)?,
@@ -82,6 +81,11 @@ fn root_password(layers: &Layers, settings: &Settings) -> Result<Option<String>,
         Some(password) => Ok(Some(password.to_owned())),
         None => Err(setting.refuse("the first line of the file must hold the password")),
     }
+}
+
+fn creates_instances(layers: &Layers, settings: &Settings) -> Result<bool, UsageError> {
+    let creates = parse(layers.get("fdb-create-instances"), str::parse)?;
+    Ok(creates || !matches!(settings.home, Backend::Fdb(_)))
 }
 
 fn reports_load(layers: &Layers) -> Result<bool, UsageError> {
@@ -109,7 +113,7 @@ fn access(layers: &Layers, settings: &Settings) -> Result<Access, UsageError> {
     let creates: bool = parse(layers.get("instances-create"), str::parse)?;
     Ok(Access {
         operators,
-        creates: creates && !is_kamaji,
+        creates: creates && !is_kamaji && creates_instances(layers, settings)?,
         is_kamaji,
     })
 }

@@ -14,7 +14,7 @@ use crate::pb::kvtool::admin::v1::FoundationDbStatus;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 pub(super) use options::LIMITS;
-pub(crate) use options::{Heartbeat, Probed};
+pub(crate) use options::Probed;
 pub use options::{Options, Tls};
 use std::convert::Infallible;
 use std::sync::Arc;

@@ -121,12 +121,6 @@ impl Record {
     }
 }
 
-/// Returns how far the election of a stored record has come.
-pub(super) fn heartbeat_in(record: &[u8]) -> Option<super::Heartbeat> {
-    let record = Record::decode(Bytes::copy_from_slice(record)).ok()?;
-    Some((record.term, record.heartbeat))
-}
-
 struct Candidacy {
     key: Bytes,
     candidate: u64,

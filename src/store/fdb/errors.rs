@@ -22,6 +22,8 @@ pub(super) const LOCKED: i32 = 1038;
 const RETRYABLE: [i32; 4] = [1078, 1223, 1235, 1242];
 /// `no_cluster_file_found`.
 const NO_CLUSTER_FILE: i32 = 1515;
+/// `file_not_readable`, which an empty cluster file causes.
+const NOT_READABLE: i32 = 1513;
 /// `connection_string_invalid`.
 const BAD_CONNECTION_STRING: i32 = 2104;
 /// `transaction_too_large`.
@@ -102,7 +104,7 @@ pub(super) fn open(error: FdbError, name: &ClusterSource) -> StoreError {
         (BAD_CONNECTION_STRING, ClusterSource::String) => {
             format!("{name} is not of the form DESCRIPTION:ID@HOST:PORT,...")
         }
-        (BAD_CONNECTION_STRING, ClusterSource::File(_)) => {
+        (BAD_CONNECTION_STRING | NOT_READABLE, ClusterSource::File(_)) => {
             format!(
                 "{name} is not a valid cluster file: expected one line of the form \
                  DESCRIPTION:ID@HOST:PORT,..."

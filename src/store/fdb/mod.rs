@@ -55,7 +55,7 @@ use foundationdb::{Database, FdbError, Transaction};
 use futures_util::future::BoxFuture;
 use guard_cache::{GuardCache, Prefixes};
 pub(super) use options::LIMITS;
-pub(crate) use options::{Heartbeat, Probed};
+pub(crate) use options::Probed;
 pub use options::{Options, Tls};
 use parking_lot::Mutex;
 use std::io::Write;

@@ -1,6 +1,7 @@
 //! The types and size limits that do not depend on the client library.
 
 use crate::store::Limits;
+use bytes::Bytes;
 use std::path::PathBuf;
 
 /// FoundationDB limits keys to 10,000 bytes, values to 100,000 and transactions to 10,000,000. The
@@ -46,14 +47,11 @@ pub struct Tls {
     pub verify_peers: Option<String>,
 }
 
-/// The term and the heartbeat in an election record. They only rise while the database is not restored.
-pub(crate) type Heartbeat = (u64, u64);
-
-/// What a server finds when it reads its election record once.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// What a server finds when it reads a key once.
+#[derive(Debug)]
 #[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
 pub(crate) enum Probed {
-    Read(Option<Heartbeat>),
+    Read(Option<Bytes>),
     /// A restore or a switchover has locked the database.
     Locked,
     /// The cluster does not respond, and the cluster file has changed since it was read.

@@ -1,6 +1,7 @@
 //! Notices what the client library would retry for ever: a lock, or coordinators that have moved.
 
-use super::{Fdb, Mode, Probed, election, errors};
+use super::{Fdb, Mode, Probed, errors};
+use bytes::Bytes;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::time::timeout;
@@ -23,15 +24,15 @@ pub(super) fn read_cluster_file(given: Option<&Path>) -> Option<(PathBuf, Vec<u8
 }
 
 impl Fdb {
-    /// Reads the election record under `key`, without a retry.
+    /// Reads `key` without a retry.
     pub(crate) async fn probe(&self, key: &[u8]) -> Probed {
         let read = async {
             let transaction = self.0.new_transaction(Mode::Urgent)?;
             let record = transaction.get(key, true).await?;
-            Ok::<_, foundationdb::FdbError>(record.and_then(|it| election::heartbeat_in(&it)))
+            Ok::<_, foundationdb::FdbError>(record.map(|it| Bytes::copy_from_slice(&it)))
         };
         match timeout(PROBE_TIMEOUT, read).await {
-            Ok(Ok(heartbeat)) => Probed::Read(heartbeat),
+            Ok(Ok(record)) => Probed::Read(record),
             Ok(Err(error)) if error.code() == errors::LOCKED => Probed::Locked,
             Err(_) if self.has_other_cluster_file().await => Probed::Moved,
             _ => Probed::Unavailable,

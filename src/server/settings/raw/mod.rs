@@ -84,8 +84,8 @@ pub struct RawSettings {
     fdb_auto_throttle: Option<String>,
     /// Create instances that FoundationDB lacks [default: true]
     ///
-    /// With false, the server waits for its own instance and refuses unknown tenants, so it never
-    /// serves an empty keyspace around a restore. `kvtool instance create` creates an instance.
+    /// With false, the server waits for its own instance and refuses unknown tenants. If all servers
+    /// have that, none serves an empty keyspace around a restore. `kvtool instance create` creates an instance.
     #[arg(long, boolean(), help_heading = "FoundationDB")]
     fdb_create_instances: Option<String>,
     #[command(flatten)]
