@@ -236,6 +236,8 @@ def check_metrics(project: Project) -> None:
     syntax = r"\{.*?\}|\[.*?\]|\w+ (by|ignoring) \(.*?\)|\w+\("
     text = re.sub(syntax, " ", "\n".join(queries))
     wanted = set(re.findall(r"\b[a-z_]\w*", text)) - {"up", "bool"}
+    # This cluster has neither TLS nor tenants. The integration tests check these two.
+    wanted -= {"kvtool_certificate_expiry_timestamp_seconds", "kvtool_instance_alarm"}
     url = project.up()[0]
 
     def missing() -> set[str]:

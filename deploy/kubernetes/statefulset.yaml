@@ -74,7 +74,10 @@ kind: StatefulSet
 metadata:
   name: kvtool
   # The next upgrade compares its values with these.
-  annotations: {kvtool/chart: "kvtool", kvtool/tls-mode: none}
+  annotations:
+    kvtool/chart: "kvtool"
+    kvtool/tls-mode: none
+    kvtool/hosts: ""
 spec:
   serviceName: kvtool-members
   replicas: 3

@@ -116,6 +116,7 @@ check_upgrades() {
         find /volumes -mindepth 2 -delete
         sed -i /kvtool/d /etc/hosts
         helm install kvtool $chart --set tls.mode=none,auth.rootPassword=secret,restore.from=s3://backups/prod \
+            --set backup.url=s3://backups/copy,backup.unencrypted=true \
             --set backup.credentialsSecret=archive-store"
     patiently has_pods 3
     make_client '--endpoints kvtool:2379 --user root:secret'
@@ -123,6 +124,7 @@ check_upgrades() {
     on a '! etcdctl --endpoints kvtool:2379 get last'
     on a 'kubectl exec kvtool-0 -- kvtool status --cluster --check
         /client get --prefix written/ --keys-only | sort | comm -23 expected - | cmp /dev/null'
+    patiently on a "env $variables kvtool dump --backup s3://backups/copy --prefix last | grep last"
 }
 
 # start_fdbserver PORT: runs FoundationDB on the machine a, in a directory of that name.

@@ -9,7 +9,8 @@ fullnameOverride: ""
 # The chart reads imageRegistry, imagePullSecrets, storageClass, defaultStorageClass and
 # compatibility.openshift.adaptSecurityContext (auto, force or disabled).
 global: {}
-# The changes that `helm upgrade` refuses unless they are listed here: tls, auth, backup and instance.
+# The changes that `helm upgrade` refuses unless they are listed here: tls, auth, backup, instance,
+# addresses and operators.
 confirm: []
 
 image:
@@ -58,7 +59,8 @@ tls:
 
 # With `secret` or `rootPassword`, the servers turn authentication on before they serve a client.
 auth:
-  # A Secret with the password of the user root, and the key that holds it.
+  # A Secret with the password of the user root, and the key that holds it. `kubectl exec` can log in
+  # only if the password ends without a newline.
   secret: ""
   key: password
   # The password itself, from which the chart creates the Secret NAME-root.
@@ -75,7 +77,7 @@ tenants:
   # The values of --instance-from, such as kamaji, and of --instances-operators.
   from: client-cert
   operators: [root]
-  # Raise this number by one with each change of `enabled` or `from`.
+  # Raise this number by one with each change of `enabled` or `from`. Such a change is a short outage.
   change: 0
 
 # What a cluster with empty volumes starts from, instead of backup.url: another archive, or a snapshot

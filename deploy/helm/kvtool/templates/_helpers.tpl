@@ -1,7 +1,7 @@
 {{/* The name of the StatefulSet, and the prefix of all other names. */}}
 {{- define "kvtool.name" -}}
-{{- $short := .Values.nameOverride | default "kvtool" -}}
-{{- .Values.fullnameOverride | default (contains $short .Release.Name | ternary .Release.Name (print .Release.Name "-" $short)) -}}
+{{- $default := contains "kvtool" .Release.Name | ternary .Release.Name (print .Release.Name "-kvtool") -}}
+{{- .Values.fullnameOverride | default (empty .Values.nameOverride | ternary $default (print .Release.Name "-" .Values.nameOverride)) -}}
 {{- end -}}
 
 {{/*
@@ -60,7 +60,12 @@ imagePullSecrets: {{ toJson . }}
 {{- define "kvtool.podMetadata" -}}
 {{- $values := (first .).Values -}}
 labels: {{ merge (dict "app.kubernetes.io/name" (last .)) ($values.podLabels | default dict) | toJson }}
-{{- with $values.podAnnotations }}
+{{- $annotations := $values.podAnnotations | default dict | deepCopy }}
+{{- /* A new password restarts the pods. */}}
+{{- with $values.auth.rootPassword }}
+{{- $_ := set $annotations "kvtool/password" (derivePassword 1 "basic" . "root" (first $).Release.Name) }}
+{{- end }}
+{{- with $annotations }}
 annotations: {{ toJson . }}
 {{- end }}
 {{- end -}}
@@ -157,11 +162,8 @@ archive-key: {{ quote $values.backup.identitySecret }}
 {{- else if $secrets.server }}
 - {name: KVTOOL_CACERT, value: /tls/server/ca.crt}
 {{- end }}
-{{- with $secrets.root }}
+{{- if $secrets.root }}
 - {name: KVTOOL_USER, value: root}
-- name: KVTOOL_PASSWORD
-  valueFrom:
-    secretKeyRef: {name: {{ quote . }}, key: {{ $.Values.auth.key | default "password" | quote }}}
 {{- end }}
 {{- end -}}
 

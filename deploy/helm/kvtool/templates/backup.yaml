@@ -8,6 +8,9 @@
 - --endpoints={{ include "kvtool.scheme" . }}://{{ include "kvtool.name" . }}:2379
 # The cluster may still be starting.
 - --dial-timeout=1m
+{{- if (include "kvtool.secrets" . | fromYaml).root }}
+- {{ print "--password-file=/tls/root/" (.Values.auth.key | default "password") | quote }}
+{{- end }}
 {{- range $backup.recipients }}
 - {{ print "--recipient=" . | quote }}
 {{- end }}
@@ -57,6 +60,9 @@ spec:
             {{- else if $secrets.server }}
             - {name: server, mountPath: /tls/server, readOnly: true}
             {{- end }}
+            {{- if $secrets.root }}
+            - {name: root, mountPath: /tls/root, readOnly: true}
+            {{- end }}
             {{- if $backup.volume }}
             - {name: archive, mountPath: /archive}
             {{- end }}
@@ -69,6 +75,9 @@ spec:
         - {name: client, secret: {secretName: {{ quote $secrets.client }}, defaultMode: 288}}
         {{- else if $secrets.server }}
         - {name: server, secret: {secretName: {{ quote $secrets.server }}, items: [{key: ca.crt, path: ca.crt}]}}
+        {{- end }}
+        {{- with $secrets.root }}
+        - {name: root, secret: {secretName: {{ quote . }}, defaultMode: 288}}
         {{- end }}
         {{- with $backup.volume }}
         - {{ merge (dict "name" "archive") . | toJson }}

@@ -13,6 +13,9 @@
 {{- if and (not $secrets.client) (not $secrets.root) (or $secrets.server (ne (.Values.service.type | default "ClusterIP") "ClusterIP")) }}
 {{- fail "every client could read and write all keys: set auth.secret, or use client certificates" }}
 {{- end }}
+{{- if contains "FORCE_NEW_CLUSTER" (toJson .Values.extraEnv) }}
+{{- fail "extraEnv would force a new cluster in every pod: run `kvtool force-new-cluster --online` in one" }}
+{{- end }}
 {{- if and .Values.auth.secret .Values.auth.rootPassword }}
 {{- fail "set only one of auth.secret and auth.rootPassword" }}
 {{- end }}
@@ -57,7 +60,7 @@
 {{- fail (printf "an upgrade cannot change the backend. %s install another release, and move the data with `kvtool migrate`." $unless) }}
 {{- end }}
 {{- if and $isRaft (ne (hasKey $flags "--peer-cert-file") (hasKey $secrets "peer")) }}
-{{- fail (printf "an upgrade cannot turn TLS on or off, because that changes the peer URLs. %s install another release." $unless) }}
+{{- fail (printf "an upgrade cannot turn TLS on or off, because that changes the peer URLs. %s install a release with another name." $unless) }}
 {{- end }}
 {{- $rule := $.Values.tenants.enabled | ternary $.Values.tenants.from "" }}
 {{- $change := get $flags "--instance-from-change" | default 0 | int }}
@@ -77,6 +80,27 @@
 {{- $_ := set $changes "tls" (printf "changes tls.mode from %s to %s" $mode $.Values.tls.mode) }}
 {{- else if and (hasKey $flags "--client-cert-auth") (not $secrets.client) }}
 {{- $_ := set $changes "tls" "stops asking for client certificates" }}
+{{- end }}
+{{- $hosts := dig "annotations" "kvtool/hosts" "" .metadata | splitList " " | compact }}
+{{- range concat $.Values.tls.hosts $.Values.tls.addresses }}{{ $hosts = without $hosts . }}{{ end }}
+{{- $type := dig "spec" "type" "ClusterIP" (lookup "v1" "Service" $.Release.Namespace $name) }}
+{{- if or $hosts (not (has $type (list "ClusterIP" $.Values.service.type))) }}
+{{- $_ := set $changes "addresses" "changes service.type, or removes one of tls.hosts or tls.addresses" }}
+{{- end }}
+{{- range get $flags "--instances-operators" | splitList "," | compact }}
+{{- if and $.Values.tenants.enabled (not (has . $.Values.tenants.operators)) }}
+{{- $_ := set $changes "operators" (printf "makes the operator %s a tenant, whose keys start empty" .) }}
+{{- end }}
+{{- end }}
+{{- /* A restarted member must trust the others, and they it. */}}
+{{- range .spec.template.spec.volumes }}
+{{- if and (eq .name "peer") $secrets.peer }}
+{{- $old := dig "data" "ca.crt" "" (lookup "v1" "Secret" $.Release.Namespace .secret.secretName) | b64dec | trim }}
+{{- $new := dig "data" "ca.crt" "" (lookup "v1" "Secret" $.Release.Namespace $secrets.peer) | b64dec | trim }}
+{{- if not (or (contains $old $new) (contains $new $old)) }}
+{{- fail (printf "the pods would not trust each other: put both CAs into ca.crt of the Secrets %s and %s first" .secret.secretName $secrets.peer) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if and (hasKey $flags "--root-password-file") (not $secrets.root) }}
 {{- $_ := set $changes "auth" "removes the root password from the pods, while authentication stays on" }}

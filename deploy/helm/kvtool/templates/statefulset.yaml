@@ -90,7 +90,10 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   # The next upgrade compares its values with these.
-  annotations: {kvtool/chart: {{ quote .Chart.Name }}, kvtool/tls-mode: {{ .Values.tls.mode }}}
+  annotations:
+    kvtool/chart: {{ quote .Chart.Name }}
+    kvtool/tls-mode: {{ .Values.tls.mode }}
+    kvtool/hosts: {{ concat .Values.tls.hosts .Values.tls.addresses | join " " | quote }}
 spec:
   serviceName: {{ $name }}-members
   replicas: {{ max .Values.replicas .Values.keepPods }}
@@ -141,6 +144,11 @@ spec:
             - {name: KVTOOL_ENDPOINTS, value: "https://localhost:2379"}
             {{- end }}
             {{- include "kvtool.clientVariables" . | nindent 12 }}
+            {{- with $secrets.root }}
+            - name: KVTOOL_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: {{ quote . }}, key: {{ $.Values.auth.key | default "password" | quote }}}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
@@ -208,7 +216,7 @@ spec:
         {{- if kindIs "string" .Values.storage.className }}
         storageClassName: {{ quote .Values.storage.className }}
         {{- else if or .Values.global.storageClass .Values.global.defaultStorageClass }}
-        storageClassName: {{ or .Values.global.storageClass .Values.global.defaultStorageClass | quote }}
+        storageClassName: {{ or .Values.global.storageClass .Values.global.defaultStorageClass | trimPrefix "-" | quote }}
         {{- end }}
         resources:
           requests: {storage: {{ .Values.storage.size }}}

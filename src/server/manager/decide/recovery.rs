@@ -159,6 +159,9 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
     ] {
         text.extend(names.map(|names| format!("; {phrase} {names}")));
     }
+    // A member that is healthy, but has other certificates, is silent too.
+    let cause = survey.silent.iter().find(|it| votes(it.0));
+    text.extend(cause.map(|(server, cause)| format!(" ({}: {cause})", server.name)));
     let advice = match (
         silent.is_empty(),
         voters >= quorum(voters) + empty().count(),
@@ -171,8 +174,8 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
     };
     match forks(survey, best) {
         None => format!(
-            "{text}. {advice} {}, which has the newest log. The command restores the archive of \
-             --restore-from if that is newer, and bumps the revision",
+            "{text}. {advice} {}, which has the newest log of the servers that respond. The command \
+             restores the archive of --restore-from if that is newer, and bumps the revision",
             command(best, "")
         ),
         Some(forks) => format!(
@@ -283,6 +286,11 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
         _ => None,
     };
     let of_survivor = |peer: Peer<'_>| {
+        let silent = survey
+            .silent
+            .iter()
+            .filter(|it| it.0.member_in(&peer.cluster).is_some());
+        let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
         let ahead = survey.survivors().filter(|it| lacks(peer, *it));
         let is_behind_archive = backup.is_some_and(|(_, is_newer)| is_newer != Some(false))
             && (peer.server == own.server || !lacks(own, peer));
@@ -296,6 +304,9 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
             loses: loses(&[
                 names(ahead).map(|names| format!("entries that {names} committed")),
                 is_behind_archive.then(|| "writes that the archive has".into()),
+                (!silent.is_empty()).then(|| {
+                    format!("possibly writes on {silent}, from which there is no response")
+                }),
             ]),
         }
     };
