@@ -66,6 +66,8 @@ check_upgrades() {
     on a "mkdir s3 && systemd-run --unit s3 env $variables /shared/bin/weed server -dir=/s3 -ip=10.0.0.5 \
         -master.telemetry=false -master.peers=none -volume.max=100 -s3 -s3.port.iceberg=0"
     patiently on a 'curl --fail --form "file=text;filename=ready" http://10.0.0.5:8888/buckets/backups/'
+    # SeaweedFS can keep two cores busy while it is idle.
+    on a 'systemctl set-property --runtime s3 CPUQuota=15%'
     on a "kubectl create secret generic archive-store --from-env-file <(printf '%s\\n' $variables)
         helm install kvtool $chart --set backup.url=s3://backups/prod,backup.unencrypted=true \
             --set backup.credentialsSecret=archive-store"
@@ -112,7 +114,7 @@ check_upgrades() {
     on a 'systemctl stop writer && /client put last x'
     patiently on a "env $variables kvtool dump --backup s3://backups/prod --prefix last | grep last"
     on a "helm uninstall kvtool --cascade foreground
-        kubectl wait --for delete statefulset/kvtool --timeout 2m
+        kubectl wait --for delete statefulset/kvtool deployment/kvtool-backup --timeout 2m
         find /volumes -mindepth 2 -delete
         sed -i /kvtool/d /etc/hosts
         helm install kvtool $chart --set tls.mode=none,auth.rootPassword=secret,restore.from=s3://backups/prod \
