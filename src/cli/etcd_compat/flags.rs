@@ -5,8 +5,10 @@ use crate::server::settings::defaults::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 17] = [
+const KVTOOL_ONLY: [&str; 19] = [
     "cluster-size",
+    "shutdown-wait",
+    "root-password-file",
     "restore-",
     "follow",
     "audit-log",

@@ -204,6 +204,8 @@ async fn auth_change_takes_effect_on_all_servers_immediately() {
         .admit(&log_in(one, "alice", "new").await.unwrap())
         .await;
     assert!(old.is_ok());
+    // Until the other server has seen the change, it ignores the token and finds no user.
+    assert_eq!(get(other, &anonymous, "a").await, Err(Error::UserEmpty));
     assert_eq!(get(other, &alice, "a").await, Err(Error::InvalidAuthToken));
 }
 
