@@ -14,3 +14,6 @@ done
 if needs fdbserver "Start two servers"; then
     block "Start two servers" hello
 fi
+if needs fdbserver "Restore a backup"; then
+    block "Restore a backup" staging
+fi
