@@ -53,6 +53,11 @@ pub struct DataArgs {
     /// Value size in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 256, value_parser = size::parse::<usize>)]
     pub value_size: usize,
+    /// Use real Kubernetes pods as values, instead of random bytes
+    ///
+    /// They are 150 pods of 18 workloads as an API server has stored them, with 15 kB on average.
+    #[arg(long, conflicts_with = "value_size")]
+    pub pods: bool,
     /// Number of distinct keys
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     pub key_space: u64,

@@ -1,5 +1,6 @@
 //! The keys and values of a run, generated before measuring starts.
 
+use super::samples::Resource;
 use crate::client::scan::KeyRange;
 use crate::mvcc::keyspace::successor;
 use bytes::Bytes;
@@ -124,34 +125,44 @@ fn push_padded(text: &mut String, index: u64, digits: usize) {
     let _ = write!(text, "{index:0digits$}");
 }
 
-/// Fixed-length values sliced from random bytes, so that no store can compress or deduplicate them.
+/// The values of a run.
 #[derive(Debug)]
-pub struct Values {
-    pool: Bytes,
-    value_bytes: usize,
+pub enum Values {
+    /// Fixed-length slices of random bytes, which no store can compress or deduplicate.
+    Random { pool: Bytes, value_bytes: usize },
+    /// Real Kubernetes pods.
+    Pods,
 }
 
 impl Values {
-    /// Creates values of `value_bytes` each. The same seed produces the same values.
+    /// Creates random values of `value_bytes` each. The same seed produces the same values.
     pub fn new(value_bytes: usize, seed: u64) -> Self {
         let pool_bytes = (value_bytes * POOL_VALUES).clamp(POOL_BYTES_MIN, POOL_BYTES_MAX);
         let mut pool = vec![0; pool_bytes + value_bytes];
         SmallRng::seed_from_u64(seed).fill(&mut pool[..]);
-        Self {
+        Self::Random {
             pool: pool.into(),
             value_bytes,
         }
     }
 
-    /// Returns the value size in bytes.
+    /// Returns the average value size in bytes.
     pub fn value_bytes(&self) -> usize {
-        self.value_bytes
+        match self {
+            Self::Random { value_bytes, .. } => *value_bytes,
+            Self::Pods => Resource::Pod.value_bytes(),
+        }
     }
 
-    /// Returns a random value.
+    /// Returns one of the values at random.
     pub fn pick(&self, rng: &mut SmallRng) -> Bytes {
-        let start = rng.random_range(0..self.pool.len() - self.value_bytes);
-        self.pool.slice(start..start + self.value_bytes)
+        match self {
+            Self::Random { pool, value_bytes } => {
+                let start = rng.random_range(0..pool.len() - value_bytes);
+                pool.slice(start..start + value_bytes)
+            }
+            Self::Pods => Resource::Pod.pick(rng).clone(),
+        }
     }
 }
 

@@ -12,6 +12,7 @@
 //!   with `compactor` and reads written bytes and disk use with `storage`.
 //! - `noop` is the no-op server, which with a `log` becomes the bare server. `fdb_baseline` writes
 //!   to FoundationDB directly.
+//! - `keys` makes random values, and `samples` has real Kubernetes objects.
 //! - `prefill` writes the keys before a run, and `cleanup` deletes them afterwards.
 //! - `shard` sends the `put` and `get` workloads to the sharded service.
 //! - `process` reads the memory and CPU time of a process.
@@ -37,6 +38,7 @@ mod process;
 mod record;
 mod report;
 mod runner;
+pub(crate) mod samples;
 mod schedule;
 mod shard;
 mod stats;

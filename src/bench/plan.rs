@@ -290,7 +290,10 @@ impl Data {
         }
         Ok(Self {
             keys: Arc::new(Keys::new(&args.prefix, args.key_size, args.key_space)),
-            values: Arc::new(Values::new(args.value_size, args.seed)),
+            values: Arc::new(match args.pods {
+                true => Values::Pods,
+                false => Values::new(args.value_size, args.seed),
+            }),
             sequential: args.sequential,
             seed: args.seed,
             prefill: args.prefill,

@@ -73,6 +73,7 @@ enum CliCommand {
     Member(member::MemberArgs),
     MoveLeader(member::MoveLeaderArgs),
     ForceNewCluster(force_new_cluster::ForceArgs),
+    EnableCompression(commands::enable_compression::EnableCompressionArgs),
     Snapshot(snapshot::SnapshotArgs),
     #[cfg(feature = "backup")]
     Backup(commands::backup::BackupArgs),
@@ -190,6 +191,9 @@ fn run(Cli { subcommand }: Cli) -> Result<()> {
             CliCommand::Member(args) => interruptible(member::run(args)).await,
             CliCommand::MoveLeader(args) => interruptible(member::move_leader(args)).await,
             CliCommand::ForceNewCluster(args) => force_new_cluster::run(&args),
+            CliCommand::EnableCompression(args) => {
+                interruptible(commands::enable_compression::run(args)).await
+            }
             CliCommand::Snapshot(args) => snapshot::run(args).await,
             #[cfg(feature = "backup")]
             CliCommand::Backup(args) => commands::backup::run(args).await,

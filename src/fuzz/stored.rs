@@ -1,10 +1,11 @@
 //! Harnesses for the parsers of files, Raft entries and stored records.
 
+use crate::bench::samples::{Resource, samples};
 use crate::bolt::{BoltError, Database, Writer};
 use crate::input::Input;
 use crate::mvcc::keyspace::{
     BlobRef, Change, CountsChunk, CountsRecord, Current, Layout, LeaseRecord, PeerRecord, Revision,
-    StagedBlob, State, Value, WriterRecord,
+    StagedBlob, State, Value, WriterRecord, compression,
 };
 use crate::server::takeover::wal::Log;
 use crate::source;
@@ -145,6 +146,33 @@ pub fn keyspace_record(input: &[u8]) -> bool {
             round_trip(key, |key| layout.index_entry(&key), encode)
         }
     }
+}
+
+/// Expands the chunk of a blob, whose length is in the first two bytes of the input. The input also
+/// serves as a value, which must survive compression.
+pub(super) fn compressed_chunk(input: &[u8]) -> bool {
+    let value = Bytes::copy_from_slice(input);
+    let again = compression::expand(compression::compress(value.clone()), value.len());
+    assert_eq!(again.as_ref(), Ok(&value));
+    let Some(length) = input
+        .first_chunk()
+        .map(|it| usize::from(u16::from_be_bytes(*it)))
+    else {
+        return false;
+    };
+    let expanded = compression::expand(value.slice(2..), length);
+    expanded.inspect(|it| assert_eq!(it.len(), length)).is_ok()
+}
+
+/// Returns a frame that uses the dictionary, and one with padding.
+pub(super) fn compressed_chunk_seeds() -> Vec<Vec<u8>> {
+    let seed = |value: Bytes| {
+        let length = (value.len() as u16).to_be_bytes();
+        [&length[..], &compression::compress(value)].concat()
+    };
+    [samples(Resource::Pod)[0].clone(), vec![7; 2000].into()]
+        .map(seed)
+        .into()
 }
 
 /// Checks that whatever `decode` accepts is unchanged by encoding and decoding it again.

@@ -21,6 +21,8 @@ pub(crate) struct Resources {
     pub(crate) disk: Threads,
     /// The log of `--audit-log`.
     pub(crate) audit_log: Option<Arc<LineQueue>>,
+    /// The value of `--compress-values`.
+    pub(crate) compresses: bool,
     /// The server's own instance, in the resources of a tenant.
     pub(crate) host: Option<Arc<Host>>,
 }
@@ -33,6 +35,7 @@ impl Default for Resources {
             long: Threads::default(),
             disk: Threads::default(),
             audit_log: None,
+            compresses: true,
             host: None,
         }
     }

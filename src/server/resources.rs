@@ -27,6 +27,7 @@ impl OwnedResources {
             shared: Resources::default(),
             runtimes: Vec::new(),
         };
+        owned.shared.compresses = extras.compresses;
         let cpus = Handle::current().metrics().num_workers();
         let nice = getpriority_process(None).unwrap_or(0) + LONG_NICENESS;
         let mut long = Builder::new_multi_thread();

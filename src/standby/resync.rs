@@ -177,7 +177,8 @@ impl<'a> Replacer<'a> {
     async fn make_copy(&self, mut source: Upstream<'_>, name: &str) -> Result<()> {
         let (instance, old) = (&self.standby.instance, self.standby.record());
         let (store, temp_dir) = (instance.store(), &instance.options().scratch);
-        let mut record = seed::download(&mut source, store, name, temp_dir).await?;
+        let compresses = instance.state().compresses();
+        let mut record = seed::download(&mut source, store, name, temp_dir, compresses).await?;
         // The fences of aborted switches must still be removed.
         if !old.is_promoted() {
             record.fence = old.fence + u64::from(old.is_switching());

@@ -5,7 +5,7 @@ use super::{Options, describe};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{Layout, clock, identity};
-use crate::mvcc::snapshot::{Bump, Mirror, has_copy, restore};
+use crate::mvcc::snapshot::{Bump, Mirror, has_copy, restore_with_progress};
 use crate::retry::Backoff;
 use crate::store::{Consistency, Store, StoreError};
 use crate::upstream::tenants::refuse_standby_of_tenants;
@@ -85,7 +85,10 @@ async fn copy(options: &Options, store: &Store, name: &str, temp_dir: &Path) -> 
     let record = match has_copy(store, name).await? {
         // The age of an existing copy is unknown.
         true => StandbyRecord::new(source.cluster, 0),
-        false => download(&mut source, store, name, temp_dir).await?,
+        false => {
+            let compresses = identity::starts_compressed(store, name).await?;
+            download(&mut source, store, name, temp_dir, compresses).await?
+        }
     };
     let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
     let mirror = Mirror::open(store, &layout, source.cluster).await?;
@@ -98,6 +101,7 @@ pub(super) async fn download(
     store: &Store,
     name: &str,
     temp_dir: &Path,
+    compresses: bool,
 ) -> Result<StandbyRecord> {
     ensure!(
         source.auth_state().await?.is_some() || source.is_kine(),
@@ -111,7 +115,8 @@ pub(super) async fn download(
     (record.raft_index, record.raft_revision) = (source.seen.raft_index, source.seen.revision);
     let (database, bytes) = source.snapshot(temp_dir).await?;
     tracing::info!(bytes, "restoring the keyspace");
-    restore(store, name, database, Bump::default()).await?;
+    let bump = Bump::default();
+    restore_with_progress(store, name, database, bump, compresses, |it| it, |_, _| {}).await?;
     Ok(record)
 }
 

@@ -4,7 +4,7 @@
 //! and the protocols between servers. It is the highest keyspace format that a server supports.
 
 /// The version of this build.
-pub(crate) const VERSION: u32 = 5;
+pub(crate) const VERSION: u32 = 6;
 /// The version of a server that announces none.
 pub(crate) const UNANNOUNCED: u32 = 3;
 /// The oldest version that this build exchanges messages with.

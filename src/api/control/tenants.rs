@@ -211,6 +211,7 @@ impl tenants_server::Tenants for Control {
             may_replace: first.may_replace,
             bump: first.bump.clamp(0, BUMP_MAX),
             settings: first.settings.map(Settings::from),
+            compresses: self.own.state().compresses(),
         };
         restore.check().await?;
         let database = Arc::new(self.receive(messages, first.total_bytes).await?);

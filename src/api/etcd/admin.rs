@@ -8,9 +8,10 @@ use crate::pb::kvtool::admin::v1::backend_server::{self, BackendServer};
 use crate::pb::kvtool::admin::v1::clients_server::{self, ClientsServer};
 use crate::pb::kvtool::admin::v1::standby_server::{self, StandbyServer};
 use crate::pb::kvtool::admin::v1::{
-    BumpRevisionRequest, BumpRevisionResponse, GetFoundationDbRequest, GetFoundationDbResponse,
-    GetStandbyRequest, ListClientsRequest, ListClientsResponse, PromoteRequest, PromoteResponse,
-    ResyncRequest, ResyncResponse, StandbyStatus,
+    BumpRevisionRequest, BumpRevisionResponse, Compression, EnableCompressionRequest,
+    EnableCompressionResponse, GetCompressionRequest, GetFoundationDbRequest,
+    GetFoundationDbResponse, GetStandbyRequest, ListClientsRequest, ListClientsResponse,
+    PromoteRequest, PromoteResponse, ResyncRequest, ResyncResponse, StandbyStatus,
 };
 use crate::store::Store;
 use std::sync::Arc;
@@ -83,6 +84,25 @@ impl backend_server::Backend for Backend {
             .audited(line, instance.bump_revision(revisions))
             .await?;
         Ok(Response::new(BumpRevisionResponse { revision }))
+    }
+
+    async fn get_compression(
+        &self,
+        request: Request<GetCompressionRequest>,
+    ) -> Result<Response<Compression>, Status> {
+        let instance = self.0.open(&request).await?;
+        Ok(Response::new(instance.compression().await?))
+    }
+
+    async fn enable_compression(
+        &self,
+        request: Request<EnableCompressionRequest>,
+    ) -> Result<Response<EnableCompressionResponse>, Status> {
+        let (instance, dry_run) = (self.0.open(&request).await?, request.get_ref().dry_run);
+        let line = serde_json::json!({"action": "enable-compression", "dry_run": dry_run});
+        let enabling = instance.enable_compression(dry_run);
+        let was_enabled = instance.audited(line, enabling).await?;
+        Ok(Response::new(EnableCompressionResponse { was_enabled }))
     }
 }
 

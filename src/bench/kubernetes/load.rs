@@ -18,7 +18,10 @@ use crate::client::errors::status_message;
 use crate::client::scan::KeyRange;
 use crate::mvcc::keyspace::successor;
 use crate::output::progress;
-use crate::pb::etcdserverpb::{LeaseGrantRequest, RangeRequest};
+use crate::pb::etcdserverpb::request_op::Request;
+use crate::pb::etcdserverpb::{
+    DeleteRangeRequest, LeaseGrantRequest, RangeRequest, RequestOp, TxnRequest,
+};
 use anyhow::Result;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::cell::{Cell, RefCell};
@@ -270,13 +273,19 @@ impl Step {
         let (lease, watchers) = match kind.verb {
             Verb::Get => return running.get(connection, resource, index).await,
             Verb::List => return running.list(connection, resource, index).await,
-            Verb::Update => (0, self.api_servers),
+            Verb::Update | Verb::Replace => (0, self.api_servers),
             Verb::Create => (running.lease(connection, self.event_ttl).await?, 0),
         };
-        let (key, value) = (objects.key(resource, index), objects.value(resource, due));
+        let (mut key, mut revision) = match kind.verb {
+            Verb::Replace => (objects.successor(index), 0),
+            _ => (
+                objects.key(resource, index),
+                objects.revision(resource, index),
+            ),
+        };
+        let value = objects.value(resource, due);
         // The watch events are counted first, because they may arrive before the response.
         self.pending.set(self.pending.get() + watchers as i64);
-        let mut revision = objects.revision(resource, index);
         // Like kube-apiserver, retry a conflict with the revision that the response carries.
         loop {
             let txn = put_if_with_lease(key.clone(), value.clone(), revision, lease);
@@ -288,10 +297,30 @@ impl Step {
             if response.succeeded {
                 break;
             }
+            if kind.verb == Verb::Update {
+                // The pod may have been replaced.
+                key = objects.key(resource, index);
+            }
         }
         objects.set_revision(resource, index, revision);
         self.value_bytes
             .set(self.value_bytes.get() + value.len() as u64);
+        if kind.verb == Verb::Replace
+            && let Some(key) = objects.replace(index, &key)
+        {
+            let delete = DeleteRangeRequest {
+                key,
+                ..DeleteRangeRequest::default()
+            };
+            let delete = RequestOp {
+                request: Some(Request::RequestDeleteRange(delete)),
+            };
+            let txn = TxnRequest {
+                success: vec![delete],
+                ..TxnRequest::default()
+            };
+            connection.kv.txn(txn).await?;
+        }
         Ok(())
     }
 
@@ -327,7 +356,9 @@ impl Running {
             limit: 1,
             ..RangeRequest::default()
         };
-        if connection.kv.range(&request).await?.kvs.is_empty() {
+        let is_missing = connection.kv.range(&request).await?.kvs.is_empty();
+        // A pod that was replaced in the meantime has another key.
+        if is_missing && request.key == self.cluster.objects.key(resource, index) {
             return Err(Status::not_found(
                 "key not found: is another client deleting keys?",
             ));

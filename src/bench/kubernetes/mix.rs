@@ -1,5 +1,6 @@
 //! The objects and request rates that one Kubernetes node causes.
 
+pub use crate::bench::samples::Resource;
 use crate::output::bytes;
 
 /// The default number of pods per node, as in the Kubernetes scalability tests.
@@ -9,19 +10,6 @@ pub const NAMESPACE_PODS: u64 = 1000;
 /// The page size of client-go and kubectl.
 pub const PAGE_KEYS: i64 = 500;
 
-/// A type of Kubernetes object.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Resource {
-    /// The Lease object by which a kubelet shows that it is alive.
-    Lease,
-    /// A Node object.
-    Node,
-    /// A Pod object.
-    Pod,
-    /// An Event object, which expires.
-    Event,
-}
-
 /// What a request does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verb {
@@ -29,6 +17,8 @@ pub enum Verb {
     Update,
     /// Puts a new object with a shared lease.
     Create,
+    /// Creates a pod under a new name, and then deletes its predecessor.
+    Replace,
     /// Reads one object.
     Get,
     /// Reads one namespace in pages.
@@ -49,13 +39,14 @@ pub struct Kind {
 }
 
 /// All kinds of request. The help text shows this table.
-pub const MIX: [Kind; 6] = [
+pub const MIX: [Kind; 7] = [
     kind("lease-renewal", Verb::Update, Resource::Lease, 10),
     kind("node-status", Verb::Update, Resource::Node, 300),
     kind("pod-update", Verb::Update, Resource::Pod, 300),
     kind("pod-get", Verb::Get, Resource::Pod, 300),
     kind("pod-list", Verb::List, Resource::Pod, 300),
     kind("event", Verb::Create, Resource::Event, 20),
+    kind("pod-replace", Verb::Replace, Resource::Pod, 3000),
 ];
 
 const fn kind(name: &'static str, verb: Verb, resource: Resource, period: u32) -> Kind {
@@ -82,18 +73,6 @@ impl Resource {
     /// The resources that are written before a run and watched during it. kube-apiserver has no
     /// watch cache for events.
     pub const WATCHED: [Self; 3] = [Self::Lease, Self::Node, Self::Pod];
-    /// The number of resources.
-    pub const COUNT: usize = 4;
-
-    /// Returns the size of a value in bytes.
-    pub fn value_bytes(self) -> usize {
-        match self {
-            Self::Lease => 512,
-            Self::Node => 8192,
-            Self::Pod => 4096,
-            Self::Event => 768,
-        }
-    }
 
     /// Returns the directory of the keys, as under `/registry/`.
     pub fn directory(self) -> &'static str {
@@ -167,9 +146,11 @@ pub fn help() -> String {
     format!(
         "Load per 1000 nodes with {PODS_PER_NODE} pods each:\n{}\n\
          These are {:.0} requests per second on {} of values, not counting events. Updates are \
-         compare-and-put transactions. Each node creates events, which share leases. A list reads \
+         compare-and-put transactions. A replacement creates a pod and then deletes its \
+         predecessor. Each node creates events, which share leases. A list reads \
          a namespace of {NAMESPACE_PODS} pods in pages of {PAGE_KEYS}. Each API server watches \
-         leases, nodes and pods with prev_kv. Values are field names mixed with random identifiers.",
+         leases, nodes and pods with prev_kv. The values are objects that a real API server has \
+         stored, and the table has their average sizes.",
         lines.collect::<String>(),
         size.total_rate(),
         bytes(size.live_bytes()),

@@ -7,19 +7,10 @@ use crate::client::Client;
 use anyhow::{Context, Result};
 use bytes::{BufMut, Bytes};
 use futures_util::{StreamExt, stream};
-use rand::RngExt;
 use std::cell::RefCell;
+use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-/// The size of the text that values are sliced from.
-const TEXT_BYTES: usize = 4 << 20;
-/// One word in this many is a random identifier, which makes a pod compress to about a third.
-const WORDS_PER_IDENTIFIER: u32 = 3;
-const WORDS: &str = "metadata namespace labels annotations ownerReferences managedFields \
-    creationTimestamp app.kubernetes.io/name pod-template-hash kube-controller-manager containers \
-    image imagePullPolicy IfNotPresent resources requests limits memory volumeMounts mountPath \
-    serviceAccountName terminationMessagePath tolerations node.kubernetes.io/not-ready conditions \
-    lastTransitionTime containerStatuses restartCount readinessProbe FieldsV1 status spec";
 /// A prime above every object count, so that multiplying by it permutes the objects.
 pub const SCATTER: u64 = 2_654_435_761;
 
@@ -27,29 +18,22 @@ pub const SCATTER: u64 = 2_654_435_761;
 #[derive(Clone)]
 pub struct Objects {
     prefix: String,
-    text: Bytes,
     /// The time from which the timestamps in values count.
     epoch: Instant,
     /// The last known mod revisions, by resource and index. Those of events are not kept.
     revisions: RefCell<[Vec<i64>; Resource::COUNT]>,
+    /// How often each pod has been replaced, which is part of its name.
+    generations: RefCell<HashMap<u64, u32>>,
 }
 
 impl Objects {
     /// Creates an empty cluster under `prefix`.
     pub fn new(prefix: String) -> Self {
-        let (mut rng, words) = (rand::rng(), Vec::from_iter(WORDS.split(' ')));
-        let mut text = String::new();
-        while text.len() < TEXT_BYTES {
-            match rng.random_ratio(1, WORDS_PER_IDENTIFIER) {
-                true => text.push_str(&format!("{:08x}", rng.random::<u32>())),
-                false => text.push_str(words[rng.random_range(0..words.len())]),
-            }
-        }
         Self {
             prefix,
-            text: text.into(),
             epoch: Instant::now(),
             revisions: Default::default(),
+            generations: Default::default(),
         }
     }
 
@@ -80,7 +64,7 @@ impl Objects {
             Resource::Lease | Resource::Node => {
                 format!("{}node-{name:08x}", self.directory(resource))
             }
-            Resource::Pod => format!("{}deployment-{name:08x}", namespace()),
+            Resource::Pod => self.pod_key(index, self.generation(index)),
             Resource::Event => {
                 format!(
                     "{}node-{name:08x}.{:016x}",
@@ -92,12 +76,37 @@ impl Objects {
         key.into()
     }
 
+    fn generation(&self, index: u64) -> u32 {
+        self.generations.borrow().get(&index).copied().unwrap_or(0)
+    }
+
+    fn pod_key(&self, index: u64, generation: u32) -> String {
+        let namespace = self.namespace(Resource::Pod, index / NAMESPACE_PODS);
+        let name = (index * SCATTER) as u32;
+        format!("{namespace}deployment-{name:08x}-{generation:05}")
+    }
+
+    /// Returns the key of the pod that replaces pod `index`.
+    pub fn successor(&self, index: u64) -> Bytes {
+        self.pod_key(index, self.generation(index) + 1).into()
+    }
+
+    /// Makes `successor` the pod `index`, and returns the key of the pod that it replaces. Returns
+    /// `None` if another request has done that.
+    pub fn replace(&self, index: u64, successor: &Bytes) -> Option<Bytes> {
+        let replaced = self.key(Resource::Pod, index);
+        (self.successor(index) == successor).then(|| {
+            *self.generations.borrow_mut().entry(index).or_default() += 1;
+            replaced
+        })
+    }
+
     /// Returns a new value, which begins with the time at which its write was `due`.
     pub fn value(&self, resource: Resource, due: Instant) -> Bytes {
-        let mut value = Vec::with_capacity(resource.value_bytes());
+        let sample = resource.pick(&mut rand::rng());
+        let mut value = Vec::with_capacity(sample.len());
         value.put_u64(due.duration_since(self.epoch).as_nanos() as u64);
-        let length = resource.value_bytes() - value.len();
-        value.put_slice(&self.text[rand::random_range(0..TEXT_BYTES - length)..][..length]);
+        value.put_slice(&sample[value.len()..]);
         value.into()
     }
 

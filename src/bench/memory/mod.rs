@@ -214,6 +214,7 @@ fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, Usage
         prefix: format!("{}{part}", args.prefix),
         key_size: args.key_size,
         value_size: args.value_size,
+        pods: false,
         key_space: count.max(1),
         sequential: true,
         seed: 1,

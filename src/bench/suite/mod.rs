@@ -266,6 +266,7 @@ impl Row {
             } else {
                 VALUE_BYTES
             },
+            pods: false,
             key_space: self.keys,
             sequential: false,
             seed: 1,

@@ -10,6 +10,7 @@ mod confirm;
 mod decryption;
 pub(crate) mod diff;
 pub(crate) mod dump;
+pub(crate) mod enable_compression;
 pub(crate) mod force_new_cluster;
 pub(crate) mod inspect;
 pub(crate) mod instance;

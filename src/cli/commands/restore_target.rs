@@ -2,6 +2,7 @@
 
 use crate::bolt::Database;
 use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::identity::starts_compressed;
 use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
 use crate::output::progress;
 use crate::server;
@@ -98,10 +99,9 @@ impl Target {
     pub async fn restore(&self, database: Arc<Database>, bump: Bump) -> Result<Restored> {
         let bar = progress::sized("restoring");
         let show = |done, total| progress::advance(&bar, done, total);
-        Ok(
-            restore_with_progress(&self.store, &self.instance, database, bump, |it| it, show)
-                .await?,
-        )
+        let (store, name) = (&self.store, &self.instance);
+        let compresses = starts_compressed(store, name).await?;
+        Ok(restore_with_progress(store, name, database, bump, compresses, |it| it, show).await?)
     }
 
     /// Fails if the disk is nearly full, because a server on the same disk would stop.

@@ -7,7 +7,7 @@ use crate::cli::{interrupted, interruptible};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::{Error, UsageError};
-use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
+use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, COMPRESSED_FORMAT};
 use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy};
 use crate::output::OutputArgs;
 use crate::pb::mvccpb::KeyValue;
@@ -397,6 +397,7 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
         hash.update(instance.as_bytes());
         // Releases that store values differently restore different records from the same file.
         hash.update(&(BLOB_THRESHOLD_BYTES as u64).to_be_bytes());
+        hash.update(&COMPRESSED_FORMAT.to_be_bytes());
         let hash = hash.finish();
         let first = hash.as_ref().iter().take(8);
         Ok(first.fold(0, |number, byte| number << 8 | u64::from(*byte)))

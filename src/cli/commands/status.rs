@@ -6,7 +6,7 @@ use crate::client::{Client, ConnectError, Dialer, kine};
 use crate::output::{OutputArgs, bytes, or_dash, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest};
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
-use crate::pb::kvtool::admin::v1::{GetFoundationDbRequest, Tenant};
+use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest, Tenant};
 use crate::upstream::tenants::{list_with_reserved, some_of};
 use anyhow::{Context, Result};
 use clap::Args;
@@ -41,6 +41,8 @@ JSON and YAML fields:
   Only for an operator of tenants: tenant_warnings (alarms and missing restores, which --check ignores)
   Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped
   (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)
+  Only for administrators of kvtool: compression, with enabled, and the value_bytes and stored_bytes
+  of the values that were written last
   Only on FoundationDB, for administrators: foundationdb, with available, fault_tolerance,
   limited_by, commit_seconds and free_bytes (each of the last four is null if it is unknown)")]
 pub struct StatusArgs {
@@ -94,6 +96,42 @@ struct EndpointStatus {
     standby: Option<Standby>,
     #[serde(skip_serializing_if = "Option::is_none")]
     foundationdb: Option<FoundationDb>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    compression: Option<Compression>,
+}
+
+#[derive(Debug, Serialize)]
+struct Compression {
+    enabled: bool,
+    value_bytes: u64,
+    stored_bytes: u64,
+}
+
+impl Compression {
+    /// Returns `None` for older servers, and for callers without the permission.
+    async fn fetch(client: &Client) -> Option<Self> {
+        let mut backend = BackendClient::new(client.transport.clone());
+        let request = client.request(GetCompressionRequest {});
+        let found = backend.get_compression(request).await.ok()?.into_inner();
+        Some(Self {
+            enabled: found.is_enabled,
+            value_bytes: found.value_bytes,
+            stored_bytes: found.stored_bytes,
+        })
+    }
+
+    fn text(&self) -> Option<String> {
+        if !self.enabled {
+            return Some(
+                "values are not compressed: see `kvtool enable-compression --help`".into(),
+            );
+        }
+        (self.stored_bytes < self.value_bytes).then(|| {
+            let saved = 100 - 100 * self.stored_bytes / self.value_bytes;
+            let sample = bytes(self.value_bytes);
+            format!("compression saves {saved}% of the last {sample} of values")
+        })
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -293,6 +331,11 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
     if foundationdb.as_ref().is_some_and(|it| !it.available) {
         status.errors.push("FoundationDB is unavailable".to_owned());
     }
+    let is_readable = status.leader != 0 && foundationdb.as_ref().is_none_or(|it| it.available);
+    let compression = match standby {
+        Some(_) if is_readable => Compression::fetch(&client).await,
+        _ => None,
+    };
     let standby = standby.and_then(|standby| {
         status.errors.extend(standby.errors);
         let record = standby.record.filter(|it| !it.is_promoted())?;
@@ -316,6 +359,7 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
         }),
         standby,
         foundationdb,
+        compression,
         member_id: format!("{:x}", header.member_id),
         cluster_id: format!("{:x}", header.cluster_id),
         version: status.version,
@@ -405,6 +449,9 @@ fn draw(rows: &[Row]) -> String {
         }
         if let Some(store) = row.status.as_ref().and_then(|it| it.foundationdb.as_ref()) {
             notes += &format!("\n{}: {}", row.endpoint, store.text());
+        }
+        if let Some(text) = (row.status.as_ref()).and_then(|it| it.compression.as_ref()?.text()) {
+            notes += &format!("\n{}: {text}", row.endpoint);
         }
         let member = row.status.as_ref().and_then(|it| it.member.as_ref());
         let of_tenants = row

@@ -5,7 +5,8 @@ use crate::server::settings::defaults::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 19] = [
+const KVTOOL_ONLY: [&str; 20] = [
+    "compress-values",
     "cluster-size",
     "shutdown-wait",
     "root-password-file",

@@ -262,7 +262,7 @@ impl Cache {
     pub fn newest(&self, key: &[u8]) -> Option<(i64, Option<Current>)> {
         let inner = self.inner.read();
         let found = inner.get(key)?;
-        if found.as_ref().is_some_and(|it| it.value.bytes().is_none()) {
+        if found.as_ref().is_some_and(|it| it.value.held().is_none()) {
             return None;
         }
         self.record_lookups(1, 0);

@@ -56,7 +56,7 @@ impl Snapshot {
     /// Returns whether the values of all items are in memory.
     pub fn has_values(&self) -> bool {
         let mut items = self.parts.iter().flat_map(Part::items);
-        items.all(|(_, current)| current.value.bytes().is_some())
+        items.all(|(_, current)| current.value.held().is_some())
     }
 
     /// Returns the next items in key order and whether there are more.

@@ -252,7 +252,7 @@ impl Rules<'_> {
                     let id = blob.id;
                     problem(
                         Kind::Blob,
-                        format!("has its value in blob {id:x}, which is incomplete"),
+                        format!("has its value in blob {id:x}, which is incomplete or corrupt"),
                     );
                 }
                 read => drop(read?),

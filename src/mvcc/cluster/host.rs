@@ -1,8 +1,10 @@
 //! What the tenants of a server take from the server's own instance, so that an idle tenant does no
 //! work in the store: the election, the member list and the check that the store is available.
+//! The tenants also follow its format, and send their commits together.
 
+use super::pacer::Pacer;
 use crate::error::Result;
-use crate::mvcc::keyspace::Layout;
+use crate::mvcc::keyspace::{Layout, State};
 use crate::store::{Consistency, Leadership, Store};
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,6 +23,8 @@ pub(crate) struct Host {
     pub(crate) layout: Layout,
     /// The permits for the operators' snapshots of any instance.
     pub(crate) snapshots: Arc<Semaphore>,
+    pub(crate) pacer: parking_lot::Mutex<Pacer>,
+    states: watch::Receiver<State>,
     checked: Mutex<Option<(Instant, Result<()>)>>,
 }
 
@@ -30,14 +34,22 @@ impl Host {
         leadership: watch::Receiver<Leadership>,
         layout: Layout,
         snapshots: Arc<Semaphore>,
+        states: watch::Receiver<State>,
     ) -> Self {
         Self {
             member_id,
             leadership,
             layout,
             snapshots,
+            pacer: parking_lot::Mutex::default(),
+            states,
             checked: Mutex::default(),
         }
+    }
+
+    /// Returns whether the cluster has the format with compressed values.
+    pub(crate) fn compresses(&self) -> bool {
+        self.states.borrow().compresses()
     }
 
     /// Fails if a linearizable read of the store has just failed.

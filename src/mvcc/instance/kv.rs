@@ -304,7 +304,8 @@ impl Instance {
         }
         let mut kvs = Vec::new();
         if let Some(current) = found {
-            let value = current.value.bytes()?.clone();
+            // The slow path reports a value that does not expand.
+            let value = current.value.expanded()?.ok()?;
             kvs.push(current.to_key_value(request.key.clone(), value));
         }
         Some(Ok(RangeResponse {

@@ -3,6 +3,7 @@
 mod admission;
 pub(crate) mod audit;
 mod auth;
+mod compression;
 pub mod corruption_check;
 mod kv;
 mod lease;
@@ -295,6 +296,7 @@ impl Instance {
             self.leadership(),
             self.layout().clone(),
             self.inner.options.snapshots.clone(),
+            self.inner.publisher.states(),
         );
         Resources {
             host: Some(Arc::new(host)),

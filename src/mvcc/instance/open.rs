@@ -1,10 +1,10 @@
 //! Prepares a keyspace when a server opens it: writes its first records, upgrades its format and
 //! determines its cluster and member IDs. The IDs come from Raft, or are generated on first use.
 
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::mvcc::keyspace::identity::{
     MAX_ATTEMPTS, META_DENSE_UNTIL, META_FORMAT, RESTORED, UNFINISHED, first_records, fixed,
-    format, format_guard, get_or_create, newest_format, number, random_id,
+    format, format_guard, get_or_create, newest_format, number, random_id, starts_compressed,
 };
 use crate::mvcc::keyspace::{DENSE_FORMAT, Layout, State, check_format, lookup, retention};
 use crate::mvcc::snapshot::initialize_restored;
@@ -22,7 +22,7 @@ pub struct Identity {
     pub member_id: u64,
 }
 
-/// Returns the identity of the server `name`, creating any missing records and upgrading the format
+/// Returns the identity of the server `name`, creating its record and upgrading the format
 /// if necessary.
 pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Identity> {
     if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
@@ -33,16 +33,14 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
         );
         return Err(StoreError::Fatal(message.into()).into());
     }
-    let (mut view, record) = initialize(store, layout).await?;
-    let mut found = number(record)?;
+    let (mut view, mut found) = read_format(store, layout).await?;
     for _ in 0..MAX_ATTEMPTS {
         match found {
             RESTORED => initialize_restored(store, layout).await?,
             older if older < newest_format(store) => upgrade(store, layout, &view, older).await?,
             _ => break,
         }
-        let (newer, record) = initialize(store, layout).await?;
-        (view, found) = (newer, number(record)?);
+        (view, found) = read_format(store, layout).await?;
     }
     if found == UNFINISHED {
         let message = "a restore into this keyspace is in progress or was interrupted; wait for it to \
@@ -66,18 +64,40 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
     })
 }
 
-/// Writes the first records of a keyspace, unless it has any. Returns its format record.
-pub(crate) async fn initialize(store: &Store, layout: &Layout) -> Result<(View, Bytes)> {
+/// Writes the first records of the instance `name`, unless it has any. If `compresses` is `None`, the
+/// other instances of the store decide whether it has compressed values.
+pub(crate) async fn create(
+    store: &Store,
+    name: &str,
+    layout: &Layout,
+    compresses: Option<bool>,
+) -> Result<()> {
+    let key = layout.meta(META_FORMAT);
+    if store
+        .view_and_get(&key, Consistency::Linearizable)
+        .await?
+        .1
+        .is_some()
+    {
+        return Ok(());
+    }
+    let state = State::initial(match compresses {
+        Some(compresses) => compresses,
+        None => starts_compressed(store, name).await?,
+    });
     let first = || {
-        let mut records = first_records(store, layout);
-        records.push(Op::Set(
-            layout.state(),
-            State::new(BatchId::NOBODY).encode(),
-        ));
+        let mut records = first_records(store, layout, &state);
         records.push(retention::initial_progress(layout));
         records
     };
-    get_or_create(store, &layout.meta(META_FORMAT), first).await
+    get_or_create(store, &key, first).await.map(drop)
+}
+
+/// Returns a view and the format in it.
+async fn read_format(store: &Store, layout: &Layout) -> Result<(View, u32)> {
+    let key = layout.meta(META_FORMAT);
+    let (view, record) = store.view_and_get(&key, Consistency::Linearizable).await?;
+    Ok((view, number(record.ok_or(Error::InstanceDeleted)?)?))
 }
 
 /// Returns whether the instance `name` has all its records, so that an open would not make it up.

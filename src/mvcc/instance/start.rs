@@ -129,7 +129,7 @@ impl Instance {
         may_create: bool,
     ) -> Result<Self> {
         let (layout, mut identity) =
-            find_or_create(&store, name, &options.name, may_create).await?;
+            find_or_create(&store, name, &options.name, may_create, &resources).await?;
         let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
         let loaded = load(&store, &layout, &options, resources).await?;
         let host = loaded.resources.host.as_ref();
@@ -263,6 +263,8 @@ impl Inner {
             failed: channels.failed.clone(),
             count_loader: self.count_loader.clone(),
             response_bytes_max: self.resources.memory.pool_bytes() / 3,
+            compresses: self.resources.compresses,
+            host: self.resources.host.clone(),
         };
         let (closing, compactions) = (self.closing.subscribe(), self.hub.compactions());
         self.spawn(sequencer::run(context, channels.queue, closing));
@@ -370,7 +372,12 @@ async fn find_or_create(
     name: &str,
     member: &str,
     may_create: bool,
+    resources: &Resources,
 ) -> Result<(Layout, Identity)> {
+    let compresses = match &resources.host {
+        Some(host) => Some(host.compresses()),
+        None => (!resources.compresses).then_some(false),
+    };
     for _ in 0..OPEN_ATTEMPTS {
         let layout = match may_create {
             true => Layout::new(store.instance_prefix(name).await?),
@@ -378,7 +385,11 @@ async fn find_or_create(
                 (catalog::layout(store, name).await).inspect(|it| store.begin_use(it.prefix()))?
             }
         };
-        let identity = match open::establish(store, &layout, member).await {
+        let established = async {
+            open::create(store, name, &layout, compresses).await?;
+            open::establish(store, &layout, member).await
+        };
+        let identity = match established.await {
             Err(Error::InstanceDeleted) => continue,
             established => established?,
         };

@@ -1,12 +1,13 @@
 //! Blobs: values that are stored apart from their records. A blob is written once, in chunks, and
 //! the records in `c` and `h` refer to it by ID. Most blobs are *short*: they have a single chunk.
+//! Each chunk may be compressed.
 //!
 //! A value that does not fit in a batch is *staged*: its chunks are written first, with a marker in
 //! subspace `s`, and the batch that makes it visible clears the marker. A leftover marker belongs
 //! to a write that never committed, and its chunks are garbage-collected.
 
 use super::background::Job;
-use super::{clock, lookup};
+use super::{clock, compression, lookup};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{
     BLOB_CHUNK_BYTES, BlobRef, Layout, Revision, StagedBlob, Value, successor,
@@ -83,6 +84,19 @@ pub fn chunks(layout: &Layout, blob: &BlobRef, value: &Bytes) -> impl Iterator<I
         })
 }
 
+/// Like [`chunks`], and compresses each chunk if `compresses`.
+pub(crate) fn stored_chunks(
+    layout: &Layout,
+    blob: &BlobRef,
+    value: &Bytes,
+    compresses: bool,
+) -> impl Iterator<Item = Op> {
+    chunks(layout, blob, value).map(move |op| match op {
+        Op::Set(key, chunk) if compresses => Op::Set(key, compression::compress(chunk)),
+        op => op,
+    })
+}
+
 /// Returns the op that removes a blob.
 pub fn clear(layout: &Layout, blob: &BlobRef) -> Op {
     // A local store must scan a range to clear it.
@@ -121,27 +135,24 @@ pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes>
         subspace: 'b',
         detail: "blob chunk is missing",
     };
-    let value = if blob.is_short() {
+    if blob.is_short() {
         let chunk = view.get(&layout.blob(blob.id, 0)).await?;
-        chunk.ok_or_else(incomplete)?
-    } else {
-        let count = blob.len_bytes.div_ceil(BLOB_CHUNK_BYTES as u64);
-        let count = u32::try_from(count).map_err(|_| incomplete())?;
-        let at_once = LOAD_BYTES / BLOB_CHUNK_BYTES;
-        let mut value = BytesMut::new();
-        for first in (0..count).step_by(at_once) {
-            let numbers = (first..count).take(at_once);
-            let keys = Vec::from_iter(numbers.map(|number| layout.blob(blob.id, number)));
-            for chunk in view.get_many(&keys).await? {
-                value.extend_from_slice(&chunk.ok_or_else(incomplete)?);
-            }
-        }
-        value.freeze()
-    };
-    match value.len() as u64 == blob.len_bytes {
-        true => Ok(value),
-        false => Err(incomplete()),
+        return compression::expand(chunk.ok_or_else(incomplete)?, blob.len_bytes as usize);
     }
+    let count = blob.len_bytes.div_ceil(BLOB_CHUNK_BYTES as u64);
+    let count = u32::try_from(count).map_err(|_| incomplete())?;
+    let at_once = LOAD_BYTES / BLOB_CHUNK_BYTES;
+    let mut value = BytesMut::new();
+    for first in (0..count).step_by(at_once) {
+        let numbers = (first..count).take(at_once);
+        let keys = Vec::from_iter(numbers.map(|number| layout.blob(blob.id, number)));
+        for chunk in view.get_many(&keys).await? {
+            let len_bytes = BLOB_CHUNK_BYTES.min(blob.len_bytes as usize - value.len());
+            let chunk = compression::expand(chunk.ok_or_else(incomplete)?, len_bytes)?;
+            value.extend_from_slice(&chunk);
+        }
+    }
+    Ok(value.freeze())
 }
 
 /// Loads the short blobs among `values` with concurrent reads. A blob that the view lacks stays

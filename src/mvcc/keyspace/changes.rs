@@ -1,7 +1,7 @@
 //! Reads the changes between two revisions from the history.
 
 use crate::error::Result;
-use crate::mvcc::keyspace::{Change, Layout, Revision, blob, successor};
+use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, Change, Layout, Revision, blob, successor};
 use crate::store::{Direction, PageLimit, View};
 use bytes::Bytes;
 
@@ -100,6 +100,32 @@ pub async fn last_of(
         // Reads from a local disk never suspend, so let the caller's timeout take effect.
         tokio::task::yield_now().await;
     }
+}
+
+/// Returns the total length of the values of the last changes up to revision `until`, and the bytes
+/// that they are stored in. A long blob counts with its first chunk.
+pub(crate) async fn last_value_sizes(
+    view: &View,
+    layout: &Layout,
+    until: i64,
+) -> Result<(u64, u64)> {
+    let ((start, _), end) = (layout.subspace(b'h'), after(layout, until));
+    let page = view.scan(&start, &end, SEARCH_PAGE, Direction::Backward);
+    let (mut chunks, mut inline_bytes, mut blob_bytes) = (Vec::new(), 0, 0);
+    for (key, record) in page.await?.items {
+        let (_, change) = decode(layout, &key, record)?;
+        inline_bytes += change.value_bytes() as u64;
+        if let Some(blob) = change.put.and_then(|it| it.value.blob()) {
+            chunks.push(layout.blob(blob.id, 0));
+            blob_bytes += blob.len_bytes.min(BLOB_CHUNK_BYTES as u64);
+        }
+        if blob_bytes >= PAGE.bytes as u64 {
+            break;
+        }
+    }
+    let chunks = view.get_many(&chunks).await?.into_iter().flatten();
+    let stored_bytes: u64 = chunks.map(|it| it.len() as u64).sum();
+    Ok((inline_bytes + blob_bytes, inline_bytes + stored_bytes))
 }
 
 /// Decodes a history key and its record into a revision and a change.

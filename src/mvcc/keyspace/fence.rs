@@ -3,7 +3,7 @@
 //! The number occupies the highest bits of the batch's sequence number. A batch takes a higher
 //! sequence number than its predecessor, so every later state inherits the format.
 
-use super::State;
+use super::{COMPRESSED_FORMAT, State};
 use crate::error::{Error, Result};
 use crate::store::BatchId;
 use crate::store::version::VERSION;
@@ -34,6 +34,28 @@ impl State {
         format_of(self.batch.sequence)
     }
 
+    /// Returns the state before the first write of a keyspace that has compressed values, or not.
+    pub(crate) fn initial(compresses: bool) -> Self {
+        let format = if compresses { COMPRESSED_FORMAT } else { 0 };
+        let sequence = u64::from(format) << COUNTER_BITS;
+        Self::new(BatchId {
+            sequence,
+            ..BatchId::NOBODY
+        })
+    }
+
+    /// Returns whether the keyspace's format allows compressed values.
+    pub(crate) fn compresses(&self) -> bool {
+        self.fenced_format() >= Some(COMPRESSED_FORMAT)
+    }
+
+    /// Returns the sequence number of a batch that follows this state and the writer's own `last`
+    /// attempt. The batch has this state's format, even if that attempt would have raised it.
+    pub(crate) fn sequence_after(&self, last: u64) -> u64 {
+        let format_bits = self.batch.sequence - self.batch_number();
+        format_bits + self.batch_number().max(last & ((1 << COUNTER_BITS) - 1)) + 1
+    }
+
     /// Returns the batch's sequence number without the format.
     pub(crate) fn batch_number(&self) -> u64 {
         self.batch.sequence & ((1 << COUNTER_BITS) - 1)
@@ -53,6 +75,14 @@ impl State {
 mod tests {
     use super::*;
     use crate::mvcc::keyspace::{AuthState, FENCED_FORMAT};
+
+    #[test]
+    fn failed_attempt_does_not_raise_the_format_of_the_next() {
+        let before = State::initial(false);
+        let failed = before.with_format(COMPRESSED_FORMAT, 9);
+        assert_eq!(before.sequence_after(failed.batch.sequence), 2);
+        assert_eq!(failed.sequence_after(5), failed.batch.sequence + 5);
+    }
 
     #[test]
     fn older_servers_cannot_decode_a_fenced_state() {

@@ -2,12 +2,14 @@
 //! and upgrades them when a server opens the keyspace.
 
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{FORMAT, Layout, PACKED_FORMAT};
+use crate::mvcc::keyspace::{FORMAT, Layout, PACKED_FORMAT, State};
 use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, StoreError, View};
 use bytes::Bytes;
 
 /// Attempts to create a record.
 pub(crate) const MAX_ATTEMPTS: u32 = 10;
+/// The number of state records that are read at a time.
+const STATES_AT_ONCE: usize = 256;
 /// The metadata record that holds the format version.
 pub(crate) const META_FORMAT: &str = "format";
 /// The metadata record behind [`dense_until`].
@@ -42,11 +44,32 @@ pub(crate) fn newest_format(store: &Store) -> u32 {
     }
 }
 
-/// Returns the ops that create a keyspace's format and cluster ID records.
-pub fn first_records(store: &Store, layout: &Layout) -> Vec<Op> {
+/// Returns whether a keyspace that is created as `name` belongs to a new cluster, and so has compressed
+/// values. It does not if another keyspace has none, because older servers may then use the store.
+pub(crate) async fn starts_compressed(store: &Store, name: &str) -> Result<bool> {
+    let mut others = store.instances().await?;
+    others.retain(|(other, _)| other != name);
+    for others in others.chunks(STATES_AT_ONCE) {
+        let keys = others.iter().map(|(_, it)| Layout::new(it.clone()).state());
+        let keys = Vec::from_iter(keys);
+        let view = store.view(Consistency::Linearizable).await?;
+        let mut states = view.get_many(&keys).await?.into_iter().flatten();
+        if states.any(|it| State::decode(it).is_ok_and(|it| !it.compresses())) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Returns the ops that create a keyspace's format, cluster ID and `state` records.
+pub fn first_records(store: &Store, layout: &Layout, state: &State) -> Vec<Op> {
     vec![
-        format(layout, newest_format(store)),
+        format(
+            layout,
+            state.fenced_format().unwrap_or(newest_format(store)),
+        ),
         Op::Set(layout.meta("cluster"), random_id()),
+        Op::Set(layout.state(), state.encode()),
     ]
 }
 

@@ -1,6 +1,6 @@
 //! Point reads of the records of a keyspace through a view.
 
-use super::{Current, Layout, State, Value, blob};
+use super::{Current, Layout, State, Value, blob, compression};
 use crate::error::{Error, Result};
 use crate::store::{Consistency, Store, StoreError, View};
 use bytes::Bytes;
@@ -61,7 +61,7 @@ pub async fn currents(
 pub async fn value(view: &View, layout: &Layout, value: &Value) -> Result<Bytes> {
     match value {
         Value::Inline(bytes) => Ok(bytes.clone()),
-        Value::Fresh(fresh) => Ok(fresh.1.clone()),
+        Value::Fresh(fresh) => compression::expand(fresh.1.clone(), fresh.0.len_bytes as usize),
         Value::Blob(blob) => blob::read(view, layout, blob).await,
     }
 }

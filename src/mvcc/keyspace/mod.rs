@@ -26,6 +26,7 @@ pub(crate) mod background;
 pub(crate) mod blob;
 pub(crate) mod changes;
 pub(crate) mod clock;
+pub(crate) mod compression;
 mod counts;
 mod fence;
 pub(crate) mod identity;
@@ -65,6 +66,10 @@ pub const PACKED_FORMAT: u32 = 3;
 /// The first format that the state record itself names, which stops older servers that have the
 /// keyspace open. A keyspace gets it only on demand (`write::format`).
 pub(crate) const FENCED_FORMAT: u32 = 4;
+
+/// The first format whose blobs may be [compressed](compression). Only a new cluster has it from the
+/// start, and the state record always names it.
+pub(crate) const COMPRESSED_FORMAT: u32 = 6;
 
 /// The old format in which every version had a record in `k`.
 pub const DENSE_FORMAT: u32 = 1;

@@ -1,6 +1,6 @@
 //! Encoding of the values of an instance's records.
 
-use super::{BLOB_CHUNK_BYTES, Revision, fence, truncated};
+use super::{BLOB_CHUNK_BYTES, Revision, compression, fence, truncated};
 use crate::error::{Error, Result};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::BatchId;
@@ -60,7 +60,8 @@ pub enum Value {
     Inline(Bytes),
     /// A blob stored in subspace `b`.
     Blob(BlobRef),
-    /// A blob together with its bytes, which were just written, were read, or are cached.
+    /// A blob together with its bytes, which were just written, were read, or are cached. They are
+    /// compressed if they are shorter than the blob.
     Fresh(Box<(BlobRef, Bytes)>),
 }
 
@@ -283,8 +284,19 @@ impl Value {
         }
     }
 
-    /// Returns the bytes if they are in memory.
+    /// Returns the bytes if they are in memory and not compressed.
     pub fn bytes(&self) -> Option<&Bytes> {
+        self.held().filter(|it| it.len() as u64 == self.len_bytes())
+    }
+
+    /// Returns the bytes if they are in memory, and expands them if necessary.
+    pub(crate) fn expanded(&self) -> Option<Result<Bytes>> {
+        let held = self.held()?.clone();
+        Some(compression::expand(held, self.len_bytes() as usize))
+    }
+
+    /// Returns what is in memory of the value, which may be compressed.
+    pub(crate) fn held(&self) -> Option<&Bytes> {
         match self {
             Value::Inline(bytes) => Some(bytes),
             Value::Fresh(fresh) => Some(&fresh.1),
@@ -315,10 +327,10 @@ impl Value {
         }
     }
 
-    /// Adds the bytes of an [unloaded](Self::unloaded) blob, unless they have the wrong length.
+    /// Adds the chunk of an [unloaded](Self::unloaded) blob, unless it has the wrong length.
     pub(crate) fn load(&mut self, bytes: Bytes) {
         if let Some(blob) = self.unloaded()
-            && blob.len_bytes == bytes.len() as u64
+            && compression::is_form_of(&bytes, blob.len_bytes as usize)
         {
             *self = Value::Fresh(Box::new((blob, bytes)));
         }

@@ -144,7 +144,7 @@ impl KvHasher {
         let is_live = change.put.is_some() && counts[0];
         let stored = match change.put {
             Some(put) => {
-                if put.value.bytes().is_none() {
+                if put.value.held().is_none() {
                     // Yield here too, because one page can refer to gigabytes of blobs.
                     tokio::task::yield_now().await;
                 }

@@ -78,12 +78,16 @@ pub struct Overlay {
     pub(crate) memory: Option<Reservation>,
     /// The record of a standby, once the batch has read it.
     pub(crate) standby: Option<StandbyRecord>,
+    /// The format to which the batch raises the keyspace.
+    pub(crate) new_format: Option<u32>,
     /// The revision of the base.
     base_revision: i64,
     /// Number of changes in the current transaction.
     written: u32,
     /// Approximate size of the key-value pairs in the responses.
     response_bytes: usize,
+    /// What compression has saved. It counts as part of the batch, whose values took time to compress.
+    saved_bytes: usize,
     keys: Keys,
     leases: Leases,
     events: Events,
@@ -129,8 +133,10 @@ impl Overlay {
             options: Options::default(),
             memory: None,
             standby: None,
+            new_format: None,
             written: 0,
             response_bytes: 0,
+            saved_bytes: 0,
             keys: Keys::default(),
             leases: Leases::default(),
             ops: Ops::default(),
@@ -158,7 +164,7 @@ impl Overlay {
 
     /// Returns the approximate size of the batch's ops and responses so far.
     pub fn bytes(&self) -> usize {
-        self.ops.total_bytes() + self.response_bytes
+        self.ops.total_bytes() + self.saved_bytes + self.response_bytes
     }
 
     /// Returns whether the batch is already certain to be rejected as too large.

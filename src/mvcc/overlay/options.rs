@@ -30,6 +30,8 @@ pub struct Options {
     pub has_replicas: bool,
     /// What to add to each lease deadline. See `LeaseClock::margin_ms`.
     pub lease_margin_ms: i64,
+    /// Whether this server compresses values, if the keyspace's format allows that.
+    pub compresses: bool,
     /// Whether this server is the leader.
     pub is_leader: bool,
     /// The election term.
@@ -51,6 +53,7 @@ impl Default for Options {
             kept_bytes_max: u64::MAX,
             has_replicas: false,
             lease_margin_ms: 0,
+            compresses: false,
             is_leader: false,
             term: 0,
             wants_values: false,

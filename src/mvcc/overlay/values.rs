@@ -2,7 +2,11 @@
 
 use super::Overlay;
 use crate::error::Result;
-use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, BlobRef, Value, blob, lookup};
+use crate::mvcc::keyspace::{
+    BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, BlobRef, COMPRESSED_FORMAT, Value, blob, identity,
+    lookup,
+};
+use crate::store::Op;
 use bytes::Bytes;
 
 /// A large value whose chunks were written to the store before its request was queued.
@@ -23,8 +27,8 @@ impl Overlay {
 
     /// Returns the bytes of a value, reading its chunks if necessary.
     pub async fn value(&self, value: &Value) -> Result<Bytes> {
-        match value.bytes() {
-            Some(bytes) => Ok(bytes.clone()),
+        match value.expanded() {
+            Some(bytes) => bytes,
             None => {
                 self.check_deadline()?;
                 lookup::value(self.base.view().await?, &self.layout, value).await
@@ -96,9 +100,26 @@ impl Overlay {
         };
         self.last_blob = Some(blob);
         let layout = self.layout.clone();
-        for chunk in blob::chunks(&layout, &blob, value) {
-            self.ops.push(chunk);
+        let compresses = self.options.compresses && self.state.compresses();
+        let mut held = value.clone();
+        self.saved_bytes += value.len();
+        for op in blob::stored_chunks(&layout, &blob, value, compresses) {
+            if let Op::Set(_, chunk) = &op {
+                self.saved_bytes -= chunk.len();
+                if blob.is_short() {
+                    held = chunk.clone();
+                }
+            }
+            self.ops.push(op);
         }
-        Value::Fresh(Box::new((blob, value.clone())))
+        Value::Fresh(Box::new((blob, held)))
+    }
+
+    /// Lets the batch raise the keyspace to the format with compressed values, unless it has that.
+    pub(crate) fn enable_compression(&mut self) {
+        if !self.state.compresses() && self.new_format.replace(COMPRESSED_FORMAT).is_none() {
+            self.ops
+                .push(identity::format(&self.layout, COMPRESSED_FORMAT));
+        }
     }
 }

@@ -170,7 +170,8 @@ impl LazyMessage {
     }
 }
 
-/// Returns the chunks that `ops` write for blobs of less than one full chunk.
+/// Returns the first chunks of the blobs that `ops` write, unless they are full. A receiver uses those
+/// of short blobs.
 fn short_blobs(layout: &Layout, ops: &[Op]) -> Vec<v1::Chunk> {
     let (blobs, _) = layout.subspace(b'b');
     let is_first = |key: &Bytes| key.starts_with(&blobs) && key.ends_with(&0_u32.to_be_bytes());

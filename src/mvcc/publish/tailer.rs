@@ -398,8 +398,8 @@ impl Tailer {
                 false => changes::page(view, layout, &start, state.revision).await?,
             };
             for (_, change) in &page.0 {
-                let value = change.put.as_ref().and_then(|put| put.value.bytes());
-                bytes += change.key.len() + value.map_or(0, Bytes::len);
+                let put = change.put.as_ref().filter(|put| put.value.held().is_some());
+                bytes += change.key.len() + put.map_or(0, |put| put.value.len_bytes() as usize);
             }
             pulled.extend(page.0);
             next = page.1;
@@ -447,8 +447,8 @@ impl Tailer {
 
 fn event(revision: Revision, change: &Change, before: Option<&Current>) -> Option<Event> {
     let visible = |current: &Current| {
-        let value = current.value.bytes()?;
-        Some(current.to_key_value(change.key.clone(), value.clone()))
+        let value = current.value.expanded()?.ok()?;
+        Some(current.to_key_value(change.key.clone(), value))
     };
     let (kind, kv) = match &change.put {
         Some(put) => (EventType::Put, visible(put)?),

@@ -1,4 +1,4 @@
-//! Reads the blobs of a large range response while the response is sent, so that the response is
+//! Reads and expands the blobs of a large range response while it is sent, so that the response is
 //! never in memory as a whole.
 
 use crate::error::{Error, Result};
@@ -26,7 +26,7 @@ const VIEW_AGE_MAX: Duration = Duration::from_secs(60);
 /// The number of new views in a row that may expire before a batch has been read.
 const VIEWS_MAX: usize = 10;
 
-/// Returns the sizes of the values of `items` that are not in memory.
+/// Returns the sizes of the values of `items` that are not in memory, or are compressed.
 pub fn unread_sizes(items: &[Item]) -> impl Iterator<Item = usize> {
     let values = items.iter().map(|(_, current)| &current.value);
     let unread = values.filter(|value| value.bytes().is_none());

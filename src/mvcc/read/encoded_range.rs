@@ -64,7 +64,8 @@ pub enum RangeOutput {
 
 impl EncodedRange {
     /// Builds the response from a cache snapshot. Returns `None` unless the request asks for plain
-    /// keys and values in key order, all values are in memory and the response fits the size limit.
+    /// keys and values in key order, all values are in memory uncompressed and the response fits the
+    /// size limit.
     pub fn new(
         request: &RangeRequest,
         header: ResponseHeader,

@@ -179,7 +179,7 @@ pub async fn select(
 
 /// Reserves the memory of items that a read keeps.
 fn reserve(items: &[Item], is_cached: bool, memory: &mut Reservation) -> Result<()> {
-    let bytes_of = |(key, item): &Item| key.len() + item.value.bytes().map_or(0, Bytes::len);
+    let bytes_of = |(key, item): &Item| key.len() + item.value.held().map_or(0, Bytes::len);
     let bytes = items.iter().map(bytes_of).sum();
     memory.add(size_of_val(items))?;
     match is_cached {
@@ -188,7 +188,7 @@ fn reserve(items: &[Item], is_cached: bool, memory: &mut Reservation) -> Result<
     }
 }
 
-/// Reads the values of `items` that are not in memory, and makes all values inline.
+/// Reads or expands the values of `items`, and makes all values inline.
 pub async fn load_values(
     cursor: &Cursor<'_>,
     items: &mut [Item],

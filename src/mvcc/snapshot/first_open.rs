@@ -25,12 +25,6 @@ const PAGE: PageLimit = PageLimit {
     bytes: 1 << 20,
 };
 
-/// The batch ID in the state record of a keyspace that has just been initialized.
-const INITIALIZED: BatchId = BatchId {
-    writer: 0,
-    sequence: 1,
-};
-
 /// Initializes a restored keyspace. Several servers may do so concurrently: the first to finish
 /// wins, and the others write nothing more.
 ///
@@ -44,7 +38,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     }
     let is_standby = StandbyRecord::load(&view, layout).await?.is_some();
     let begun = State {
-        batch: BatchId::NOBODY,
+        batch: State::initial(state.compresses()).batch,
         ..state
     };
     if state != begun {
@@ -54,12 +48,10 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
             return Ok(());
         }
     }
-    let mut initialized = State {
-        batch: INITIALIZED,
-        ..state
-    };
-    if is_standby {
-        initialized = initialized.with_format(standby::FORMAT, INITIALIZED.writer);
+    let mut initialized = begun;
+    initialized.batch.sequence += 1;
+    if is_standby && !initialized.may_be_standby() {
+        initialized = initialized.with_format(standby::FORMAT, initialized.batch.writer);
     }
     let sequence = initialized.batch.sequence;
     let start = writer_record::start_clock(store, layout, sequence, clock::now_ms());
@@ -68,14 +60,12 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     if !is_standby && !start_leases(store, layout, &begun, now_ms).await? {
         return Ok(());
     }
-    let mut last = identity::first_records(store, layout);
-    last.extend(is_standby.then(|| identity::format(layout, standby::FORMAT)));
+    let mut last = identity::first_records(store, layout, &initialized);
     last.push(retention::initial_progress(layout));
     // Tokens issued by the source cluster must not be valid here.
     last.push(Op::Set(layout.secret(), new_secret()));
     last.push(Op::Clear(layout.meta(identity::META_SOURCE)));
     last.push(Op::Clear(layout.meta(identity::META_BUMPED)));
-    last.push(Op::Set(layout.state(), initialized.encode()));
     write(store, layout, &begun, last).await.map(drop)
 }
 

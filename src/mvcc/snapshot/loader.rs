@@ -65,6 +65,12 @@ impl<'a> KeyspaceLoader<'a> {
         }
     }
 
+    /// Lets a keyspace that starts empty have compressed values, if `compresses`.
+    pub fn compressing(mut self, compresses: bool) -> Self {
+        self.id.sequence = State::initial(compresses).batch.sequence;
+        self
+    }
+
     /// Adds one change in etcd's representation.
     pub async fn change(
         &mut self,
@@ -121,7 +127,8 @@ impl<'a> KeyspaceLoader<'a> {
         } else {
             let name = blob::restored_ref(at, &stored.value);
             let layout = self.layout;
-            for chunk in blob::chunks(layout, &name, &stored.value) {
+            let compresses = State::new(self.id).compresses();
+            for chunk in blob::stored_chunks(layout, &name, &stored.value, compresses) {
                 self.add(chunk).await?;
             }
             Value::Blob(name)

@@ -5,13 +5,14 @@ use super::*;
 use crate::bolt::Database;
 use crate::error::Result;
 use crate::mvcc::auth::Rules;
+use crate::mvcc::keyspace::identity::starts_compressed;
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State, clock};
 use crate::mvcc::lease;
 use crate::mvcc::tenant::limits;
 use crate::mvcc::write::apply::alarm;
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::KeyValue;
-use crate::store::{BatchId, Consistency, Direction, PageLimit, Store};
+use crate::store::{Consistency, Direction, PageLimit, Store};
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
 use std::convert::identity;
@@ -98,16 +99,19 @@ pub async fn restore(
     database: Arc<Database>,
     bump: Bump,
 ) -> Result<Restored> {
-    restore_with_progress(store, name, database, bump, identity, |_, _| {}).await
+    let compresses = starts_compressed(store, name).await?;
+    restore_with_progress(store, name, database, bump, compresses, identity, |_, _| {}).await
 }
 
 /// Like [`restore`], but calls `progress` with the bytes of changes restored and their total. The
-/// bump is added to what `raise` returns for the file's revision.
+/// bump is added to what `raise` returns for the file's revision, and the values are compressed if
+/// `compresses`.
 pub(crate) async fn restore_with_progress(
     store: &Store,
     name: &str,
     database: Arc<Database>,
     bump: Bump,
+    compresses: bool,
     raise: impl FnOnce(i64) -> i64,
     progress: impl Fn(u64, u64),
 ) -> Result<Restored> {
@@ -133,7 +137,7 @@ pub(crate) async fn restore_with_progress(
         check_keys(&file, &within, limits.key_bytes)
     });
     let total_bytes = checking.await.unwrap_or(Err(Error::Stopped))?;
-    let mut loader = KeyspaceLoader::new(store, &layout, None);
+    let mut loader = KeyspaceLoader::new(store, &layout, None).compressing(compresses);
     loader.commit().await?;
     let records = |bucket| read(&database, bucket);
 
@@ -192,7 +196,7 @@ pub(crate) async fn restore_with_progress(
         revision,
         compacted,
         auth,
-        ..State::new(BatchId::NOBODY)
+        ..State::initial(compresses)
     };
     alarm::set_flags(&mut state, &raised);
     let restored = Restored {

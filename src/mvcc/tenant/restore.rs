@@ -36,6 +36,8 @@ pub(crate) struct Restore {
     pub(crate) bump: i64,
     /// These replace the instance's settings, unless it has been written to.
     pub(crate) settings: Option<Settings>,
+    /// Whether the cluster has the format with compressed values.
+    pub(crate) compresses: bool,
 }
 
 impl Restore {
@@ -107,7 +109,15 @@ impl Restore {
             false => Bump::default(),
         };
         let raise = |newest| raised(newest, self.bump, replaced);
-        let restoring = restore_with_progress(store, copy, database, bump, raise, |_, _| {});
+        let restoring = restore_with_progress(
+            store,
+            copy,
+            database,
+            bump,
+            self.compresses,
+            raise,
+            |_, _| {},
+        );
         let restored = restoring.await?;
         let old = catalog::details(store, name, catalog::layout(store, name).await?).await?;
         if replaced.is_none() && old.is_written {
@@ -186,6 +196,7 @@ mod tests {
             may_replace: true,
             bump: 0,
             settings: None,
+            compresses: true,
         };
         let layout = restore.find_or_reserve().await.unwrap();
         let reserved = catalog::details(&store, "tenant", layout).await.unwrap();

@@ -233,10 +233,14 @@ pub async fn recorded(view: &View, layout: &Layout) -> Result<Option<u64>> {
     Ok(record.map(decode).transpose()?.map(|(bytes, _)| bytes))
 }
 
-/// Returns the bytes added by a put of `key`, or by a delete if `put` is `None`.
+/// Returns the bytes added by a put of `key`, or by a delete if `put` is `None`. A blob that is not
+/// in memory counts as uncompressed.
 pub fn change_bytes(key: &[u8], put: Option<&Current>) -> u64 {
     let value = put.map_or(0, |put| match put.value.blob() {
-        Some(blob) => blob.len_bytes,
+        Some(blob) => put
+            .value
+            .held()
+            .map_or(blob.len_bytes, |it| it.len() as u64),
         None => VALUE_COPIES * put.value.inline().map_or(0, Bytes::len) as u64,
     });
     KEY_COPIES * key.len() as u64 + value + CHANGE_BYTES

@@ -33,9 +33,7 @@ pub(crate) async fn require(job: &Job, tailer: Option<&Tailer>, format: u32) -> 
             }
             return Ok(());
         }
-        if let Some(server) = older_server(job, &view, format).await? {
-            return Err(Error::OlderServer { server, format });
-        }
+        check_servers(job, &view, format).await?;
         match store.apply(raise(job, &view, &state, format).await?).await {
             Ok(()) => tracing::info!(
                 format,
@@ -47,6 +45,14 @@ pub(crate) async fn require(job: &Job, tailer: Option<&Tailer>, format: u32) -> 
         }
     }
     Err(Error::Timeout)
+}
+
+/// Fails with [`Error::OlderServer`] if a server is not known to support `format`.
+pub(crate) async fn check_servers(job: &Job, view: &View, format: u32) -> Result<()> {
+    match older_server(job, view, format).await? {
+        Some(server) => Err(Error::OlderServer { server, format }),
+        None => Ok(()),
+    }
 }
 
 /// Returns the name of a server that is not known to support `format`, if there is one.

@@ -426,7 +426,7 @@ async fn load_instance(
     let (bump, next) = (Bump::COMPACTED, |newest: i64| {
         revision_after(newest.max(highest))
     });
-    let loaded = restore_with_progress(store, name, Arc::new(data), bump, next, |_, _| {});
+    let loaded = restore_with_progress(store, name, Arc::new(data), bump, true, next, |_, _| {});
     let revision = loaded.await?.revision;
     tracing::warn!(
         instance = name,

@@ -6,6 +6,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("store", "raft"),
     ("data-dir", "./kvtool.data"),
     ("instance", "default"),
+    ("compress-values", "true"),
     ("instance-from", ""),
     ("instance-from-change", "0"),
     ("instances-operators", ""),

@@ -24,6 +24,8 @@ pub(crate) struct Extras {
     pub(crate) cache: Option<disk_cache::Options>,
     /// Whether a Raft member repairs its corrupt state.
     pub(crate) may_repair: bool,
+    /// Whether the server compresses the values that it writes.
+    pub(crate) compresses: bool,
     /// How the memory limit is divided, if the server has one.
     pub(crate) memory: Option<MemoryPlan>,
     /// The file of the audit log, if the server has one.
@@ -61,6 +63,7 @@ impl Extras {
             reports_load: reports_load(layers)?,
             root_password: root_password(layers, settings)?,
             membership: Membership::validate(layers, settings)?,
+            compresses: parse(layers.get("compress-values"), str::parse)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })
     }

@@ -266,7 +266,7 @@ async fn create_in_store(name: String, fdb: &FdbArgs, if_not_exists: bool) -> Re
     .await?;
     if !open::is_stored(&store, &name).await? {
         let layout = Layout::new(store.instance_prefix(&name).await.map_err(Error::from)?);
-        open::initialize(&store, &layout).await?;
+        open::create(&store, &name, &layout, None).await?;
     } else if !if_not_exists {
         return Err(Status::from(Error::InstanceExists).into());
     }

@@ -23,8 +23,8 @@ impl Cursor<'_> {
 
     /// Returns the value bytes of an item from this cursor.
     pub async fn value(&self, item: &Current) -> Result<Bytes> {
-        if let Some(bytes) = item.value.bytes() {
-            return Ok(bytes.clone());
+        if let Some(bytes) = item.value.expanded() {
+            return bytes;
         }
         Box::pin(self.stored_value(&item.value)).await
     }

@@ -1,7 +1,8 @@
 //! The only writes to a standby: copies of its source's changes, and the steps of its promotion.
 //!
 //! Each update checks that it still applies. A former leader can therefore do no harm, and nothing
-//! is copied after the promotion. Only [`Update::Bump`] applies to other keyspaces.
+//! is copied after the promotion. Only [`Update::Bump`] and [`Update::Compress`] apply to other
+//! keyspaces.
 
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Rules, new_secret};
@@ -54,6 +55,8 @@ pub(crate) enum Update {
     /// Skips revisions in a keyspace that accepts writes: `by` of them, and at least those up to
     /// `floor`. Several servers may pass the same floor.
     Bump { by: i64, floor: i64 },
+    /// Raises the format, so that later batches can compress their values.
+    Compress,
 }
 
 impl Update {
@@ -73,6 +76,10 @@ impl Update {
 
     /// Applies the update on top of the batch's earlier changes.
     pub(crate) async fn apply(&self, overlay: &mut Overlay) -> Result<()> {
+        if let Self::Compress = self {
+            overlay.enable_compression();
+            return Ok(());
+        }
         if let Self::Bump { by, floor } = *self {
             let revision = overlay.state.revision.saturating_add(by).max(floor);
             if revision > overlay.state.revision {
@@ -136,7 +143,8 @@ impl Update {
             Self::Skip { .. }
             | Self::Checkpoint { .. }
             | Self::FormerSource(_)
-            | Self::Bump { .. } => {}
+            | Self::Bump { .. }
+            | Self::Compress => {}
         }
         if record != before {
             record.version += 1;

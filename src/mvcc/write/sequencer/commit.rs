@@ -5,13 +5,14 @@ use super::unpublished::Unpublished;
 use super::{Sequencer, Step, large, respond};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Change;
+use crate::mvcc::keyspace::State;
 use crate::mvcc::write::batch::Evaluation;
 use crate::mvcc::write::queue::{Pending, Receiver};
 use crate::mvcc::write::request::Request;
 use crate::store::{ApplyError, BatchId, Packing};
 use std::collections::VecDeque;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 /// What is known about a batch that turns out to be too large.
 struct Oversize {
@@ -48,7 +49,7 @@ impl Sequencer {
     ) -> Result<Step> {
         let Evaluation {
             before,
-            overlay,
+            mut overlay,
             responses,
             ..
         } = evaluation;
@@ -59,11 +60,24 @@ impl Sequencer {
             response_error: overlay.check_response_size().err(),
             may_be_stale,
         };
-        let id = self.next_id(before.batch);
+        let host = self.context.host.clone();
+        if host.as_ref().is_some_and(|it| it.compresses()) {
+            overlay.enable_compression();
+        }
+        let id = self.next_id(
+            &overlay
+                .new_format
+                .map_or(before, |it| before.with_format(it, 0)),
+        );
         let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
-        let started = Instant::now();
-        let store = &self.context.job.store;
+        let (now, store) = (Instant::now(), &self.context.job.store);
+        let host = host.filter(|_| store.is_on_disk());
+        let shared = host.and_then(|it| it.pacer.lock().wait_until(now, now - self.committed_at));
+        let started = shared.unwrap_or(now);
         let commit = async {
+            if shared.is_some() {
+                sleep_until(started).await;
+            }
             match &oversize.response_error {
                 None => store.apply_with(batch, Packing::Packed).await,
                 Some(_) => Err(ApplyError::TooLarge),
@@ -71,6 +85,7 @@ impl Sequencer {
         };
         let pipelined = self.commit_pipelined(commit, unpublished, &attempt, waiting, receiver);
         let (outcome, next) = pipelined.await;
+        self.committed_at = Instant::now();
         match outcome {
             Ok(()) => {
                 self.handle_applied(attempt, started.elapsed(), next, waiting);
@@ -109,8 +124,8 @@ impl Sequencer {
     ///
     /// The sequence number increases with every batch of any writer. It orders states and serves as
     /// the applied index.
-    pub(super) fn next_id(&mut self, previous: BatchId) -> BatchId {
-        self.sequence = self.sequence.max(previous.sequence) + 1;
+    pub(super) fn next_id(&mut self, previous: &State) -> BatchId {
+        self.sequence = previous.sequence_after(self.sequence);
         BatchId {
             writer: self.context.job.writer,
             sequence: self.sequence,

@@ -1,6 +1,7 @@
 //! The sequencer's dependencies, and how it starts an evaluation.
 
 use crate::error::{Error, Result};
+use crate::mvcc::cluster::host::Host;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{State, lookup};
 use crate::mvcc::overlay::base::Base;
@@ -38,6 +39,10 @@ pub struct Context {
     pub count_loader: Arc<CountLoader>,
     /// The memory that the responses of a batch may take.
     pub response_bytes_max: usize,
+    /// Whether this server compresses values, if the keyspace's format allows that.
+    pub compresses: bool,
+    /// The server's own instance, if this one is a tenant's.
+    pub host: Option<Arc<Host>>,
 }
 
 impl Context {
@@ -85,6 +90,7 @@ impl Context {
         let mut evaluation = Evaluation::new(base, state);
         let options = &mut evaluation.overlay.options;
         options.kept_bytes_max = self.kept.available_bytes();
+        options.compresses = self.compresses;
         options.count_loader = Some(self.count_loader.clone());
         options.response_bytes_max = options.response_bytes_max.min(self.response_bytes_max);
         let leadership = *self.job.leadership.borrow();

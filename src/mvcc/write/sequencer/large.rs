@@ -140,7 +140,7 @@ impl Sequencer {
     async fn undo(&mut self, state: State) -> Result<()> {
         let mut steps = self.begin_steps(state);
         undo::undo(&mut steps, &self.context.job.layout).await?;
-        let id = self.next_id(steps.state().batch);
+        let id = self.next_id(&steps.state());
         steps.close(id).await
     }
 

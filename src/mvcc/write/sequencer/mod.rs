@@ -76,6 +76,7 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
     let mut sequencer = Sequencer {
         context,
         sequence: 0,
+        committed_at: Instant::now(),
         unresolved: Vec::new(),
         max_requests: MAX_BATCH_REQUESTS,
         contention: Contention::default(),
@@ -129,6 +130,8 @@ struct Sequencer {
     context: Context,
     /// Sequence number of the last attempt.
     sequence: u64,
+    /// When the last attempt ended.
+    committed_at: Instant,
     /// Attempts with an unknown outcome. Their guards are mutually exclusive, so at most one is
     /// ever applied.
     unresolved: Vec<Attempt>,

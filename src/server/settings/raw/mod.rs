@@ -48,6 +48,13 @@ pub struct RawSettings {
     /// One store can hold many instances, which cannot see each other's data.
     #[arg(long, value_name = "NAME")]
     instance: Option<String>,
+    /// Compress values above 1 KiB [default: true]
+    ///
+    /// A cluster from kvtool 0.3.0 or older also needs `kvtool enable-compression`. With false, this
+    /// server stores new values as they are, and an empty cluster starts in the format of 0.3.0. A
+    /// keyspace that is restored or copied into a new cluster is compressed either way.
+    #[arg(long, boolean())]
+    compress_values: Option<String>,
 
     #[command(flatten)]
     #[serde(flatten)]

@@ -1,0 +1,51 @@
+//! Objects as a real API server has stored them. `tests/kubernetes/corpus` makes them, and none had a
+//! part in training the server's compression dictionary.
+
+use bytes::{Buf, Bytes};
+use rand::RngExt;
+use std::sync::LazyLock;
+
+/// A type of Kubernetes object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Resource {
+    /// The Lease object by which a kubelet shows that it is alive.
+    Lease,
+    /// A Node object.
+    Node,
+    /// A Pod object.
+    Pod,
+    /// An Event object, which expires.
+    Event,
+}
+
+impl Resource {
+    /// The number of resources.
+    pub const COUNT: usize = 4;
+
+    /// Returns one of the values at random.
+    pub fn pick(self, rng: &mut impl RngExt) -> &'static Bytes {
+        &samples(self)[rng.random_range(0..samples(self).len())]
+    }
+
+    /// Returns the average size of a value in bytes.
+    pub fn value_bytes(self) -> usize {
+        samples(self).iter().map(Bytes::len).sum::<usize>() / samples(self).len()
+    }
+}
+
+/// The file has each value after the number of its resource and its size.
+static SAMPLES: LazyLock<[Vec<Bytes>; Resource::COUNT]> = LazyLock::new(|| {
+    let file = zstd::decode_all(&include_bytes!("samples.zst")[..]);
+    let mut file = Bytes::from(file.expect("the built-in samples are intact"));
+    let mut samples: [Vec<Bytes>; Resource::COUNT] = Default::default();
+    while file.has_remaining() {
+        let (resource, length) = (file.get_u8(), file.get_u32());
+        samples[usize::from(resource)].push(file.split_to(length as usize));
+    }
+    samples
+});
+
+/// Returns the stored values of a resource.
+pub fn samples(resource: Resource) -> &'static [Bytes] {
+    &SAMPLES[resource as usize]
+}

@@ -1,0 +1,91 @@
+//! `kvtool enable-compression`: lets a cluster from an earlier release compress its values.
+
+use super::confirm::confirm;
+use crate::client::endpoint::ClientArgs;
+use crate::client::{Dialer, tenant};
+use crate::error::UsageError;
+use crate::output::OutputArgs;
+use crate::pb::kvtool::admin::v1::EnableCompressionRequest;
+use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+use serde::Serialize;
+use tonic::Code;
+
+/// Let a cluster from an earlier release compress its values
+///
+/// A new cluster compresses values from the start. One that kvtool 0.3.0 or older has created does not,
+/// so that it can go back to that release. After this command, the only way back is a snapshot.
+///
+/// The command applies to all present and future tenants. It changes nothing unless every server is
+/// known to support compression. Stored values stay as they are until they are overwritten.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool enable-compression --dry-run
+  kvtool enable-compression --endpoints http://10.0.0.1:2379 --yes
+
+JSON and YAML fields:
+  outcome (enabled, already-enabled or dry-run)")]
+pub struct EnableCompressionArgs {
+    /// Check the versions of the servers, but change nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(tag = "outcome", rename_all = "kebab-case")]
+enum Report {
+    Enabled,
+    AlreadyEnabled,
+    DryRun,
+}
+
+pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
+    ensure!(
+        tenant::selected().is_none(),
+        UsageError::new("compression is enabled for all tenants at once: remove --tenant")
+    );
+    let dialer = Dialer::new(&args.client)?;
+    let report = if request(&dialer, true).await? {
+        Report::AlreadyEnabled
+    } else if args.dry_run {
+        Report::DryRun
+    } else {
+        if !args.yes {
+            let action = "change the cluster to a format that kvtool 0.3.0 cannot open";
+            confirm(action, "yes", "yes")?;
+        }
+        request(&dialer, false).await?;
+        Report::Enabled
+    };
+    args.output.print(&report, |report| {
+        String::from(match report {
+            Report::Enabled => "enabled compression for the values that are written from now on",
+            Report::AlreadyEnabled => "compression is already enabled",
+            Report::DryRun => "every server supports compression; nothing was changed",
+        })
+    })
+}
+
+/// Returns whether compression was enabled before the request.
+async fn request(dialer: &Dialer, dry_run: bool) -> Result<bool> {
+    let client = dialer.connect().await?;
+    let request = client.request(EnableCompressionRequest { dry_run });
+    let mut backend = BackendClient::new(client.transport.clone());
+    match backend.enable_compression(request).await {
+        Err(status) if status.code() == Code::Unimplemented => Err(status)
+            .context("the server is not kvtool 0.4.0 or later: upgrade every server first"),
+        response => {
+            let response = response.context("cannot enable compression")?;
+            Ok(response.get_ref().was_enabled)
+        }
+    }
+}

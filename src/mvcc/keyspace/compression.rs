@@ -1,0 +1,164 @@
+//! Compresses the chunks of blobs (ADR 6).
+//!
+//! A chunk that is shorter than the part of the value that it holds is a zstd frame with a checksum.
+//! The records in `c` and `h` keep the length of the value, so they are the same either way.
+
+use crate::error::{Error, Result};
+use bytes::{BufMut, Bytes};
+use std::cell::RefCell;
+use std::sync::LazyLock;
+use zstd::zstd_safe::{
+    CCtx, CDict, CParameter, DCtx, DDict, ResetDirective, get_frame_content_size,
+};
+
+/// What Kubernetes' objects have in common. It is part of format 6, so it must never change.
+const DICTIONARY: &[u8] = include_bytes!("dictionary.zstd");
+/// Level 5 would save a twelfth more, in over twice the time.
+const LEVEL: i32 = 3;
+/// A chunk is compressed only if that saves one part in this many.
+const SAVING_PART_MIN: usize = 8;
+/// A chunk is padded to one part in this many of its length. Quotas count the stored bytes, so this
+/// limits the size of a snapshot of an instance that keeps to its quota.
+const RATIO_MAX: usize = 16;
+/// The start of a frame that zstd skips. Its length follows in four bytes.
+const SKIPPABLE_FRAME: u32 = 0x184D_2A50;
+const SKIPPABLE_HEADER_BYTES: usize = 8;
+/// The number of bytes that show whether a chunk looks random, and how many of them may differ.
+/// About 100 differ in random data, and at most 64 in base64.
+const PROBES: usize = 128;
+const DISTINCT_PROBES_MAX: usize = 80;
+
+static FOR_COMPRESSION: LazyLock<CDict> = LazyLock::new(|| CDict::create(DICTIONARY, LEVEL));
+static FOR_EXPANSION: LazyLock<DDict> = LazyLock::new(|| DDict::create(DICTIONARY));
+
+thread_local! {
+    static COMPRESSOR: RefCell<CCtx<'static>> = RefCell::new(CCtx::create());
+    static EXPANDER: RefCell<DCtx<'static>> = RefCell::new(DCtx::create());
+}
+
+/// Returns the form in which `chunk` is stored, which is `chunk` itself unless compression pays off.
+pub(crate) fn compress(chunk: Bytes) -> Bytes {
+    if looks_random(&chunk) {
+        return chunk;
+    }
+    let bytes_max = chunk.len() - chunk.len().div_ceil(SAVING_PART_MIN);
+    let mut frame = Vec::with_capacity(bytes_max);
+    let written = COMPRESSOR.with_borrow_mut(|context| {
+        // A frame that did not fit has left the context in the middle of its work.
+        context.reset(ResetDirective::SessionOnly)?;
+        context.set_parameter(CParameter::ChecksumFlag(true))?;
+        context.ref_cdict(&FOR_COMPRESSION)?;
+        context.compress2(&mut frame, &chunk)
+    });
+    let padding = (chunk.len() / RATIO_MAX).saturating_sub(frame.len());
+    if padding > SKIPPABLE_HEADER_BYTES {
+        frame.put_u32_le(SKIPPABLE_FRAME);
+        frame.put_u32_le((padding - SKIPPABLE_HEADER_BYTES) as u32);
+        frame.put_bytes(0, padding - SKIPPABLE_HEADER_BYTES);
+    }
+    match written.is_ok() && frame.len() <= bytes_max {
+        // A copy does not keep the unused capacity alive.
+        true => Bytes::copy_from_slice(&frame),
+        false => chunk,
+    }
+}
+
+/// Recognizes encrypted and compressed data in far less time than zstd would.
+fn looks_random(chunk: &[u8]) -> bool {
+    let mut is_seen = [false; 256];
+    for byte in chunk
+        .iter()
+        .step_by((chunk.len() / PROBES) | 1)
+        .take(PROBES)
+    {
+        is_seen[usize::from(*byte)] = true;
+    }
+    is_seen.into_iter().filter(|it| *it).count() > DISTINCT_PROBES_MAX
+}
+
+/// Returns whether `stored` can be a form of a chunk of `len_bytes`, without expanding it.
+pub(crate) fn is_form_of(stored: &[u8], len_bytes: usize) -> bool {
+    let announced = || get_frame_content_size(stored).ok().flatten();
+    stored.len() == len_bytes || stored.len() < len_bytes && announced() == Some(len_bytes as u64)
+}
+
+/// Returns the chunk of `len_bytes` that is stored as `stored`.
+pub(crate) fn expand(stored: Bytes, len_bytes: usize) -> Result<Bytes> {
+    if stored.len() == len_bytes {
+        return Ok(stored);
+    }
+    if is_form_of(&stored, len_bytes) {
+        let mut chunk = Vec::with_capacity(len_bytes);
+        let written = EXPANDER
+            .with_borrow_mut(|it| it.decompress_using_ddict(&mut chunk, &stored, &FOR_EXPANSION));
+        if written == Ok(len_bytes) {
+            return Ok(chunk.into());
+        }
+    }
+    Err(Error::CorruptRecord {
+        subspace: 'b',
+        detail: "blob chunk has the wrong length or checksum",
+    })
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::bench::samples::{Resource, samples};
+    use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES};
+    use rand::{RngExt, SeedableRng, rngs::SmallRng};
+
+    /// Returns the stored size of `chunk`, after checking that it expands again.
+    fn stored_bytes(chunk: &Bytes) -> usize {
+        let stored = compress(chunk.clone());
+        assert_eq!(expand(stored.clone(), chunk.len()).as_ref(), Ok(chunk));
+        stored.len()
+    }
+
+    #[test]
+    fn dictionary_is_that_of_format_6() {
+        assert_eq!(crc32c::crc32c(DICTIONARY), 0xA973_7AE7);
+    }
+
+    /// The samples had no part in training the dictionary. Without it, they would take 0.28.
+    #[test]
+    fn pods_take_less_than_a_sixth() {
+        let pods = samples(Resource::Pod);
+        let stored: usize = pods.iter().map(stored_bytes).sum();
+        assert!(stored * 6 < pods.iter().map(Bytes::len).sum(), "{stored}");
+    }
+
+    #[test]
+    fn chunks_of_any_content_expand_again_and_have_a_limited_ratio() {
+        let mut rng = SmallRng::seed_from_u64(1);
+        let edges = [1, 9, BLOB_THRESHOLD_BYTES + 1, BLOB_CHUNK_BYTES];
+        let lengths = edges.into_iter().chain((0..30).map(|it| 17 + it * it * 13));
+        for length in lengths {
+            // zstd gives up on 128 symbols, so the next chunk also tests the context after a failure.
+            for symbols in [1_u16, 128, 2, 16, 256] {
+                let byte = |_| rng.random_range(0..symbols) as u8;
+                let stored = stored_bytes(&Bytes::from_iter((0..length).map(byte)));
+                assert!(stored + SKIPPABLE_HEADER_BYTES >= length / RATIO_MAX);
+                match symbols {
+                    128.. => assert_eq!(stored, length),
+                    _ => assert!(length < 1000 || stored < length * 3 / 4),
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn corrupt_frame_never_expands_to_another_value() {
+        let pod = &samples(Resource::Pod)[0];
+        let stored = compress(pod.clone());
+        assert!(stored.len() < pod.len());
+        for at in 0..stored.len() {
+            let mut changed = stored.to_vec();
+            changed[at] ^= 1 << (at % 8);
+            assert!(!expand(changed.into(), pod.len()).is_ok_and(|it| it != pod));
+            assert!(expand(stored.slice(..at), pod.len()).is_err());
+        }
+        assert!(expand(stored, pod.len() + 1).is_err());
+    }
+}
