@@ -13,6 +13,7 @@ mod chains;
 mod cli;
 mod clients;
 mod compressed;
+mod compression;
 mod corrupt;
 mod corrupt_files;
 mod crash;

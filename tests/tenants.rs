@@ -2,6 +2,7 @@
 //! independent limits, and that `kvtool instance` manages those limits.
 #![allow(clippy::unwrap_used)]
 
+mod compression;
 mod coverage;
 mod kamaji;
 mod operators;

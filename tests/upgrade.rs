@@ -2,6 +2,7 @@
 //!
 //! The releases must be on the `PATH` as `kvtool-COMMIT`. `tests/released/build` builds them.
 
+use crate::compression::{kvtool, write_pods};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::drill::{Deployment, Drill};
@@ -183,6 +184,11 @@ async fn foundationdb_servers_are_upgraded_from_the_third_release() {
     upgrade_servers(THIRD_RELEASE).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn foundationdb_servers_are_upgraded_from_the_fourth_release() {
+    upgrade_servers(FOURTH_RELEASE).await;
+}
+
 async fn upgrade_servers(release: &str) {
     const TEST: &str = "rolling upgrade on FoundationDB";
     let Some(released) = &released(TEST, release) else {
@@ -249,4 +255,49 @@ async fn released_server_delays_a_new_format_or_is_stopped_by_it() {
     assert_eq!(instance.range(range).await.unwrap().kvs[0].version, 1);
     instance.close().await;
     store.close().await.unwrap();
+}
+
+/// Upgrades all servers, and checks that the command refuses until the last one has been upgraded.
+fn enable_compression(site: &mut impl Upgradable, endpoint: &str) {
+    (0..SERVERS - 1).for_each(|number| site.restart(number, current()));
+    let enable = ["enable-compression", "--yes"];
+    assert!(kvtool(endpoint, &enable, 4).contains("older kvtool"));
+    assert_eq!(write_pods(endpoint, "before/"), (false, 1));
+    site.restart(SERVERS - 1, current());
+    assert_eq!(write_pods(endpoint, "upgraded/"), (false, 1));
+    kvtool(endpoint, &enable, 0);
+    assert_eq!(write_pods(endpoint, "after/"), (true, 6));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn compression_waits_for_the_last_server_and_then_keeps_the_release_out() {
+    const TEST: &str = "compression after an upgrade";
+    let Some(released) = &released(TEST, FOURTH_RELEASE) else {
+        return;
+    };
+    let mut members = Members(RaftCluster::new(SERVERS, &["--cluster-size=3"]));
+    (0..SERVERS).for_each(|number| members.start(number, released));
+    (0..SERVERS).for_each(|it| assert!(members.0.server(it).wait_for_log("ready to serve")));
+    let endpoint = members.0.endpoint(0);
+    enable_compression(&mut members, &endpoint);
+    assert!(members.0.server(1).terminate().success());
+    let mut command = Command::new(released);
+    let output = command
+        .args(members.0.command(1).get_args())
+        .output()
+        .unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("format 6"));
+    members.start(1, current());
+    assert!(members.0.server(1).wait_for_log("ready to serve"));
+    assert_eq!(write_pods(&members.0.endpoint(1), "again/"), (true, 6));
+
+    let Some(cluster) = Cluster::own(TEST) else {
+        return;
+    };
+    let servers = (0..SERVERS).map(|_| ready(serve(&cluster, released, free_port())));
+    let servers = Vec::from_iter(servers);
+    let (endpoint, mut site) = (servers[0].endpoint(), Servers { servers, cluster });
+    enable_compression(&mut site, &endpoint);
+    let mut old = serve(&site.cluster, released, free_port());
+    assert!(!old.wait_exit().success() && old.log().contains("format 6"));
 }

@@ -148,10 +148,11 @@ impl crate::server::settings::ClusterConfig {
 #[cfg(test)]
 mod tests {
     /// Each line of these files has a subcommand, a colon, and the subcommand's long flags.
-    const RELEASED_FLAGS: [&str; 3] = [
+    const RELEASED_FLAGS: [&str; 4] = [
         include_str!("../../tests/released/6bc1a0a/flags.txt"),
         include_str!("../../tests/released/6b4aa21/flags.txt"),
         include_str!("../../tests/released/6e229727/flags.txt"),
+        include_str!("../../tests/released/6e578f9e/flags.txt"),
     ];
 
     #[test]

@@ -20,7 +20,9 @@ const FIRST_RELEASE: &str = "6bc1a0a";
 const SECOND_RELEASE: &str = "6b4aa21";
 /// Version 0.2.0.
 const THIRD_RELEASE: &str = "6e229727";
-const RELEASES: [&str; 3] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE];
+/// Version 0.3.0.
+const FOURTH_RELEASE: &str = "6e578f9e";
+const RELEASES: [&str; 4] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE];
 
 fn sample(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -153,15 +155,48 @@ fn keyspace_format_5_opens_and_can_be_promoted() {
     assert_dump(&server, "3", &expected);
 }
 
-/// Both samples are copies of one etcd.
+/// The sample has a pod, a padded frame, a value of two chunks and a random value.
 #[test]
-fn released_standby_and_archive_open_whole() {
-    let expected = unzipped(&format!("{THIRD_RELEASE}/source.dump.jsonl.gz"));
-    let directory = unpacked(&format!("{THIRD_RELEASE}/archive.tar.gz"));
+fn keyspace_format_6_opens() {
+    let directory = unpacked("formats/keyspace-6.tar.gz");
+    let data = directory.path().join("raft.data");
+    let expected = unzipped("formats/keyspace-6.jsonl.gz");
+    assert_offline(&["--data-dir", data.to_str().unwrap()], &expected);
+    assert_dump(&serve(&["--data-dir"], data), "5", &expected);
+}
+
+#[test]
+fn released_tenants_and_their_archive_open_whole() {
+    let expected = unzipped(&format!("{FOURTH_RELEASE}/team-a.dump.jsonl.gz"));
+    let directory = unpacked(&format!("{FOURTH_RELEASE}/fleet.tar.gz"));
+    let archive = directory.path().join("fleet");
+    let dump = [
+        "dump",
+        "--tenant=team-a",
+        "--backup",
+        archive.to_str().unwrap(),
+    ];
+    assert_prints(&dump, &expected);
+
+    let directory = unpacked(&format!("{FOURTH_RELEASE}/tenants.data.tar.gz"));
+    let data = directory.path().join("tenants.data");
+    let source = ["--instance=team-a", "--data-dir", data.to_str().unwrap()];
+    assert_offline(&source, &expected);
+}
+
+#[test]
+fn released_standbys_and_archives_open_whole() {
+    RELEASES[2..].iter().copied().for_each(assert_copies_open);
+}
+
+/// The archive and the standby are copies of one etcd.
+fn assert_copies_open(release: &str) {
+    let expected = unzipped(&format!("{release}/source.dump.jsonl.gz"));
+    let directory = unpacked(&format!("{release}/archive.tar.gz"));
     let archive = directory.path().join("archive");
     assert_prints(&["dump", "--backup", archive.to_str().unwrap()], &expected);
 
-    let directory = unpacked(&format!("{THIRD_RELEASE}/standby.data.tar.gz"));
+    let directory = unpacked(&format!("{release}/standby.data.tar.gz"));
     let follow = format!("--follow=127.0.0.1:{}", free_port());
     let server = serve(
         &[&follow, "--data-dir"],

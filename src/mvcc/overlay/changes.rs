@@ -3,7 +3,7 @@
 use super::{MANY_CHANGES, Overlay};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Change, Current, Revision};
-use crate::mvcc::tenant::usage::change_bytes;
+use crate::mvcc::tenant::usage::record_bytes;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::{Op, StoreError};
@@ -126,7 +126,7 @@ impl Overlay {
         if self.written.is_multiple_of(MANY_CHANGES) {
             self.base.record_progress();
         }
-        self.ops.added_bytes += change_bytes(&key, put.as_ref());
+        self.ops.added_bytes += record_bytes(&key, put.as_ref());
         let change = Change {
             key,
             put,

@@ -86,8 +86,6 @@ pub struct Overlay {
     written: u32,
     /// Approximate size of the key-value pairs in the responses.
     response_bytes: usize,
-    /// What compression has saved. It counts as part of the batch, whose values took time to compress.
-    saved_bytes: usize,
     keys: Keys,
     leases: Leases,
     events: Events,
@@ -136,7 +134,6 @@ impl Overlay {
             new_format: None,
             written: 0,
             response_bytes: 0,
-            saved_bytes: 0,
             keys: Keys::default(),
             leases: Leases::default(),
             ops: Ops::default(),
@@ -162,9 +159,10 @@ impl Overlay {
         self.base.is_readable()
     }
 
-    /// Returns the approximate size of the batch's ops and responses so far.
+    /// Returns the approximate size of the batch's ops and responses so far. Values count with their
+    /// whole length, which limits the time that a batch spends on compression.
     pub fn bytes(&self) -> usize {
-        self.ops.total_bytes() + self.saved_bytes + self.response_bytes
+        self.ops.total_bytes() + self.ops.saved_bytes + self.response_bytes
     }
 
     /// Returns whether the batch is already certain to be rejected as too large.

@@ -10,6 +10,8 @@ pub struct Ops {
     list_bytes: usize,
     /// Approximate size of the live records, whose ops are only built at the end of the batch.
     pub live_bytes: usize,
+    /// What compression has saved.
+    pub saved_bytes: usize,
     /// Growth of the instance in bytes, including that of steps that have been committed.
     pub added_bytes: u64,
     /// The arena from which store keys and records are allocated.
@@ -22,6 +24,7 @@ impl Default for Ops {
             list: Vec::new(),
             list_bytes: 0,
             live_bytes: 0,
+            saved_bytes: 0,
             added_bytes: 0,
             arena: Arena::new(),
         }
@@ -60,7 +63,7 @@ impl Ops {
 
     /// Removes and returns the ops, which must include the live records.
     pub fn take(&mut self) -> Vec<Op> {
-        (self.list_bytes, self.live_bytes) = (0, 0);
+        (self.list_bytes, self.live_bytes, self.saved_bytes) = (0, 0, 0);
         std::mem::take(&mut self.list)
     }
 }

@@ -81,7 +81,8 @@ impl Overlay {
         (own.split_to(key.len()), own)
     }
 
-    /// Returns the form in which a new value is stored, and writes its blob if it needs one.
+    /// Returns the form in which a new value is stored, and writes its blob if it needs one. The
+    /// growth of the instance includes the blob from then on.
     pub(super) fn store_value(&mut self, value: &Bytes) -> Value {
         if value.len() <= BLOB_THRESHOLD_BYTES {
             return Value::Inline(value.clone());
@@ -92,6 +93,7 @@ impl Overlay {
         });
         if let Some((staged, used)) = staged {
             *used = true;
+            self.ops.added_bytes += value.len() as u64;
             return Value::Fresh(Box::new((staged.blob, value.clone())));
         }
         let blob = match self.last_blob {
@@ -102,10 +104,11 @@ impl Overlay {
         let layout = self.layout.clone();
         let compresses = self.options.compresses && self.state.compresses();
         let mut held = value.clone();
-        self.saved_bytes += value.len();
+        self.ops.saved_bytes += value.len();
         for op in blob::stored_chunks(&layout, &blob, value, compresses) {
             if let Op::Set(_, chunk) = &op {
-                self.saved_bytes -= chunk.len();
+                self.ops.saved_bytes -= chunk.len();
+                self.ops.added_bytes += chunk.len() as u64;
                 if blob.is_short() {
                     held = chunk.clone();
                 }

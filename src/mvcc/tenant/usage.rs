@@ -233,17 +233,20 @@ pub async fn recorded(view: &View, layout: &Layout) -> Result<Option<u64>> {
     Ok(record.map(decode).transpose()?.map(|(bytes, _)| bytes))
 }
 
-/// Returns the bytes added by a put of `key`, or by a delete if `put` is `None`. A blob that is not
-/// in memory counts as uncompressed.
+/// Returns the bytes added by a put of `key`, or by a delete if `put` is `None`. A blob that is long
+/// or not in memory counts as uncompressed.
 pub fn change_bytes(key: &[u8], put: Option<&Current>) -> u64 {
-    let value = put.map_or(0, |put| match put.value.blob() {
-        Some(blob) => put
-            .value
-            .held()
-            .map_or(blob.len_bytes, |it| it.len() as u64),
-        None => VALUE_COPIES * put.value.inline().map_or(0, Bytes::len) as u64,
+    let blob = put.and_then(|put| {
+        let (blob, held) = (put.value.blob()?, put.value.held());
+        Some(held.map_or(blob.len_bytes, |it| it.len() as u64))
     });
-    KEY_COPIES * key.len() as u64 + value + CHANGE_BYTES
+    record_bytes(key, put) + blob.unwrap_or(0)
+}
+
+/// Like [`change_bytes`], without the blob.
+pub(crate) fn record_bytes(key: &[u8], put: Option<&Current>) -> u64 {
+    let inline = put.and_then(|put| put.value.inline()).map_or(0, Bytes::len);
+    KEY_COPIES * key.len() as u64 + VALUE_COPIES * inline as u64 + CHANGE_BYTES
 }
 
 fn encode(bytes: u64, sequence: u64) -> Bytes {

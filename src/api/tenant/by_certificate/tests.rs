@@ -261,7 +261,7 @@ async fn idle_tenants_cause_no_periodic_work_and_their_leases_expire_in_time() {
             assert!(open.iter().all(|it| it.has_leases() == has_leases));
         }
         // An idle tenant commits only a few batches, which record its lease clock.
-        assert!((10..40).contains(&open[0].state().batch.sequence));
+        assert!((10..40).contains(&open[0].state().batch_number()));
         tenants.close().await;
     }
     assert!(views[1] <= views[0] + 10, "{views:?}");

@@ -249,7 +249,7 @@ async fn leases_use_and_free_space() {
     let instance = open_bounded().await;
     let put = PutRequest {
         key: "key".into(),
-        value: vec![7; 60 << 10].into(),
+        value: (0..60 << 10).map(|_| rand::random::<u8>()).collect(),
         ..PutRequest::default()
     };
     instance.put(put).await.expect("the put should fit");

@@ -356,7 +356,8 @@ async fn forwarded_write_is_visible_on_the_forwarding_server() {
 async fn idle_server_gets_summaries_and_misses_nothing_later() {
     let memory = Memory::shared();
     let (_wire, leader, other) = pair(&memory).await;
-    let value = "v".repeat(5000);
+    // The value is too large to be relayed in full, even after compression.
+    let value = "v".repeat(64 << 10);
     leader.put("k", &value, 0).await;
     let cached = async || other.instance.observe().await.coverage.items;
     other.get("k").await.unwrap();

@@ -257,7 +257,7 @@ async fn large_lease_ends_in_one_revision() {
 /// The older server would show the steps to its clients.
 #[tokio::test(start_paused = true)]
 async fn older_server_rules_out_steps() {
-    let memory = Memory::shared_with_limits(LIMITS);
+    let memory = older(Memory::shared_with_limits(LIMITS)).await;
     let server = filled(&memory, 10).await;
     let old = PeerRecord {
         token: 1,

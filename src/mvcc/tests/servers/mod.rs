@@ -4,6 +4,7 @@
 //! - `blobs`: values that are stored apart from their records, also on a single server.
 //! - `clusters`: concurrent writes, also on FoundationDB and Raft.
 //! - `compaction`: what compaction deletes and which server deletes it.
+//! - `compression`: compressed values, and how a keyspace gets their format.
 //! - `large`: transactions that are written in steps.
 //! - `leases`: leases that are granted, renewed and revoked on different servers.
 //! - `versions`: raising the format while servers of different versions have the keyspace open.
@@ -11,12 +12,14 @@
 mod blobs;
 mod clusters;
 mod compaction;
+mod compression;
 mod large;
 mod leases;
 mod versions;
 
 use crate::error::Error;
 use crate::mvcc::cluster::writer_record;
+use crate::mvcc::instance::open;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{Layout, Revision, clock};
 use crate::mvcc::overlay::MAX_PREFETCH_KEYS;
@@ -253,6 +256,18 @@ pub(crate) async fn without_cache(memory: &Memory) -> Server {
 pub(crate) async fn layout(memory: &Memory) -> Layout {
     let store = Store::Memory(memory.clone());
     Layout::new(store.instance_prefix(INSTANCE).await.unwrap())
+}
+
+/// Creates the instance in `store` as 0.3.0 would have.
+pub(crate) async fn create_older(store: &Store) {
+    let layout = Layout::new(store.instance_prefix(INSTANCE).await.unwrap());
+    let created = open::create(store, INSTANCE, &layout, Some(false)).await;
+    created.unwrap();
+}
+
+pub(crate) async fn older(memory: Memory) -> Memory {
+    create_older(&Store::Memory(memory.clone())).await;
+    memory
 }
 
 /// Returns the keys of a subspace.

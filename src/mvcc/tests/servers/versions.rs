@@ -1,6 +1,6 @@
 //! Tests of raising the format while servers of different versions have the keyspace open.
 
-use super::{FOLLOWS, FOREVER, INSTANCE, LEADS, Server};
+use super::{FOLLOWS, FOREVER, INSTANCE, LEADS, Server, create_older, older};
 use crate::error::Error;
 use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, PeerRecord, check_format, clock, identity};
 use crate::mvcc::{Instance, Options};
@@ -30,7 +30,7 @@ fn waits_for(server: &str) -> Result<(), Error> {
 
 #[tokio::test(start_paused = true)]
 async fn format_waits_for_a_server_that_announces_no_version() {
-    let memory = Memory::shared();
+    let memory = older(Memory::shared()).await;
     let one = Server::open(&memory, "one", LEADS).await;
     let other = Server::open(&memory, "other", FOLLOWS).await;
     one.put("key", "1", 0).await;
@@ -87,6 +87,7 @@ async fn sole_server_keeps_serving_after_it_raises_the_format() {
         Store::Memory(Memory::new()),
         Store::Raft(alone(root.path())),
     ] {
+        create_older(&store).await;
         for version in [2, 4] {
             let server = Server::open_on(store.clone(), "one", None).await;
             server.put("key", "before", 0).await;
@@ -105,9 +106,12 @@ async fn format_waits_for_a_member_of_unknown_version() {
     let (_, leader) = trio.leader().await;
     let (away, _) = trio.follower().await;
     trio.stop(away).await;
+    create_older(&Store::Raft(leader.clone())).await;
     let server = Server::open_on(Store::Raft(leader), "one", None).await;
     let refused = server.instance.upgrade_format().await;
     assert_eq!(refused, waits_for(&format!("m{away}")));
+    let refused = server.instance.enable_compression(false).await;
+    assert!(matches!(refused, Err(Error::OlderServer { format: 6, .. })));
     trio.open(away);
     server.instance.upgrade_format().await.unwrap();
     assert_eq!(server.instance.state().fenced_format(), Some(FENCED_FORMAT));

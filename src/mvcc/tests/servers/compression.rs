@@ -1,0 +1,165 @@
+//! Tests of compressed values (ADR 6), and of how a keyspace gets their format (ADR 39).
+
+use super::*;
+use crate::bench::samples::{Resource, samples};
+use crate::mvcc::Resources;
+use crate::mvcc::keyspace::{COMPRESSED_FORMAT, identity, lookup};
+use crate::mvcc::write::apply::standby::Update;
+
+fn pod(number: usize) -> Bytes {
+    samples(Resource::Pod)[number].clone()
+}
+
+/// Returns the total length of the stored chunks.
+async fn chunk_bytes(memory: &Memory) -> usize {
+    let (start, end) = layout(memory).await.subspace(b'b');
+    let page = (memory.view().unwrap()).scan(&start, &end, ALL, Direction::Forward);
+    page.unwrap().items.iter().map(|(_, it)| it.len()).sum()
+}
+
+/// Returns the formats in the state record and in the record `format`.
+async fn formats(memory: &Memory) -> (Option<u32>, u32) {
+    let (store, layout) = (Store::Memory(memory.clone()), layout(memory).await);
+    let opened = lookup::open_view(&store, &layout, Consistency::Linearizable).await;
+    let (view, state) = opened.unwrap();
+    let record = view.get(&layout.meta(identity::META_FORMAT)).await.unwrap();
+    let number = identity::number(record.unwrap()).unwrap();
+    (state.fenced_format(), number)
+}
+
+#[tokio::test(start_paused = true)]
+async fn clients_see_the_same_with_and_without_compression() {
+    let long = Bytes::from(samples(Resource::Pod)[..10].concat());
+    let values = [pod(0), long, pod(100)];
+    let (mut seen, mut sizes) = (Vec::new(), Vec::new());
+    for memory in [Memory::shared(), older(Memory::shared()).await] {
+        let one = Server::open(&memory, "one", LEADS).await;
+        let other = Server::open(&memory, "other", FOLLOWS).await;
+        let mut watches = vec![one.watch().await, other.watch().await];
+        for value in &values {
+            one.instance.put(put("pod", value.clone())).await.unwrap();
+            assert_eq!(other.get("pod").await.unwrap().unwrap().value, value);
+        }
+        watches.push(without_cache(&memory).await.watch_from(1).await);
+        let events = join_all(watches.iter_mut().map(|it| it.until(4))).await;
+        assert_eq!(events[0][2].prev_kv.as_ref().unwrap().value, values[1]);
+        let hash = one.instance.hash_kv(HashKvRequest::default()).await;
+        seen.push((events, hash.unwrap().hash));
+        sizes.push(chunk_bytes(&memory).await);
+    }
+    assert!(seen[0] == seen[1]);
+    assert_eq!(sizes[1], values.iter().map(Bytes::len).sum::<usize>());
+    assert!(sizes[0] * 5 < sizes[1], "{sizes:?}");
+}
+
+#[tokio::test]
+async fn cache_holds_values_compressed() {
+    const PODS: usize = 100;
+    let server = Server::open(&Memory::new(), "one", LEADS).await;
+    for number in 0..PODS {
+        let request = PutRequest {
+            key: number.to_string().into(),
+            ..put("", pod(number))
+        };
+        server.instance.put(request).await.unwrap();
+    }
+    let views = server.store.views();
+    assert_eq!(server.get("7").await.unwrap().unwrap().value, pod(7));
+    assert_eq!(server.store.views(), views);
+    let cache = server.instance.observe().await.coverage;
+    assert!(cache.bytes * 5 < PODS * Resource::Pod.value_bytes());
+}
+
+#[tokio::test(start_paused = true)]
+async fn corrupt_chunk_is_an_error_until_its_key_is_overwritten() {
+    let memory = Memory::new();
+    let server = without_cache(&memory).await;
+    server.instance.put(put("pod", pod(0))).await.unwrap();
+    let key = keys(&memory, b'b').await.remove(0);
+    let mut chunk = memory.view().unwrap().get(&key).unwrap().to_vec();
+    chunk[500] ^= 1;
+    apply(&memory, vec![Op::Set(key, chunk.into())]);
+    let read = server.get("pod").await;
+    assert!(matches!(read, Err(Error::CorruptRecord { .. })), "{read:?}");
+    server.instance.put(put("pod", pod(1))).await.unwrap();
+    assert_eq!(server.get("pod").await.unwrap().unwrap().value, pod(1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn keyspace_beside_an_older_one_starts_without_compression() {
+    for (memory, expected) in [(Memory::new(), true), (older(Memory::new()).await, false)] {
+        for name in ["second", "third"] {
+            let opened = Instance::open(Store::Memory(memory.clone()), name, Options::default());
+            assert_eq!(opened.await.unwrap().state().compresses(), expected);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn setting_stops_compression_but_not_expansion() {
+    let memory = Memory::new();
+    let first = Server::open(&memory, "one", LEADS).await;
+    first.instance.put(put("one", pod(0))).await.unwrap();
+    first.instance.close().await;
+    let resources = Resources {
+        compresses: false,
+        ..Resources::default()
+    };
+    let (store, before) = (Store::Memory(memory.clone()), chunk_bytes(&memory).await);
+    let opened = Instance::open_with(store, INSTANCE, Options::default(), resources).await;
+    let request = PutRequest {
+        prev_kv: true,
+        ..put("one", pod(1))
+    };
+    let response = opened.unwrap().put(request).await.unwrap();
+    assert_eq!(response.prev_kv.unwrap().value, pod(0));
+    assert_eq!(chunk_bytes(&memory).await, before + pod(1).len());
+}
+
+/// An operator gives up on the command at a random moment, while two servers write and commits fail.
+/// An older server must never find a compressed value, and no acknowledged write may be lost.
+#[tokio::test(start_paused = true)]
+async fn no_value_is_compressed_before_the_format_says_so() {
+    let mut outcomes = [0; 2];
+    for seed in 0..20 {
+        let memory = older(Memory::shared()).await;
+        let one = Server::open(&memory, &"x".repeat(seed + 1), LEADS).await;
+        let other = Server::open(&memory, "other", FOLLOWS).await;
+        for server in [&one, &other] {
+            server.store.delay_commits(Duration::from_millis(2));
+            server.store.set_rates(Rates {
+                conflict: 0.2,
+                unknown_applied: 0.1,
+                unknown_lost: 0.3,
+                zombie: 0.1,
+                ..Rates::default()
+            });
+        }
+        let write = async |server: &Server, key| {
+            for number in 0..8 {
+                server.instance.put(put(key, pod(number))).await.unwrap();
+            }
+        };
+        let operator = async {
+            let enabling = [&one, &other][seed % 2]
+                .instance
+                .update(vec![Update::Compress]);
+            let _ = timeout(Duration::from_millis(seed as u64), enabling).await;
+        };
+        tokio::join!(operator, write(&one, "one"), write(&other, "other"));
+        let plain_bytes: usize = (0..8).map(|it| 2 * pod(it).len()).sum();
+        let has_compressed = chunk_bytes(&memory).await < plain_bytes;
+        let found = formats(&memory).await;
+        let is_raised = found == (Some(COMPRESSED_FORMAT), COMPRESSED_FORMAT);
+        assert!(
+            is_raised || found == (None, 3) && !has_compressed,
+            "{seed}: {found:?}"
+        );
+        outcomes[usize::from(is_raised)] += 1;
+        for key in ["one", "other"] {
+            let stored = one.get(key).await.unwrap().unwrap();
+            assert!(stored.version == 8 && stored.value == pod(7), "{seed}");
+        }
+    }
+    assert!(outcomes.iter().all(|it| *it > 0), "{outcomes:?}");
+}
