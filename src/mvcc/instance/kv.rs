@@ -159,7 +159,7 @@ impl Instance {
         } = &*self.inner;
         let (header, known) = (self.header_at(newest), cursor.cached_snapshot());
         if let Some(encoded) = known.and_then(|known| EncodedRange::new(request, header, known)) {
-            memory.add_cached(encoded.left_bytes())?;
+            memory.add_cached(encoded.held_bytes())?;
             return Ok(RangeOutput::Listing(encoded));
         }
         let mut selection = read::select(&mut cursor, request, newest, memory).await?;

@@ -7,14 +7,18 @@ use crate::error::{Error, Result};
 use bytes::{BufMut, Bytes};
 use std::cell::RefCell;
 use std::sync::LazyLock;
-use zstd::zstd_safe::{
-    CCtx, CDict, CParameter, DCtx, DDict, ResetDirective, get_frame_content_size,
-};
+use zstd::zstd_safe::{CCtx, CParameter, DCtx, DDict, ResetDirective, get_frame_content_size};
 
 /// What Kubernetes' objects have in common. It is part of format 6, so it must never change.
 const DICTIONARY: &[u8] = include_bytes!("dictionary.zstd");
-/// Level 5 would save a twelfth more, in over twice the time.
-const LEVEL: i32 = 3;
+/// Level 5 would save a twelfth more, in over twice the time. zstd copies its tables for each chunk
+/// above 16 KiB, so they are smaller than the level's, which costs no space.
+const PARAMETERS: [CParameter; 4] = [
+    CParameter::CompressionLevel(3),
+    CParameter::HashLog(14),
+    CParameter::ChainLog(13),
+    CParameter::ChecksumFlag(true),
+];
 /// A chunk is compressed only if that saves one part in this many.
 const SAVING_PART_MIN: usize = 8;
 /// A chunk is padded to one part in this many of its length. Quotas count the stored bytes, so this
@@ -28,12 +32,22 @@ const SKIPPABLE_HEADER_BYTES: usize = 8;
 const PROBES: usize = 128;
 const DISTINCT_PROBES_MAX: usize = 80;
 
-static FOR_COMPRESSION: LazyLock<CDict> = LazyLock::new(|| CDict::create(DICTIONARY, LEVEL));
 static FOR_EXPANSION: LazyLock<DDict> = LazyLock::new(|| DDict::create(DICTIONARY));
 
 thread_local! {
-    static COMPRESSOR: RefCell<CCtx<'static>> = RefCell::new(CCtx::create());
+    static COMPRESSOR: RefCell<CCtx<'static>> = RefCell::new(compressor());
     static EXPANDER: RefCell<DCtx<'static>> = RefCell::new(DCtx::create());
+}
+
+fn compressor() -> CCtx<'static> {
+    let mut context = CCtx::create();
+    for parameter in PARAMETERS {
+        context.set_parameter(parameter).expect("a valid parameter");
+    }
+    context
+        .load_dictionary(DICTIONARY)
+        .expect("memory for the dictionary");
+    context
 }
 
 /// Returns the form in which `chunk` is stored, which is `chunk` itself unless compression pays off.
@@ -46,8 +60,6 @@ pub(crate) fn compress(chunk: Bytes) -> Bytes {
     let written = COMPRESSOR.with_borrow_mut(|context| {
         // A frame that did not fit has left the context in the middle of its work.
         context.reset(ResetDirective::SessionOnly)?;
-        context.set_parameter(CParameter::ChecksumFlag(true))?;
-        context.ref_cdict(&FOR_COMPRESSION)?;
         context.compress2(&mut frame, &chunk)
     });
     let padding = (chunk.len() / RATIO_MAX).saturating_sub(frame.len());

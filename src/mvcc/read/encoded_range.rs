@@ -64,8 +64,7 @@ pub enum RangeOutput {
 
 impl EncodedRange {
     /// Builds the response from a cache snapshot. Returns `None` unless the request asks for plain
-    /// keys and values in key order, all values are in memory uncompressed and the response fits the
-    /// size limit.
+    /// keys and values in key order, all values are in memory and the response fits the size limit.
     pub fn new(
         request: &RangeRequest,
         header: ResponseHeader,
@@ -100,7 +99,7 @@ impl EncodedRange {
         };
         let mut left_bytes = begin.encoded_len() + end.encoded_len();
         for item in parts.iter().flat_map(Part::items) {
-            item.1.value.bytes()?;
+            item.1.value.held()?;
             left_bytes += item_len(item);
         }
         (left_bytes <= RESPONSE_BYTES_MAX).then_some(Self {
@@ -174,6 +173,14 @@ impl EncodedRange {
         self.error.as_deref()
     }
 
+    /// Returns the memory that the keys and values take until they are encoded.
+    pub(crate) fn held_bytes(&self) -> usize {
+        self.parts
+            .iter()
+            .map(|it| read::held_bytes(it.items()))
+            .sum()
+    }
+
     /// Returns the number of bytes not yet encoded.
     pub fn left_bytes(&self) -> usize {
         self.left_bytes
@@ -216,7 +223,11 @@ impl EncodedRange {
                         read = value;
                         &read
                     }
-                    (None, None) => unreachable!("a value is either in memory or deferred"),
+                    (None, None) => {
+                        let expanded = current.value.expanded();
+                        read = expanded.expect("a value is either in memory or deferred")?;
+                        &read
+                    }
                 };
                 encode_key(KVS, WireType::LengthDelimited, chunk);
                 encode_varint(key_value_len(key, current) as u64, chunk);
@@ -235,7 +246,7 @@ impl EncodedRange {
 /// memory, and overlapping their cache misses costs little more than a single miss.
 fn prefetch(items: &[Item]) {
     let values = items.iter().take(PREFETCH_ITEMS);
-    let values = values.filter_map(|(_, current)| current.value.bytes());
+    let values = values.filter_map(|(_, current)| current.value.held());
     let lines =
         values.flat_map(|value| value[..value.len().min(PREFETCH_BYTES)].chunks(LINE_BYTES));
     black_box(lines.fold(0, |sum, line| sum ^ line[0]));

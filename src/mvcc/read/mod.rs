@@ -177,10 +177,15 @@ pub async fn select(
     })
 }
 
+/// Returns the length of the keys of `items`, and of what is in memory of their values.
+fn held_bytes(items: &[Item]) -> usize {
+    let bytes_of = |(key, item): &Item| key.len() + item.value.held().map_or(0, Bytes::len);
+    items.iter().map(bytes_of).sum()
+}
+
 /// Reserves the memory of items that a read keeps.
 fn reserve(items: &[Item], is_cached: bool, memory: &mut Reservation) -> Result<()> {
-    let bytes_of = |(key, item): &Item| key.len() + item.value.held().map_or(0, Bytes::len);
-    let bytes = items.iter().map(bytes_of).sum();
+    let bytes = held_bytes(items);
     memory.add(size_of_val(items))?;
     match is_cached {
         true => memory.add_cached(bytes),
