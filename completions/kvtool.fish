@@ -39,6 +39,7 @@ complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "instance" -d 'List, c
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "member" -d 'List and change the members of the cluster'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "move-leader" -d 'Transfer leadership to another member'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "enable-compression" -d 'Let a cluster from an earlier release compress its values'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
@@ -55,6 +56,8 @@ local\t''
 fdb\t''
 memory\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance -d 'Instance (isolated keyspace) to serve [default: default]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l compress-values -d 'Compress values above 1 KiB [default: true]' -r -f -a "true\t''
+false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance-from -d 'Select each connection\'s instance by client certificate' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance-from-change -d 'Change --instance-from for the whole cluster [default: 0]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instances-operators -d 'Names of the certificates that belong to operators' -r
@@ -855,6 +858,27 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l dry-
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l online -d 'Let the running server do it, which needs --cluster-size'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l dry-run -d 'Check the versions of the servers, but change nothing'
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l yes -d 'Do not ask for confirmation'
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -f -a "save" -d 'Save a snapshot of a running server'
@@ -1556,6 +1580,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -1618,6 +1643,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -1680,6 +1706,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l serializable -d 'Use serializable instead of linearizable reads'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -1745,6 +1772,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l keys-only -d 'Omit values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l count-only -d 'Request only the number of keys'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l stream -d 'Use RangeStream (etcd 3.7 and later)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -1808,6 +1836,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l walk -d 'Page through all keys instead of rereading the first page'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -1874,6 +1903,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l distinct -d 'Watch one key per watcher instead of the whole prefix'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l prev-kv -d 'Request the previous value with each event'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l apart -d 'Write to the first endpoint and watch on the others'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -1936,6 +1966,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -1999,6 +2030,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l serializable -d 'Use serializable instead of linearizable reads'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -2061,6 +2093,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l pods -d 'Use real Kubernetes pods as values, instead of random bytes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l sequential -d 'Use keys in order instead of at random'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l cleanup -d 'Delete the keys that the benchmark wrote'
@@ -2220,28 +2253,29 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand completions" -s h -l help -d 'Print help'
 complete -c kvtool -n "__fish_kvtool_using_subcommand completions" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "serve" -d 'Run an etcd v3 server'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "status" -d 'Show the status of each endpoint'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "top" -d 'Show a live view of load, latency and health'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "dump" -d 'Print keys and values from a server, snapshot or data directory'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "load" -d 'Write the keys of a dump to a server'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "diff" -d 'Show the keys that differ between two sources or revisions'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "compact" -d 'Discard old revisions'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "instance" -d 'List, create, limit, suspend, restore and delete instances'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "member" -d 'List and change the members of the cluster'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "move-leader" -d 'Transfer leadership to another member'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "promote" -d 'Make a standby writable, and fence its source'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "resync" -d 'Replace a standby\'s data with a new copy of its source'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "shard" -d 'Shard keys across several kvtool or etcd clusters'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "bench" -d 'Benchmark a server, alone or against others'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "completions" -d 'Print a shell completion script'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster snapshot backup migrate promote resync shard bench completions help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "serve" -d 'Run an etcd v3 server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "status" -d 'Show the status of each endpoint'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "top" -d 'Show a live view of load, latency and health'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "dump" -d 'Print keys and values from a server, snapshot or data directory'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "load" -d 'Write the keys of a dump to a server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "diff" -d 'Show the keys that differ between two sources or revisions'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "compact" -d 'Discard old revisions'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "instance" -d 'List, create, limit, suspend, restore and delete instances'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "member" -d 'List and change the members of the cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "move-leader" -d 'Transfer leadership to another member'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "enable-compression" -d 'Let a cluster from an earlier release compress its values'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "promote" -d 'Make a standby writable, and fence its source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "resync" -d 'Replace a standby\'s data with a new copy of its source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "shard" -d 'Shard keys across several kvtool or etcd clusters'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "bench" -d 'Benchmark a server, alone or against others'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "completions" -d 'Print a shell completion script'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "list" -d 'List all instances'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "create" -d 'Create an instance before its first client connects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "quota" -d 'Show or change the limits of an instance'

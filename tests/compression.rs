@@ -6,6 +6,7 @@ use crate::support::raft_cluster::RaftCluster;
 use kvtool::pb::etcdserverpb::PutRequest;
 use serde_json::Value;
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 /// Runs `kvtool`, checks its exit code, and returns its output followed by its errors.
 #[track_caller]
@@ -47,6 +48,7 @@ pub fn write_pods(endpoint: &str, prefix: &str) -> (bool, u64) {
 
 #[tokio::test]
 async fn older_cluster_compresses_on_command_and_a_new_member_copies_both_forms() {
+    let started = Instant::now();
     let mut cluster = RaftCluster::new(3, &["--cluster-size=3"]);
     for number in 0..3 {
         let mut command = cluster.command(number);
@@ -67,6 +69,24 @@ async fn older_cluster_compresses_on_command_and_a_new_member_copies_both_forms(
     assert_eq!(write_pods(endpoint, "before/"), (false, 1));
     assert!(kvtool(endpoint, &["status"], 0).contains("enable-compression"));
     assert!(kvtool(endpoint, &["enable-compression"], 2).contains("--yes"));
+    let other = (follower + 1) % 3;
+    assert!(cluster.server(other).terminate().success());
+    let refusal = kvtool(endpoint, &["enable-compression", "--yes"], 4);
+    assert!(refusal.contains(&format!("m{other}")), "{refusal}");
+    cluster.start(other);
+    assert!(cluster.server(other).wait_for_log("ready to serve"));
+    while !Command::new(env!("CARGO_BIN_EXE_kvtool"))
+        .args(["enable-compression", "--dry-run", "--endpoints", endpoint])
+        .output()
+        .unwrap()
+        .status
+        .success()
+    {
+        assert!(
+            started.elapsed() < Duration::from_secs(180),
+            "no connection"
+        );
+    }
     let enable = |flag| kvtool(endpoint, &["enable-compression", flag, "-ojson"], 0);
     assert!(enable("--dry-run").contains("\"dry-run\""));
     assert!(enable("--yes").contains("\"enabled\""));

@@ -17,8 +17,8 @@ use tonic::Code;
 /// A new cluster compresses values from the start. One that kvtool 0.3.0 or older has created does not,
 /// so that it can go back to that release. After this command, the only way back is a snapshot.
 ///
-/// The command applies to all present and future tenants. It changes nothing unless every server is
-/// known to support compression. Stored values stay as they are until they are overwritten.
+/// The command applies to all present and future tenants. It changes nothing unless every server
+/// supports compression and every Raft member is running. Stored values stay as they are until they are overwritten.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -68,7 +68,7 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
     };
     args.output.print(&report, |report| {
         String::from(match report {
-            Report::Enabled => "enabled compression for the values that are written from now on",
+            Report::Enabled => "enabled compression; stored values stay as they are",
             Report::AlreadyEnabled => "compression is already enabled",
             Report::DryRun => "every server supports compression; nothing was changed",
         })

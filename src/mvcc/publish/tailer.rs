@@ -391,9 +391,12 @@ impl Tailer {
         }
         let mut next = Some(changes::after(layout, from));
         let (mut pulled, mut bytes) = (Vec::new(), 0);
+        // Only its chunk shows the stored size of a compressed value.
+        let counts_size = self.publisher.size.estimate().is_some() && self.job.store.is_on_disk();
+        let needs_values = self.publisher.is_watched() || counts_size && state.compresses();
         while let Some(start) = next {
-            // Only watchers need the values now. Readers load the ones that they ask for.
-            let page = match self.publisher.is_watched() {
+            // Readers load the values that they ask for.
+            let page = match needs_values {
                 true => changes::page_with_values(view, layout, &start, state.revision).await?,
                 false => changes::page(view, layout, &start, state.revision).await?,
             };

@@ -7,7 +7,7 @@
 use crate::error::{Error, Result};
 use crate::mvcc::cluster::{registry, writer_record};
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::{State, identity, lookup};
+use crate::mvcc::keyspace::{COMPRESSED_FORMAT, State, identity, lookup};
 use crate::mvcc::publish::tailer::Tailer;
 use crate::store::{ApplyError, Batch, Consistency, Guard, Op, View};
 
@@ -61,7 +61,12 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
     let Some(raft) = job.store.member() else {
         return registry::server_older_than(view, &job.layout, format).await;
     };
-    let older = raft.member_older_than(format);
+    // No client waits for compression, and a stopped member may be about to be rolled back.
+    let stopped = || {
+        raft.disconnected_member()
+            .filter(|_| format == COMPRESSED_FORMAT)
+    };
+    let older = raft.member_older_than(format).or_else(stopped);
     Ok(older.map(|member| match member.name.is_empty() {
         true => format!("{:x}", member.id),
         false => member.name,

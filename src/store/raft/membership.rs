@@ -1,5 +1,6 @@
 //! Changes the membership and the leadership, and handles what peers report about this member.
 
+use super::RaftTransport;
 use super::driver::DriverRequest;
 use super::failure::{already_started, bootstrapped_again};
 use super::marker::{self, ALREADY_STARTED};
@@ -21,12 +22,24 @@ impl Raft {
     /// Returns another member that is not known to support `version`, if there is one. A member that
     /// has not been reached since this one started may have any version.
     pub(crate) fn member_older_than(&self, version: u32) -> Option<Member> {
+        self.member_unless(|transport, id| transport.version_of(id) >= Some(version))
+    }
+
+    /// Returns another member to which this one has no connection, if there is one.
+    pub(crate) fn disconnected_member(&self) -> Option<Member> {
+        self.member_unless(|transport, id| !transport.connected_for(id).is_zero())
+    }
+
+    fn member_unless(&self, is_fit: impl Fn(&dyn RaftTransport, u64) -> bool) -> Option<Member> {
         let transport = self.transport.upgrade();
-        let version_of = |id| transport.as_ref()?.version_of(id);
         // The transport takes locks of its own, so the membership is copied instead of borrowed.
         let members = self.driver.members.borrow().members.clone();
         let mut others = members.into_values().filter(|member| member.id != self.id);
-        others.find(|member| version_of(member.id).is_none_or(|known| known < version))
+        others.find(|member| {
+            !transport
+                .as_ref()
+                .is_some_and(|it| is_fit(&**it, member.id))
+        })
     }
 
     /// Changes the membership through the leader. Returns once the change is visible in

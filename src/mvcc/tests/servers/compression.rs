@@ -5,6 +5,7 @@ use crate::bench::samples::{Resource, samples};
 use crate::mvcc::Resources;
 use crate::mvcc::keyspace::{COMPRESSED_FORMAT, identity, lookup};
 use crate::mvcc::write::apply::standby::Update;
+use crate::store::raft::tests::Trio;
 
 fn pod(number: usize) -> Bytes {
     samples(Resource::Pod)[number].clone()
@@ -68,6 +69,27 @@ async fn cache_holds_values_compressed() {
     assert_eq!(server.store.views(), views);
     let cache = server.instance.observe().await.coverage;
     assert!(cache.bytes * 5 < PODS * Resource::Pod.value_bytes());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn follower_counts_the_stored_size_of_values() {
+    let root = tempfile::tempdir().unwrap();
+    let trio = Trio::new(root.path().to_owned());
+    let ((_, leader), (_, follower)) = (trio.leader().await, trio.follower().await);
+    let one = Server::open_on(Store::Raft(leader), "one", None).await;
+    let options = Options {
+        is_tenant: true,
+        ..Options::default()
+    };
+    let other = Server::open_with(Store::Raft(follower), None, options).await;
+    other.instance.status().await.unwrap();
+    for number in 0..20 {
+        one.instance.put(put("pod", pod(number))).await.unwrap();
+        other.get("none").await.unwrap();
+    }
+    let bytes = other.instance.size_estimate().unwrap() as usize;
+    assert!(bytes * 4 < 20 * Resource::Pod.value_bytes(), "{bytes}");
+    join_all([one.instance.close(), other.instance.close()]).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -50,9 +50,10 @@ pub struct RawSettings {
     instance: Option<String>,
     /// Compress values above 1 KiB [default: true]
     ///
-    /// A cluster from kvtool 0.3.0 or older also needs `kvtool enable-compression`. With false, this
-    /// server stores new values as they are, and an empty cluster starts in the format of 0.3.0. A
-    /// keyspace that is restored or copied into a new cluster is compressed either way.
+    /// A cluster from kvtool 0.3.0 or older also needs `kvtool enable-compression`. Give all servers
+    /// the same value, because the one that commits a write decides. With false, new values are stored
+    /// as they are, and an empty cluster starts in the format of 0.3.0. A keyspace that is restored or
+    /// copied into a new cluster is compressed either way.
     #[arg(long, boolean())]
     compress_values: Option<String>,
 
