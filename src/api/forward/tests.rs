@@ -392,8 +392,12 @@ async fn broken_connection_affects_only_sent_requests() {
 
 #[tokio::test]
 async fn server_that_cannot_read_the_keyspace_is_refused() {
-    let memory = crate::mvcc::tests::servers::older(Memory::shared()).await;
-    let opened = Instance::open(Store::Memory(memory), "test", Options::default());
+    let (store, name) = (Store::Memory(Memory::shared()), "test");
+    let resources = crate::mvcc::Resources {
+        compresses: false,
+        ..Default::default()
+    };
+    let opened = Instance::open_with(store, name, Options::default(), resources);
     let instance = opened.await.unwrap();
     let is_accepted = |protocol: &str, version: Option<u32>| {
         let mut headers = hyper::HeaderMap::new();
