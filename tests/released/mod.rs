@@ -194,7 +194,7 @@ fn assert_copies_open(release: &str) {
     let expected = unzipped(&format!("{release}/source.dump.jsonl.gz"));
     let directory = unpacked(&format!("{release}/archive.tar.gz"));
     let archive = directory.path().join("archive");
-    assert_prints(&["dump", "--backup", archive.to_str().unwrap()], &expected);
+    assert_prints(&["dump", "--backup", &archive.to_string_lossy()], &expected);
 
     let directory = unpacked(&format!("{release}/standby.data.tar.gz"));
     let follow = format!("--follow=127.0.0.1:{}", free_port());

@@ -22,7 +22,7 @@ const NAMING: [(&str, i32); 10] = [
 const COMMANDS: [(&str, &str); 4] = [
     (
         "cover all instances",
-        "force-new-cluster instance member move-leader status top",
+        "enable-compression force-new-cluster instance member move-leader status top",
     ),
     (
         "refuse a source or an archive with tenants",

@@ -90,7 +90,10 @@ impl KubernetesReport {
 impl ServerReport {
     /// Formats the 99th percentiles of every step, and the details of the largest that held.
     fn search_text(&self, limit_us: f64) -> String {
-        let names: Vec<_> = kind_names().map(str::to_uppercase).collect();
+        let names: Vec<_> = reported_kinds()
+            .map(|(_, name)| name)
+            .map(str::to_uppercase)
+            .collect();
         let mut columns = vec!["NODES", "HELD", "ERRORS", "UNFINISHED"];
         columns.extend(names.iter().map(String::as_str));
         let mut steps = table(&columns, &columns);
@@ -144,7 +147,7 @@ impl StepReport {
             held: None,
             unfinished: record.unfinished(),
             compactions: outcome.compactions,
-            kinds: kind_names().enumerate().map(kind).collect(),
+            kinds: reported_kinds().map(kind).collect(),
             errors: ErrorCount::all(record),
             storage: after.since(before, server, outcome.value_bytes),
             process: usage.map(|(before, after)| Process::of(before, after)),
@@ -154,11 +157,13 @@ impl StepReport {
 
     /// Returns whether everything succeeded and the 99th percentile of each kind is within `limit`.
     pub fn holds(&self, limit: Duration) -> bool {
-        let is_fast = |(index, kind): (usize, &Kind)| {
+        let is_fast = |((index, _), kind): ((usize, &str), &Kind)| {
             let is_list = index != WATCH && MIX[index].verb == Verb::List;
             kind.latency.p99_us <= microseconds(limit) * if is_list { LIST_FACTOR } else { 1.0 }
         };
-        self.errors.is_empty() && self.unfinished == 0 && self.kinds.iter().enumerate().all(is_fast)
+        self.errors.is_empty()
+            && self.unfinished == 0
+            && reported_kinds().zip(&self.kinds).all(is_fast)
     }
 
     /// Fails if more than `max_error_rate` percent of the operations failed or never finished.
@@ -210,8 +215,13 @@ impl StepReport {
     }
 }
 
-fn kind_names() -> impl Iterator<Item = &'static str> {
-    MIX.iter().map(|kind| kind.name).chain(["watch"])
+/// Returns the index in a record and the name of each kind, in the order of a report.
+fn reported_kinds() -> impl Iterator<Item = (usize, &'static str)> {
+    // Scripts that were written for 0.3.0 find the watch events at this position.
+    const WATCH_POSITION: usize = 6;
+    let mut kinds = Vec::from_iter(MIX.iter().map(|kind| kind.name).enumerate());
+    kinds.insert(WATCH_POSITION, (WATCH, "watch"));
+    kinds.into_iter()
 }
 
 fn microseconds(time: Duration) -> f64 {

@@ -32,6 +32,7 @@ mod writer;
 
 use super::apply::ChangeSet;
 use super::call::call;
+use super::directory::appended;
 use super::disk::Disk;
 use super::{
     ApplyError, Batch, ChangeNotifier, Direction, Leadership, Limits, Page, PageLimit, StoreError,
@@ -609,8 +610,17 @@ impl LocalView {
 
     /// Returns one page of all keys after `key`, including the engine's internal keys.
     pub(super) fn after(&self, key: &[u8], limit: PageLimit) -> Result<Page, StoreError> {
-        let range = (Bound::Excluded(bound(key)), Bound::Unbounded);
-        self.page(range, limit, Direction::Forward)
+        let start = Bound::Excluded(bound(key));
+        // A scan without an end opens both trees, and skips the tombstones before the next key of
+        // each. After a compaction, every page would skip the whole history again.
+        let mut ends = appended(key).into_iter().flat_map(<[_; 2]>::from);
+        if let Some(end) = ends.find(|end| key < &end[..]) {
+            let page = self.page((start, Bound::Excluded(&end)), limit, Direction::Forward)?;
+            if page.more {
+                return Ok(page);
+            }
+        }
+        self.page((start, Bound::Unbounded), limit, Direction::Forward)
     }
 
     fn page(

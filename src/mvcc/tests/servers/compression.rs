@@ -81,15 +81,21 @@ async fn follower_counts_the_stored_size_of_values() {
         is_tenant: true,
         ..Options::default()
     };
-    let other = Server::open_with(Store::Raft(follower), None, options).await;
-    other.instance.status().await.unwrap();
+    let other = Instance::open(Store::Raft(follower), INSTANCE, options)
+        .await
+        .unwrap();
+    other.status().await.unwrap();
+    let read = RangeRequest {
+        key: "none".into(),
+        ..RangeRequest::default()
+    };
     for number in 0..20 {
         one.instance.put(put("pod", pod(number))).await.unwrap();
-        other.get("none").await.unwrap();
+        other.range(read.clone()).await.unwrap();
     }
-    let bytes = other.instance.size_estimate().unwrap() as usize;
+    let bytes = other.size_estimate().unwrap() as usize;
     assert!(bytes * 4 < 20 * Resource::Pod.value_bytes(), "{bytes}");
-    join_all([one.instance.close(), other.instance.close()]).await;
+    join_all([one.instance.close(), other.close()]).await;
 }
 
 #[tokio::test(start_paused = true)]

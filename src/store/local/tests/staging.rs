@@ -41,6 +41,31 @@ fn staged(path: &Path) -> (Local, Staged) {
     (store, staged)
 }
 
+/// The history is corrupt, so that any page that looks at it fails.
+#[test]
+fn pages_of_blobs_do_not_read_the_history() {
+    let root = tempfile::tempdir().unwrap();
+    let store = Local::open_replica(root.path(), BlockCache::default()).unwrap();
+    let blob = |number: u8| Bytes::from(vec![1, 0, 0, 1, b'b', number]);
+    let change = noise(1, 100);
+    let mut items = Vec::from_iter((0..5).map(|number| (blob(number), Bytes::new())));
+    items.push((APPENDED.to_vec().into(), change.clone()));
+    commit(&store, &items);
+    let limit = PageLimit {
+        items: 2,
+        bytes: usize::MAX,
+    };
+    let after = |store: &Local, number| store.view().unwrap().after(&blob(number), limit);
+    assert_eq!(after(&store, 3).unwrap().items, items[4..]);
+    store.shared.engine().unwrap().flush().unwrap();
+    // A new store has nothing in memory.
+    let root = corruption::copy(root.path());
+    let store = Local::open_replica(root.path(), BlockCache::default()).unwrap();
+    corruption::flip_within(&root.path().join("data/appended"), &change[..20]);
+    assert_eq!(after(&store, 0).unwrap().items, items[1..3]);
+    after(&store, 3).unwrap_err();
+}
+
 fn state(store: &Local) -> Option<usize> {
     let view = store.view().unwrap();
     let value = view.get(b"key").unwrap().unwrap();
