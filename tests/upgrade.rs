@@ -2,6 +2,8 @@
 //!
 //! The releases must be on the `PATH` as `kvtool-COMMIT`. `tests/released/build` builds them.
 
+mod tenants;
+
 use crate::compression::{kvtool, write_pods};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
@@ -44,6 +46,9 @@ fn released(test: &str, release: &str) -> Option<PathBuf> {
 trait Upgradable: Deployment {
     /// Stops a server cleanly, and starts `program` in its place.
     fn restart(&mut self, number: usize, program: &Path);
+
+    /// Checks what the load does not, after a server was restarted with `program`.
+    async fn check(&self, _number: usize, _program: &Path) {}
 }
 
 /// Upgrades every server, takes all of them back to the release, and upgrades one again.
@@ -56,6 +61,7 @@ async fn upgrade(mut drill: Drill<impl Upgradable>, released: &Path) {
         drill.should_continue().await;
         drill.site.restart(number, program);
         drill.resume().await;
+        drill.site.check(number, program).await;
     }
     drill.end().await;
 }
