@@ -34,7 +34,7 @@ pub const APPENDED_KEY_BYTES: usize = 12;
 pub const STATE_KEY: &[u8] = b"mrevision";
 
 /// The key of the least revision that an instance may serve, without the instance prefix.
-/// `force-new-cluster` writes it, and the next server to open the instance raises the revision.
+/// The next server to open the instance raises the revision to it.
 pub(crate) const FLOOR_KEY: &[u8] = b"mfloor";
 
 /// The bytes after the instance prefix that mark the records of user keys, their revisions and
@@ -196,19 +196,13 @@ pub(super) fn state_of(
     }
 }
 
-/// Returns the [`FLOOR_KEY`] and the state record of every instance in a store that only `get` can
-/// read.
-pub(super) fn floor_keys(
-    get: impl Fn(&[u8]) -> Result<Option<Bytes>, StoreError>,
-) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
-    let mut keys = Vec::new();
-    for number in 1..=get(LAST_NUMBER)?.as_ref().map_or(Ok(0), decode)? {
-        let prefix = encode(number)?;
-        if let Some(state) = get(&[&prefix, STATE_KEY].concat())? {
-            keys.push(([&prefix, FLOOR_KEY].concat().into(), state));
-        }
-    }
-    Ok(keys)
+/// Reads a record of a store that is not open.
+pub(crate) type Get<'a> = &'a dyn Fn(&[u8]) -> Result<Option<Bytes>, StoreError>;
+
+/// Returns the prefix of every instance that a store has ever had.
+pub(super) fn prefixes(get: Get<'_>) -> Result<Vec<Bytes>, StoreError> {
+    let last = get(LAST_NUMBER)?.as_ref().map_or(Ok(0), decode)?;
+    (1..=last).map(encode).collect()
 }
 
 /// Removes the instance `name`. Returns `false` if it does not exist.

@@ -1,6 +1,6 @@
 //! Upgrades servers with tenants. One tenant has the load, and another one has a quota and is idle.
 
-use super::{FOURTH_RELEASE, SERVERS, Upgradable, ready, released, upgrade};
+use super::{FOURTH_RELEASE, SERVERS, Upgradable, current, ready, released, upgrade};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
@@ -169,4 +169,25 @@ async fn three_members_are_upgraded_from_the_fourth_release() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn foundationdb_servers_are_upgraded_from_the_fourth_release() {
     upgrade_tenants("rolling upgrade with tenants on FoundationDB", true).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn release_continues_with_the_revisions_of_force_new_cluster() {
+    let Some(released) = &released("rollback after a recovery", FOURTH_RELEASE) else {
+        return;
+    };
+    let mut site = Tenants::start(released, None).await;
+    assert!(site.servers[0].terminate().success());
+    site.servers.truncate(1);
+    let mut force = Command::new(current());
+    force.args(["force-new-cluster", "--data-dir"]);
+    let output = force.arg(site.directory.path().join("m0")).output();
+    assert!(
+        output.as_ref().is_ok_and(|it| it.status.success()),
+        "{output:?}"
+    );
+    site.servers[0] = ready(site.serve(0, released, free_port()));
+    let idle = site.connect(0, "idle");
+    assert!(keyspace::revision(&idle).await > 1_000_000_000);
+    assert_eq!(keyspace::everything(&idle, 0).await, site.idle_keys);
 }

@@ -1,7 +1,7 @@
 //! `kvtool force-new-cluster`: recovers a cluster that has lost its quorum.
 
 use crate::error::{Error, UsageError};
-use crate::mvcc::snapshot::revision_after_state;
+use crate::mvcc::snapshot::raise_revision;
 use crate::output::{OutputArgs, progress, table};
 use crate::server::manager::request::{self, Pending, Recovered, Request, Response, is_locked};
 use crate::server::manager::{Choice, Keep};
@@ -159,7 +159,7 @@ fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
     let _borrowed = args.online.then(|| borrow(&args.data_dir)).transpose()?;
     let options = Force {
         dry_run: args.dry_run,
-        revision_floor: Some(revision_after_state),
+        raise_revision: Some(raise_revision),
         ..Force::default()
     };
     let forced = force_with(&args.data_dir, options).map_err(Error::from);

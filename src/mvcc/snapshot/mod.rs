@@ -7,6 +7,7 @@
 #[cfg(feature = "backup")]
 pub(crate) mod extension;
 pub(crate) mod first_open;
+mod floor;
 mod listing;
 mod loader;
 mod mirror;
@@ -17,13 +18,11 @@ mod space;
 
 pub(crate) use super::lease::UNKNOWN_LEASE_SECONDS;
 pub use first_open::initialize_restored;
+pub(crate) use floor::{BUMP_MARGIN, raise_revision, revision_after, revision_after_state};
 pub(crate) use listing::Listing;
 pub(crate) use mirror::copied_revision;
 pub use mirror::{Lease, Mirror, has_copy};
-pub(crate) use restore::{
-    BUMP_MARGIN, BUMP_MAX, check_key, read_rules, restore_with_progress, revision_after,
-    revision_after_state,
-};
+pub(crate) use restore::{BUMP_MAX, check_key, read_rules, restore_with_progress};
 pub use restore::{Bump, Restored, restore};
 pub(crate) use save::{Part, UNSENT_PARTS_MAX, send};
 pub use save::{SnapshotMeta, save};

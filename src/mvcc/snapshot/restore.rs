@@ -6,7 +6,7 @@ use crate::bolt::Database;
 use crate::error::Result;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::keyspace::identity::starts_compressed;
-use crate::mvcc::keyspace::{AuthState, Layout, Revision, State, clock};
+use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};
 use crate::mvcc::lease;
 use crate::mvcc::tenant::limits;
 use crate::mvcc::write::apply::alarm;
@@ -24,29 +24,8 @@ const CHUNK_BYTES: usize = 1 << 20;
 /// The maximum revision bump: a thousand years at a million writes per second, and still a small
 /// part of the revision range.
 pub(crate) const BUMP_MAX: i64 = i64::MAX >> 8;
-/// Covers the revisions that clients have seen but a backup has not. It is the example in etcd's
-/// manual, and lasts for a week at 1,500 writes per second.
-pub(crate) const BUMP_MARGIN: i64 = 1_000_000_000;
 /// How much of an oversized key is shown in the error.
 const KEY_SHOWN_BYTES: usize = 60;
-
-/// Returns the revision with which an instance continues after a recovery, if `highest` is the last
-/// one that is known.
-///
-/// Revisions rise more slowly than the time in microseconds, so the lost ones are below that time plus
-/// the margin, even after an earlier recovery. Adding the margin to `highest` instead would give two
-/// recoveries from one state the same revisions, so that is left for a clock that is behind.
-pub(crate) fn revision_after(highest: i64) -> i64 {
-    match clock::revision_floor().saturating_add(BUMP_MARGIN) {
-        by_clock if by_clock > highest => by_clock,
-        _ => highest.saturating_add(BUMP_MARGIN),
-    }
-}
-
-/// Like [`revision_after`], for an instance's state record.
-pub(crate) fn revision_after_state(record: Bytes) -> i64 {
-    revision_after(State::decode(record).map_or(0, |it| it.revision))
-}
 
 /// A revision bump. It forces clients that have seen a newer revision to list again, by continuing
 /// at a later revision and marking all earlier ones as compacted.

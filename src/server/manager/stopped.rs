@@ -8,7 +8,7 @@ use super::request::{Pending, Recovered, Request, Response};
 use super::{Manager, POLL_INTERVAL, Warnings};
 use crate::api::raft::Described;
 use crate::api::transport::listener::Listener;
-use crate::mvcc::snapshot::revision_after_state;
+use crate::mvcc::snapshot::raise_revision;
 use crate::server::member::Identity;
 use crate::store::local::aside;
 use crate::store::raft::force_new_cluster::{Force, force};
@@ -162,7 +162,7 @@ impl Manager {
                 let options = Force {
                     dry_run: request.dry_run,
                     even_if_alone: true,
-                    revision_floor: Some(revision_after_state),
+                    raise_revision: Some(raise_revision),
                     abandoned,
                 };
                 let forced = self.on_disk(move |path| force(path, options)).await?;

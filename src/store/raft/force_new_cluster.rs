@@ -6,8 +6,9 @@ use super::log::Log;
 use super::members::{MEMBERS_KEY, Member, Members};
 use super::stopped::{Stopped, to_committed};
 use super::{GROUP, Raft, marker, removed, wal};
+use crate::store::StoreError;
+use crate::store::directory::{self, Get};
 use crate::store::local::{POINT_KEY, scratch};
-use crate::store::{StoreError, directory};
 use bytes::Bytes;
 use prost::Message as _;
 use protobuf::Message as _;
@@ -34,15 +35,16 @@ pub struct ForcedCluster {
     pub uncertain: u64,
 }
 
+/// Returns the records that raise the revision of the instance with this prefix.
+type RaiseRevision = fn(Bytes, Get<'_>) -> Result<Vec<(Bytes, Bytes)>, StoreError>;
+
 /// How [`force_with`] starts the new generation.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Force {
     pub(crate) dry_run: bool,
     /// Whether a member without other members starts a generation too.
     pub(crate) even_if_alone: bool,
-    /// Returns the revision to which an instance with this state record is raised before it is served
-    /// again.
-    pub(crate) revision_floor: Option<fn(Bytes) -> i64>,
+    pub(crate) raise_revision: Option<RaiseRevision>,
     pub(crate) abandoned: Vec<Abandoned>,
 }
 
@@ -142,10 +144,11 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     history.generation = (history.generation).forced(rand::random(), now_ms, last_index);
     history.generation.abandoned = options.abandoned;
     let mut outcome = stopped.evaluate(committed)?;
-    if let Some(floor) = options.revision_floor {
-        for (key, state) in directory::floor_keys(|key| stopped.get(&outcome, key))? {
-            let record = Bytes::copy_from_slice(&floor(state).to_be_bytes());
-            outcome.changes.insert(key, Some(record));
+    if let Some(raise) = options.raise_revision {
+        for prefix in directory::prefixes(&|key| stopped.get(&outcome, key))? {
+            for (key, record) in raise(prefix, &|key| stopped.get(&outcome, key))? {
+                outcome.changes.insert(key, Some(record));
+            }
         }
     }
     outcome.point.members = ConfState {
