@@ -78,7 +78,7 @@ impl Report {
         self.no_space.clone_from(&management.no_space.lock());
         self.connected.clone_from(&management.connected.lock());
         self.is_stopping = management.is_stopping.load(SeqCst);
-        self.is_leaving = management.is_leaving.load(SeqCst);
+        self.is_leaving = management.is_leaving.load(SeqCst) || management.is_removing.load(SeqCst);
         (self.least_term, self.least_index) = *management.committed_elsewhere.lock();
     }
 }

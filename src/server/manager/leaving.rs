@@ -52,13 +52,16 @@ impl Manager {
         }
         let (begin, since, mut warnings) =
             (Instant::now(), raft.progress().applied, Warnings::default());
+        let mut pair_since = None;
         loop {
             self.status.is_leaving.store(true, SeqCst);
             let decide = |survey: &Survey<'_>| {
+                // A cluster that has just shrunk to two is about to remove this member too.
                 let is_pair = survey.own.cluster.voters().count() == 2;
+                pair_since = is_pair.then(|| pair_since.unwrap_or(Instant::now()));
                 (
                     may_leave(survey, since, begin.elapsed() > DNS_CACHE_TIME)
-                        || is_pair && begin.elapsed() > PAIR_WAIT_MAX,
+                        || pair_since.is_some_and(|it| it.elapsed() > PAIR_WAIT_MAX),
                     successor(survey),
                 )
             };

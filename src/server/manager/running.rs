@@ -11,6 +11,7 @@ use crate::api::raft::{Described, Traffic};
 use crate::store::raft::{Change, NotChanged, Raft, replaced};
 use std::convert::Infallible;
 use std::future::pending;
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -26,10 +27,12 @@ impl Manager {
         let (mut warnings, mut earlier) = (Warnings::default(), raft.progress().applied);
         loop {
             let (applied, leadership) = (raft.progress().applied, *raft.leadership().borrow());
-            warnings.note(match leadership.leads() {
-                true => self.change_members(raft, traffic, earlier).await,
-                false => None,
-            });
+            if leadership.leads() {
+                warnings.note(self.change_members(raft, traffic, earlier).await);
+            } else {
+                self.status.is_removing.store(false, SeqCst);
+                warnings.note(None);
+            }
             earlier = applied;
             sleep(POLL_INTERVAL).await;
         }
@@ -66,8 +69,13 @@ impl Manager {
                 }
             }
         }
-        match leader.removal(&survey) {
+        let removal = leader.removal(&survey);
+        let is_removing = matches!(removal, Removal::Remove(_));
+        let was_removing = self.status.is_removing.swap(is_removing, SeqCst);
+        match removal {
             Removal::None => refusal,
+            // The leader must report the removal before the survey on which it acts.
+            Removal::Remove(_) if !was_removing => refusal,
             Removal::Wait(problem) => Some(problem),
             Removal::TransferTo(id) => raft.transfer(id).await.err().map(|it| it.to_string()),
             Removal::Remove(id) => {

@@ -43,6 +43,9 @@ pub(crate) struct Management {
     pub(crate) is_stopping: AtomicBool,
     /// Whether it may exit at any moment, so that no other server can count on it.
     pub(crate) is_leaving: AtomicBool,
+    /// Whether this leader may remove a member at any moment. It then reports that it is leaving, so
+    /// that a server that wants to stop counts on one member fewer.
+    pub(crate) is_removing: AtomicBool,
 }
 
 /// What a member reports to `kvtool status` and `kvtool backup`, in a header of its status.

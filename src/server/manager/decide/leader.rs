@@ -3,6 +3,7 @@
 //! Raft's strict checks refuse each change that would leave no quorum of healthy members. The next
 //! round then tries again.
 
+use super::departure::may_remove;
 use super::survey::{Peer, Survey, names};
 use crate::server::settings::membership::Server;
 use crate::store::raft::{Change, Member, Members, quorum};
@@ -124,10 +125,17 @@ impl Leader<'_> {
                  --restore-from are in effect on {others}"
             ));
         }
-        match surplus.id == self.id {
-            true => Removal::TransferTo(voters[0].id),
-            false => Removal::Remove(surplus.id),
+        if surplus.id == self.id {
+            return Removal::TransferTo(voters[0].id);
         }
+        let is_live_voter = !surplus.is_learner && self.connected.contains(&surplus.id);
+        if is_live_voter && !may_remove(survey, surplus.id) {
+            let name = &surplus.name;
+            return Removal::Wait(format!(
+                "{name} is not removed yet, because the quorum needs it while another server stops"
+            ));
+        }
+        Removal::Remove(surplus.id)
     }
 }
 
