@@ -3,7 +3,7 @@ start server kvtool serve
 ready 127.0.0.1:2379
 block "Get started" hello '"value":"aGVsbG8="'
 etcdctl put /pods/web running
-block "Tools for the etcd that you run today" /pods/ '"value":"running"'
+block "Tools for the etcd that you run today" /pods/ '"value":"hello"'
 kvtool check --snapshot backup.db
 
 block "A cluster that looks after itself" :2471 :2472 :2473

@@ -76,6 +76,14 @@ fn server_waits_for_a_peer_that_is_down_behind_or_not_connected() {
 }
 
 #[test]
+fn server_does_not_count_on_a_member_whose_removal_it_has_not_applied() {
+    let mut all = describe(&healthy(3));
+    assert!(survey(&all, 1, leaves));
+    all[0].as_mut().unwrap().cluster.members.remove(&3);
+    assert!(!survey(&all, 1, leaves));
+}
+
+#[test]
 fn restarted_server_waits_only_for_voters_that_others_reach() {
     let mut reports = healthy(3);
     reports[2] = None;
