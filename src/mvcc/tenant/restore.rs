@@ -72,8 +72,9 @@ impl Restore {
         };
         let copy = original.begin_copy().await?;
         let loaded = tokio::select! {
-            loaded = self.load(&copy, database) => loaded,
+            biased;
             () = cancelled => Err(Error::Stopped),
+            loaded = self.load(&copy, database) => loaded,
         };
         let error = match loaded {
             // After an error, the replacement may still take effect, so the copy must stay.
