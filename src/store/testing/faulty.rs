@@ -326,9 +326,10 @@ impl Faulty {
         self.refresh_after(self.inner.changed_elsewhere(key))
     }
 
-    /// Discards the stale view when `changed` completes, because a notified caller must see the
-    /// change.
+    /// Discards the stale view now, because `changed` does not report earlier changes, and again
+    /// when `changed` completes, because a notified caller must see the change.
     fn refresh_after(&self, changed: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
+        self.plan.lock().stale = None;
         let plan = self.plan.clone();
         Box::pin(async move {
             changed.await;

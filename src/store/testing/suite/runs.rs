@@ -233,3 +233,26 @@ async fn expired_views_stay_expired() {
         assert_eq!(page, Err(StoreError::ViewExpired));
     }
 }
+
+/// A reader that subscribes after a write is not notified of it, so it must see that write.
+#[tokio::test]
+async fn stale_view_is_not_older_than_a_subscription() {
+    let stale = Rates {
+        stale: 1.0,
+        ..Rates::default()
+    };
+    let store = Store::Faulty(Faulty::new(memory(), SEED, stale));
+    let space = Space::new(&store).await;
+    let key = space.key("k");
+    let read = async || {
+        let view = store.view(Consistency::Serializable).await.unwrap();
+        view.get(&key).await.unwrap()
+    };
+    assert_eq!(read().await, None);
+    let batch = space.batch(None, vec![space.set("k", "v")]);
+    store.apply(batch).await.unwrap();
+    assert_eq!(read().await, None);
+
+    let _changed = store.changed(&key);
+    assert_eq!(read().await.unwrap(), "v");
+}
