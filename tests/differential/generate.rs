@@ -67,6 +67,8 @@ pub struct Generator {
     revision: i64,
     compacted: i64,
     compactions: BTreeSet<i64>,
+    /// The revisions for which `HashKV` has returned a hash.
+    hashed: BTreeSet<i64>,
     alarms: BTreeSet<(u64, i32)>,
     watchers: [Vec<i64>; STREAMS],
     follow_up: Option<FollowUp>,
@@ -93,6 +95,7 @@ impl Generator {
             revision: 1,
             compacted: -1,
             compactions: BTreeSet::new(),
+            hashed: BTreeSet::new(),
             alarms: BTreeSet::new(),
             watchers: Default::default(),
             follow_up: None,
@@ -176,6 +179,9 @@ impl Generator {
             (Operation::Compact(request), Reply::Compact(_)) => {
                 self.compacted = request.revision;
                 self.compactions.insert(request.revision);
+            }
+            (_, Reply::HashKv(response)) => {
+                self.hashed.insert(response.hash_revision);
             }
             (Operation::Alarm(request), Reply::Alarm(_)) => {
                 let alarm = (request.member_id, request.alarm);
@@ -261,13 +267,18 @@ impl Generator {
 
     /// Returns a revision for `HashKV` that was never a compaction target. For those, etcd may
     /// return a hash cached before the compaction, depending on its background progress. That also
-    /// applies to 0, although it means the newest revision.
+    /// applies to 0, although it means the newest revision. A compacted revision is also avoided if
+    /// it has been hashed, because only kvtool remembers that hash (ADR 42).
     fn hash_revision(&mut self) -> i64 {
         let mut revision = self.revision();
-        if self.compactions.contains(&revision) {
+        let may_be_cached = |revision| {
+            self.compactions.contains(&revision)
+                || revision < self.compacted && self.hashed.contains(&revision)
+        };
+        if may_be_cached(revision) {
             revision = 0;
         }
-        while self.compactions.contains(&revision) {
+        while may_be_cached(revision) {
             revision += 1;
         }
         revision
