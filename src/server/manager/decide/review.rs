@@ -34,8 +34,13 @@ pub(in crate::server) fn review(survey: &Survey<'_>, is_complete: bool) -> Verdi
         .others()
         .any(|it| it.report.is_caller_removed && !it.is_out() && it.is_on_side_of(own));
     if !own.has_state() {
-        // The member's cluster may have vanished before it has sent its state.
-        let is_known = |it: Peer<'_>| !it.is_out() && it.cluster.members.contains_key(&own.id());
+        // The member's cluster may have vanished before it has sent its state. Another cluster may
+        // have added the same ID, but the member rejects its messages.
+        let is_known = |it: Peer<'_>| {
+            !it.is_out()
+                && it.cluster.cluster_id == own.cluster.cluster_id
+                && it.cluster.members.contains_key(&own.id())
+        };
         return match is_removed || own.is_out() || is_complete && !survey.others().any(is_known) {
             true => Verdict::SetAside(Reason::Removed),
             false => Verdict::Run,

@@ -302,3 +302,14 @@ fn the_rules_of_recovery_hold_under_random_faults() {
         "{events:?}"
     );
 }
+
+/// Two clusters have added the same waiting server, and the one that it has joined has vanished.
+#[test]
+fn member_without_state_leaves_a_cluster_that_has_vanished() {
+    let mut world = World::formed(3, 3);
+    let facts = &world.store(2).facts;
+    let joined = Store::joining(facts.id, !facts.members.cluster_id);
+    (world.hosts[2].process, world.hosts[2].disk.store) = (Process::Down, Some(joined));
+    world.recover(3);
+    assert!(world.events.contains("is set aside"));
+}
