@@ -10,7 +10,13 @@ use crate::mvcc::write::request::{Call, Request, Response};
 use crate::mvcc::{lease, overlay};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Direction, PageLimit, View};
-use tokio::time::timeout;
+use std::time::Duration;
+use tokio::task::coop::unconstrained;
+use tokio::time::{Instant, timeout};
+
+/// If a renewal in memory takes this long to fail, its write gets only the rest of the request timeout.
+/// Any other write of a renewal has its own timeout, which a large transaction extends.
+const SLOW_RENEWAL: Duration = Duration::from_secs(1);
 
 /// Page size for scanning the attached keys of all leases.
 const PAGE: PageLimit = PageLimit {
@@ -67,11 +73,19 @@ impl Instance {
         let header = self.header();
         self.check_token()?;
         let renewer = &self.inner.renewer;
-        let mut response = match renewer.renew(&self.caller, request.id).await {
+        let (begin, limit) = (Instant::now(), self.inner.options.request_timeout);
+        // The timer ignores tokio's cooperative budget for the same reason as `renew` does.
+        let in_memory = unconstrained(timeout(limit, renewer.renew(&self.caller, request.id)));
+        let mut response = match in_memory.await.map_err(|_| Error::Timeout)? {
             Some(response) => response,
             None => {
+                let left = match begin.elapsed() {
+                    spent if spent < SLOW_RENEWAL => Duration::MAX,
+                    spent => limit.saturating_sub(spent),
+                };
                 let submit = || self.submit(Request::LeaseKeepAlive(request));
-                match renewer.in_turn(submit).await? {
+                let written = timeout(left, renewer.in_turn(submit)).await;
+                match written.map_err(|_| Error::Timeout)?? {
                     Response::LeaseKeepAlive(response) => response,
                     other => return unexpected_response(&other),
                 }

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::mvcc::lease::primary::HORIZON;
+use crate::store::testing::faulty::Faulty;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use tokio::time::Instant;
@@ -88,6 +89,23 @@ async fn server_that_cannot_confirm_its_role_acknowledges_nothing() {
     let renewal = LeaseKeepAliveRequest { id };
     let renewed = server.instance.lease_keep_alive(renewal).await;
     assert_eq!(renewed.err(), Some(Error::Timeout));
+}
+
+/// The error makes a client try another server while its lease still lives.
+#[tokio::test(start_paused = true)]
+async fn keep_alive_fails_after_one_request_timeout_if_the_store_hangs() {
+    // With these faults, the renewal in memory fails before and after the timeout.
+    for inject in [Faulty::lag, Faulty::expire_reads_of] {
+        let memory = Memory::shared();
+        let server = Server::open(&memory, "a", LEADS).await;
+        let id = server.grant(60).await;
+        inject(&server.store, layout(&memory).await.state());
+        server.store.delay_commits(60 * SECOND);
+        let (renewal, begin) = (LeaseKeepAliveRequest { id }, Instant::now());
+        let renewed = server.instance.lease_keep_alive(renewal).await;
+        assert_eq!(renewed.err(), Some(Error::Timeout));
+        assert_eq!(begin.elapsed(), Options::default().request_timeout);
+    }
 }
 
 /// Each restart would give the lease a new TTL if nothing recorded the last one.
