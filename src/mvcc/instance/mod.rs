@@ -57,6 +57,9 @@ use tokio::task::JoinHandle;
 /// Bytes by which a watch response may exceed `--max-request-bytes` before it is fragmented.
 const GRPC_OVERHEAD_BYTES: usize = 512 * 1024;
 
+/// How long closing may take to write the deadlines of the leases in memory. On a slow disk, that
+/// write waits for the batch before it.
+const DEADLINES_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long closing waits for batches in flight. Their clients are gone by then, and a store
 /// without a quorum can take much longer to report an unknown outcome.
 const LAST_BATCH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -441,14 +444,15 @@ impl Instance {
         }
     }
 
-    /// Stops the background tasks, allowing one second for queued requests to finish. The store
-    /// stays open.
+    /// Stops the background tasks, allowing five seconds to write the deadlines of leases, and one
+    /// second for queued requests to finish. The store stays open.
     pub async fn close(&self) {
         if !self.is_over() {
             let (job, publisher) = (&self.inner.registration.job, &self.inner.publisher);
             let written = leases::write_deadlines(job, publisher, &self.inner.sequencer);
-            if with_shutdown_timeout(written.map(Ok)).await.is_err() {
-                tracing::debug!("could not write all lease deadlines; those leases get a new TTL");
+            let written = tokio::time::timeout(DEADLINES_TIMEOUT, written).await;
+            if written.is_err() {
+                tracing::warn!("could not write all lease deadlines; those leases will end late");
             }
         }
         self.inner.closing.send_replace(true);

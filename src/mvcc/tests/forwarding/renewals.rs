@@ -1,6 +1,7 @@
 //! Tests of leases that the leader renews in memory, and a seeded simulation of failovers.
 
 use super::*;
+use crate::mvcc::keyspace::LeaseRecord;
 use crate::mvcc::lease::primary::HORIZON;
 use crate::store::testing::faulty::Faulty;
 use rand::SeedableRng;
@@ -106,6 +107,19 @@ async fn keep_alive_fails_after_one_request_timeout_if_the_store_hangs() {
         assert_eq!(renewed.err(), Some(Error::Timeout));
         assert_eq!(begin.elapsed(), Options::default().request_timeout);
     }
+}
+
+/// An earlier release would keep a lease without a real deadline until its bound.
+#[tokio::test(start_paused = true)]
+async fn closing_writes_the_deadlines_on_a_slow_disk() {
+    let memory = Memory::new();
+    let server = Server::open(&memory, "a", LEADS).await;
+    let key = layout(&memory).await.lease(server.grant(60).await);
+    let stored = || LeaseRecord::decode(memory.view().unwrap().get(&key).unwrap()).unwrap();
+    assert!(stored().is_in_memory());
+    server.store.delay_commits(2 * SECOND);
+    server.instance.close().await;
+    assert!(!stored().is_in_memory());
 }
 
 /// Each restart would give the lease a new TTL if nothing recorded the last one.
