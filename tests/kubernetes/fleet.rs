@@ -195,6 +195,7 @@ async fn tenants_survive_a_flood_a_restore_and_a_replaced_server() {
             .create(OBJECTS, map("t1-good", "value"))
             .await
             .expect(201);
+        fleet.operate("backup list archive --tenant=t1").await;
         let at = humantime::format_rfc3339_millis(SystemTime::now() + Duration::from_secs(8));
         sleep(Duration::from_secs(10)).await;
         apis[1]
