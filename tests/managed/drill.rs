@@ -46,8 +46,8 @@ impl Deployment for Testbed {
 }
 
 impl Testbed {
-    async fn start(first_host: usize) -> Option<Self> {
-        let network = Network::of(TEST, first_host..first_host + LISTED)?;
+    async fn start() -> Option<Self> {
+        let network = Network::new(TEST, LISTED)?;
         let hosts = (0..LISTED).map(|number| network.host(number)).collect();
         let mut site = Site::with(SIZE_MIN, |size| RaftCluster::at(hosts, "http", &[size]));
         site.group.start_all();
@@ -130,9 +130,7 @@ async fn random_steps_lose_nothing_and_end_at_the_desired_size() {
     let steps = env_number("KVTOOL_MANAGED_STEPS", 3 * STEPS_PER_ROUND);
     let mut kinds = BTreeMap::<_, usize>::new();
     for (index, done) in (0..steps).step_by(STEPS_PER_CLUSTER).enumerate() {
-        // The previous namespaces are removed in the background.
-        let Some(mut drill) = Drill::begin(TEST, Testbed::start(10 + index % 2 * LISTED)).await
-        else {
+        let Some(mut drill) = Drill::begin(TEST, Testbed::start()).await else {
             return;
         };
         // Each cluster gets other steps from the same seed.

@@ -6,12 +6,11 @@
 use crate::support::network::Networks;
 use crate::support::raft_cluster::Host;
 use std::net::Ipv4Addr;
-use std::ops::Range;
 
 /// Shell code that creates the namespaces. `$1` is the name prefix and `$2` the address prefix of
 /// the client links.
 const MAKE: &str = r#"
-    hub=$1-HUB
+    hub=$1-hub
     ip netns add "$hub" && ip -n "$hub" link set lo up &&
     ip netns exec "$hub" sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward" || return
     for host in HOSTS; do
@@ -31,42 +30,29 @@ const MAKE: &str = r#"
 "#;
 
 /// The namespaces of a cluster's members.
-pub struct Network {
-    networks: Networks,
-    first: usize,
-}
+pub struct Network(Networks);
 
 impl Network {
-    /// Creates the namespaces of three members. Prints a `SKIP` line and returns `None` if that is
+    /// Creates the namespaces of `members` hosts. Prints a `SKIP` line and returns `None` if that is
     /// not permitted.
-    pub fn new(test: &str) -> Option<Self> {
-        Self::of(test, 0..3)
-    }
-
-    /// Like [`new`](Self::new), with host numbers that no concurrent test uses.
-    pub fn of(test: &str, hosts: Range<usize>) -> Option<Self> {
-        let (first, hub) = (hosts.start, format!("hub{}", hosts.start));
-        let hosts = Vec::from_iter(hosts.map(|host| host.to_string()));
-        let make = MAKE.replace("HUB", &hub).replace("HOSTS", &hosts.join(" "));
-        let all = Vec::from_iter(hosts.iter().chain([&hub]).map(String::as_str));
-        let networks = Networks::make(test, &make, &all)?;
-        Some(Self { networks, first })
+    pub fn new(test: &str, members: usize) -> Option<Self> {
+        let hosts = Vec::from_iter((0..members).map(|host| host.to_string()));
+        let make = MAKE.replace("HOSTS", &hosts.join(" "));
+        let all = Vec::from_iter(hosts.iter().map(String::as_str).chain(["hub"]));
+        Networks::make(test, &make, &all).map(Self)
     }
 
     /// Returns the host of a member.
     pub fn host(&self, number: usize) -> Host {
-        let host = self.first + number;
-        let peer = Ipv4Addr::new(10, 99, 2, 4 * host as u8 + 2);
+        let peer = Ipv4Addr::new(10, 99, 2, 4 * number as u8 + 2);
         Host {
-            launcher: self.networks.launcher(&host.to_string()),
-            addresses: [self.networks.address(host).into(), peer.into()],
+            launcher: self.0.launcher(&number.to_string()),
+            addresses: [self.0.address(number).into(), peer.into()],
         }
     }
 
     /// Partitions a member from its peers, or reconnects it.
     pub fn cut(&self, number: usize, is_cut: bool) {
-        let link = format!("member-{}", self.first + number);
-        self.networks
-            .cut(&format!("hub{}", self.first), &link, is_cut);
+        self.0.cut("hub", &format!("member-{number}"), is_cut);
     }
 }

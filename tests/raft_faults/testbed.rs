@@ -58,7 +58,7 @@ impl Testbed {
 
     /// Starts each member in its own network namespace.
     pub fn with_network(test: &str) -> Option<Self> {
-        let network = Network::new(test)?;
+        let network = Network::new(test, SERVERS)?;
         let hosts = (0..SERVERS).map(|number| network.host(number)).collect();
         let group = RaftCluster::at(hosts, "http", FLAGS);
         Some(Self::over(group, Some(network), Vec::new()))

@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader};
 use std::net::Ipv4Addr;
 use std::process::{Child, ChildStdin, Command, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 
 /// Shell script that creates the namespaces and keeps them until its stdin closes, which happens
 /// however the test process ends. `$1` is the name prefix, `$2` the prefix of client addresses, and
@@ -29,10 +30,12 @@ impl Networks {
     /// prefix in `$1` and the address prefix of the client links in `$2`. Prints a `SKIP` line and
     /// returns `None` if that is not permitted.
     pub fn make(test: &str, body: &str, hosts: &[&str]) -> Option<Self> {
-        let process = std::process::id();
-        let name = format!("kvt{process}");
-        // Derive the subnet from the pid, so that concurrent test processes do not collide.
-        let clients = [10, 128 | (process >> 8) as u8, process as u8];
+        static MADE: AtomicU32 = AtomicU32::new(0);
+        // Concurrent tests need different names and subnets, in one process and in several.
+        let count = MADE.fetch_add(1, Ordering::Relaxed);
+        let number = std::process::id() + 4099 * count;
+        let name = format!("kvt{number}");
+        let clients = [10, 128 | (number >> 8) as u8, number as u8];
         let [a, b, c] = clients;
         let script = format!("make() {{\n{body}\n}}\n{SUPERVISOR}");
         let supervisor = Command::new("sh")
