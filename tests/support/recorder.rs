@@ -6,8 +6,9 @@ use kvtool::error::Error;
 use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
-/// Timeout for a response: kvtool's own request timeout, plus slack for a busy machine.
-pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(7 + 5);
+/// Timeout for a response, with slack for a busy machine. A linearizable read waits for the store read
+/// that is running and then for its own, and on FoundationDB each of them can take six seconds.
+pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2 * 6 + 2);
 
 /// A record of requests and their outcomes.
 #[derive(Default)]
