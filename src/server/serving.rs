@@ -29,6 +29,8 @@ use tokio::sync::oneshot;
 
 /// The delay between attempts to open the keyspace.
 const OPEN_PAUSE: Duration = Duration::from_millis(500);
+/// How often a server without peers tries again if its store is unavailable.
+const OPEN_RETRIES: u32 = 3;
 
 /// What differs between a server process and an embedded server.
 #[derive(Clone, Copy)]
@@ -377,7 +379,7 @@ impl Serving<'_> {
 
     /// Opens the keyspace. A Raft member retries until the cluster has a quorum.
     async fn open(&self, options: Options) -> Result<Instance, Error> {
-        let mut has_warned = false;
+        let (mut has_warned, mut retries) = (false, 0);
         loop {
             let store = self.store.clone();
             let corrupt_reads = self.store.member().map(|it| it.corrupt_reads());
@@ -396,6 +398,11 @@ impl Serving<'_> {
                         tracing::warn!(%error, "waiting for a quorum of cluster members");
                     }
                     has_warned = true;
+                    tokio::time::sleep(OPEN_PAUSE).await;
+                }
+                Err(error) if is_transient(&error) && retries < OPEN_RETRIES => {
+                    retries += 1;
+                    tracing::warn!(%error, "opening the keyspace again");
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }
                 // FoundationDB ends all read versions when it recovers.
