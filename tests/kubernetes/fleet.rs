@@ -188,6 +188,13 @@ async fn tenants_survive_a_flood_a_restore_and_a_replaced_server() {
     }
     let background = |line| Server::run(fleet.operator(line), ([127, 0, 0, 1], 0).into());
     let _backup = background("backup run archive --all-tenants");
+    eventually("the first backup", async || {
+        let mut list = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        list.args(["backup", "list", "archive", "--tenant=t1"]);
+        let listed = list.current_dir(&fleet.root).output().unwrap();
+        listed.status.success()
+    })
+    .await;
     let (is_over, killed) = (Cell::new(false), Cell::new(None));
     let disturbing = async {
         let _flood = background("bench put --tenant=t0 --clients=64 --duration=1h");
@@ -195,7 +202,6 @@ async fn tenants_survive_a_flood_a_restore_and_a_replaced_server() {
             .create(OBJECTS, map("t1-good", "value"))
             .await
             .expect(201);
-        fleet.operate("backup list archive --tenant=t1").await;
         let at = humantime::format_rfc3339_millis(SystemTime::now() + Duration::from_secs(8));
         sleep(Duration::from_secs(10)).await;
         apis[1]
