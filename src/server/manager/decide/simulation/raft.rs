@@ -172,7 +172,9 @@ impl World {
         let relation = histories.map(|(leader, theirs)| leader.compare(theirs));
         // The leader may have compacted the entries by which the peer would notice a fork.
         let is_behind = theirs.log.len() < leader.committed();
-        let is_snapshot = relation.is_none() || is_behind && self.random.random_bool(0.5);
+        let lacks_entries = theirs.log.len() < leader.snapshot;
+        let is_snapshot =
+            relation.is_none() || is_behind && self.random.random_bool(0.5) || lacks_entries;
         if if is_snapshot {
             relation == Some(Relation::Forked)
         } else {
@@ -186,7 +188,7 @@ impl World {
         if is_snapshot {
             let id = theirs.facts.id;
             *theirs = leader;
-            theirs.facts.id = id;
+            (theirs.facts.id, theirs.snapshot) = (id, theirs.committed());
         } else {
             let committed = leader.committed();
             (theirs.term, theirs.facts.last, theirs.log) =

@@ -25,6 +25,8 @@ pub(super) struct Store {
     pub(super) term: u64,
     /// All entries from index 1 on. The model decides for each transfer whether they are compacted.
     pub(super) log: Vec<Entry>,
+    /// The index of the last snapshot that the member has received. It cannot send earlier entries.
+    pub(super) snapshot: usize,
     /// The applied writes, with those from the archive, and the revision after them.
     pub(super) writes: Writes,
     pub(super) revision: u64,
