@@ -1,5 +1,5 @@
-//! Cuts the power of a server's disk under load, and checks that no acknowledged write is lost.
-//! Unlike `kill -9`, this loses all that was written but not synced.
+//! Cuts the power of a server and its disk under load, and checks that no acknowledged write is
+//! lost. Unlike `kill -9`, this loses all that was written but not synced.
 //!
 //! - `KVTOOL_POWER_ROUNDS`: how often each test cuts the power.
 //! - `KVTOOL_POWER_SEED`: the random seed. It reproduces the requests but not their timing.
@@ -87,10 +87,17 @@ impl Writes {
         true
     }
 
-    /// Writes until the power of the `images` has been cut at `moment`.
-    async fn run(&mut self, client: &mut Client, images: &[&Image], moment: Moment, seed: u64) {
+    /// Writes until the power of the `hosts` has been cut at `moment`. Each of them is a disk and
+    /// the process ID of its server.
+    async fn run(
+        &mut self,
+        client: &mut Client,
+        hosts: &[(&Image, u32)],
+        moment: Moment,
+        seed: u64,
+    ) {
         let mut random = Random::new(seed);
-        let data = images[0].data();
+        let data = hosts[0].0.data();
         let deadline = Instant::now() + TIMEOUT;
         // A reclaim needs enough dead values to start.
         let is_reclaim = matches!(moment, Moment::Reclaim);
@@ -119,8 +126,8 @@ impl Writes {
             // Short delays are as likely as long ones, whose order of magnitude is larger.
             let magnitude = 1 << random.below(10);
             sleep(Duration::from_millis(random.below(magnitude))).await;
-            images.iter().for_each(|image| image.cut_power());
-            // A write that is acknowledged now must be durable too.
+            hosts.iter().for_each(|(image, pid)| image.cut_power(*pid));
+            // The last acknowledgement may still be on its way.
             sleep(Duration::from_millis(100)).await;
         };
         let load = async {
@@ -213,7 +220,12 @@ async fn single_server(test: &str, store: &str) {
         if round < rounds {
             let moment = MOMENTS[round % MOMENTS.len()];
             writes
-                .run(&mut client, &[&image], moment, random.next())
+                .run(
+                    &mut client,
+                    &[(&image, server.pid())],
+                    moment,
+                    random.next(),
+                )
                 .await;
             server.kill();
             image.restore_power();
@@ -247,7 +259,7 @@ async fn interrupt_repair(cluster: &mut RaftCluster, number: usize, image: &Imag
         sleep(Duration::from_millis(1)).await;
     }
     sleep(Duration::from_millis(delay)).await;
-    image.cut_power();
+    image.cut_power(server.pid());
     drop(server);
     image.restore_power();
     cluster.start(number);
@@ -277,10 +289,11 @@ async fn three_members_lose_nothing() {
             1
         };
         let victims = Vec::from_iter((first..first + count).map(|number| number % 3));
-        let disks = Vec::from_iter(victims.iter().map(|number| &images[*number]));
+        let host = |number: &usize| (&images[*number], cluster.server(*number).pid());
+        let hosts = Vec::from_iter(victims.iter().map(host));
         let mut client = cluster.client(first).await;
         let moment = MOMENTS[round % MOMENTS.len()];
-        writes.run(&mut client, &disks, moment, random.next()).await;
+        writes.run(&mut client, &hosts, moment, random.next()).await;
         for &number in &victims {
             cluster.kill(number);
             images[number].restore_power();
@@ -314,7 +327,7 @@ async fn etcd_loses_writes_only_without_fsync() {
     let Some(etcd) = Etcd::find().filter(|etcd| etcd.version >= (3, 5)) else {
         return skip(TEST, "no etcd of version 3.5 or later");
     };
-    // A power loss is random, and etcd has also failed one with fsync, in 1 of 37 runs.
+    // What a power loss destroys is random.
     const ATTEMPTS: usize = 4;
     let mut missing = vec![false, true];
     for attempt in 1.. {
@@ -333,7 +346,8 @@ async fn etcd_loses_writes_only_without_fsync() {
         Server::start(&program(true), &image.data(), &[]).terminate();
         let mut server = Server::start(&program(durable), &image.data(), &[]);
         let (mut writes, mut client) = (Writes::default(), connect(&server).await);
-        writes.run(&mut client, &[&image], Moment::Writes, 1).await;
+        let hosts = [(&image, server.pid())];
+        writes.run(&mut client, &hosts, Moment::Writes, 1).await;
         server.kill();
         image.restore_power();
         // Without fsync, etcd may not even start again.

@@ -1,4 +1,5 @@
 //! Delays the syncs of one of three members, and checks that kvtool serves whatever etcd serves.
+//! Also checks a single member whose syncs hang or fail.
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::{Client, get};
@@ -46,31 +47,35 @@ const GROUPS: [(u32, &[Operation]); 2] = [
     (8, &[Login, WatchedPut, Lock, Election]),
 ];
 
-/// Delays the syncs of a process until it is dropped.
-struct Delay(Child);
+/// Delays or fails the syncs of a process until it is dropped.
+struct SyncFault(Child);
 
-impl Delay {
-    /// Returns `None` if strace cannot attach.
-    async fn of(pid: u32, delay: Duration) -> Option<Self> {
-        let inject = format!("inject=fsync,fdatasync:delay_enter={}ms", delay.as_millis());
+impl SyncFault {
+    async fn delay(pid: u32, delay: Duration) -> Option<Self> {
+        Self::inject(pid, &format!("delay_enter={}ms", delay.as_millis())).await
+    }
+
+    /// Takes a `fault` in strace's syntax. Returns `None` if strace cannot attach.
+    async fn inject(pid: u32, fault: &str) -> Option<Self> {
+        let inject = format!("inject=fsync,fdatasync:{fault}");
         let mut command = Command::new("strace");
         command.args(["-f", "-qq", "-o", "/dev/null", "-p", &pid.to_string()]);
         command.args(["-e", "trace=fsync,fdatasync", "-e", &inject]);
-        let mut delay = Self(command.stderr(Stdio::null()).spawn().ok()?);
+        let mut tracer = Self(command.stderr(Stdio::null()).spawn().ok()?);
         let is_traced = |task: std::fs::DirEntry| {
             let status = std::fs::read_to_string(task.path().join("status"));
             !status.is_ok_and(|status| status.contains("TracerPid:\t0\n"))
         };
         let tasks = || std::fs::read_dir(format!("/proc/{pid}/task")).unwrap();
         while !tasks().flatten().all(is_traced) {
-            delay.0.try_wait().ok()?.is_none().then_some(())?;
+            tracer.0.try_wait().ok()?.is_none().then_some(())?;
             sleep(Duration::from_millis(20)).await;
         }
-        Some(delay)
+        Some(tracer)
     }
 }
 
-impl Drop for Delay {
+impl Drop for SyncFault {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -252,7 +257,7 @@ async fn measure(etcd: Option<&Etcd>, is_leader: bool, delay: Duration) -> Optio
     // The slow member must not begin with a sync of the setup's writes.
     sleep(Duration::from_secs(2)).await;
     users[0].time(Read, 12 * TIMEOUT).await.unwrap();
-    let _delay = Delay::of(cluster.server(slow).pid(), delay).await?;
+    let _delay = SyncFault::delay(cluster.server(slow).pid(), delay).await?;
     let mut times = Times::new();
     for (syncs, operations) in GROUPS {
         let limit = TIMEOUT + syncs * delay;
@@ -340,7 +345,7 @@ async fn follower_keeps_forwarding_renewals_to_a_leader_that_syncs() {
     }
     let refused = forwarded(&mut cluster, "refused").await;
     let pid = cluster.server(leader).pid();
-    let Some(_delay) = Delay::of(pid, Duration::from_secs(3)).await else {
+    let Some(_delay) = SyncFault::delay(pid, Duration::from_secs(3)).await else {
         return skip(TEST, "strace is missing or cannot attach");
     };
     let mut kv = cluster.client(leader).await.kv;
@@ -365,7 +370,7 @@ async fn single_member_with_a_hung_disk_is_not_ready() {
     cluster.start(0);
     assert!(cluster.server(0).wait_for_log("ready to serve"));
     let (pid, port) = (cluster.server(0).pid(), cluster.server(0).port());
-    let Some(_delay) = Delay::of(pid, 60 * TIMEOUT).await else {
+    let Some(_delay) = SyncFault::delay(pid, 60 * TIMEOUT).await else {
         return skip(TEST, "strace is missing or cannot attach");
     };
     let put = PutRequest {
@@ -381,4 +386,22 @@ async fn single_member_with_a_hung_disk_is_not_ready() {
     timeout(12 * TIMEOUT, unready).await.unwrap();
     assert!(get(port, "/health").await.starts_with("HTTP/1.1 503"));
     assert!(get(port, "/livez").await.starts_with("HTTP/1.1 200"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn single_member_stops_and_acknowledges_nothing_if_a_sync_fails() {
+    let mut cluster = RaftCluster::new(1, &[]);
+    cluster.start(0);
+    assert!(cluster.server(0).wait_for_log("ready to serve"));
+    let mut client = cluster.client(0).await;
+    let put = PutRequest {
+        key: "a".into(),
+        ..Default::default()
+    };
+    client.kv.put(put.clone()).await.unwrap();
+    let Some(_fault) = SyncFault::inject(cluster.server(0).pid(), "error=EIO").await else {
+        return skip(TEST, "strace is missing or cannot attach");
+    };
+    client.kv.put(put).await.unwrap_err();
+    assert!(!cluster.server(0).wait_exit().success());
 }

@@ -1,5 +1,6 @@
 //! An ext4 file system in a file, which can lose its power.
 
+use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File};
 use std::os::fd::AsRawFd;
 use std::path::PathBuf;
@@ -70,10 +71,16 @@ impl Image {
         succeeds(Command::new("umount").arg("--lazy").arg(self.root()))
     }
 
-    /// Stops the file system at once. All that was not synced is lost, and all further calls fail.
+    /// Kills the process `server`, and stops the file system at once. All that was not synced is
+    /// lost.
+    ///
+    /// The process must not outlive the file system: ext4 can report success for a sync that
+    /// overlaps the shutdown and still lose its data, and the process would acknowledge that write.
     #[allow(unsafe_code)]
-    pub fn cut_power(&self) {
+    pub fn cut_power(&self, server: u32) {
         let root = File::open(self.root()).expect("opens");
+        let server = Pid::from_raw(server as i32).expect("a process ID");
+        kill_process(server, Signal::KILL).expect("kills");
         // SAFETY: the descriptor is open, and the request only reads the number behind the pointer.
         let result = unsafe { libc::ioctl(root.as_raw_fd(), SHUTDOWN as _, &NO_LOG_FLUSH) };
         assert_eq!(result, 0, "{}", std::io::Error::last_os_error());
