@@ -171,17 +171,9 @@ impl Replicated {
     /// Waits until `kvtool status` shows a field of FoundationDB's status as expected.
     async fn wait_for_status(&self, field: &str, is_expected: impl Fn(&Value) -> bool) {
         let deadline = Instant::now() + TIMEOUT;
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
-        command.args([
-            "status",
-            "-ojson",
-            "--endpoints",
-            &self.servers[0].endpoint(),
-        ]);
         loop {
-            let output = block_in_place(|| command.output().expect("runs"));
-            let status: Value = serde_json::from_slice(&output.stdout).expect("JSON");
-            if is_expected(&status[0]["foundationdb"][field]) {
+            let status = block_in_place(|| status_of(&self.servers[0]));
+            if is_expected(&status["foundationdb"][field]) {
                 return;
             }
             assert!(Instant::now() < deadline, "{field}: {status}");
@@ -251,6 +243,15 @@ impl Replicated {
             _ => unreachable!("{fault}"),
         }
     }
+}
+
+/// Returns what `kvtool status` reports for a server.
+fn status_of(server: &Server) -> Value {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    command.args(["status", "-ojson", "--endpoints", &server.endpoint()]);
+    let output = command.output().expect("runs");
+    let mut rows: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    rows[0].take()
 }
 
 fn launched(launcher: &[String]) -> Command {
@@ -360,4 +361,21 @@ async fn metrics_show_whether_the_cluster_is_available() {
             sleep(Duration::from_millis(500)).await;
         }
     }
+}
+
+#[test]
+fn status_shows_the_last_figures_of_a_cluster_that_does_not_respond() {
+    let Some(site) = super::Testbed::new("faults status") else {
+        return;
+    };
+    let deadline = Instant::now() + TIMEOUT;
+    while !status_of(&site.servers[0])["foundationdb"]["free_bytes"].is_u64() {
+        assert!(Instant::now() < deadline, "the free space is unknown");
+    }
+    site.cluster.signal("STOP");
+    let status = status_of(&site.servers[0]);
+    site.cluster.signal("CONT");
+    assert!(status["error"].is_string(), "{status}");
+    assert_eq!(status["foundationdb"]["available"], false, "{status}");
+    assert!(status["foundationdb"]["free_bytes"].is_u64(), "{status}");
 }

@@ -14,7 +14,7 @@ use futures_util::future::join_all;
 use serde::Serialize;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// How long the list of tenants may take, which reads the store for each.
 const TENANTS_TIMEOUT: Duration = Duration::from_secs(5);
@@ -43,8 +43,8 @@ JSON and YAML fields:
   (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)
   Only for administrators of kvtool: compression, with enabled, and the value_bytes and stored_bytes
   of the values that were written last
-  Only on FoundationDB, for administrators: foundationdb, with available, fault_tolerance,
-  limited_by, commit_seconds and free_bytes (each of the last four is null if it is unknown)")]
+  Only on FoundationDB, for administrators, also after an error: foundationdb, with available,
+  fault_tolerance, limited_by, commit_seconds and free_bytes (the last four are null if unknown)")]
 pub struct StatusArgs {
     /// Exit with code 3 if an endpoint is unhealthy
     ///
@@ -70,6 +70,8 @@ struct Row {
     error: Option<String>,
     #[serde(flatten)]
     status: Option<EndpointStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    foundationdb: Option<FoundationDb>,
 }
 
 #[derive(Debug, Serialize)]
@@ -94,8 +96,6 @@ struct EndpointStatus {
     member: Option<RaftMember>,
     #[serde(skip_serializing_if = "Option::is_none")]
     standby: Option<Standby>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    foundationdb: Option<FoundationDb>,
     #[serde(skip_serializing_if = "Option::is_none")]
     compression: Option<Compression>,
 }
@@ -282,27 +282,34 @@ async fn cluster_endpoints(dialer: &Dialer, args: &ClientArgs) -> Result<Vec<End
 }
 
 async fn query_row(dialer: &Dialer, endpoint: &Endpoint) -> Row {
-    let (response, error) = match fetch_status(dialer, endpoint).await {
-        Ok(response) => (Some(response), None),
-        Err(error) => {
-            let message = match error.downcast_ref::<Status>() {
-                Some(status) => status_message(status),
-                None => error.to_string(),
-            };
-            (None, Some(message))
-        }
+    let mut foundationdb = None;
+    let fetched = match dialer.connect_to(endpoint).await {
+        Ok(client) => fetch_status(client, &mut foundationdb).await,
+        Err(error) => Err(error),
+    };
+    let message = |error: &anyhow::Error| match error.downcast_ref::<Status>() {
+        Some(status) => status_message(status),
+        None => error.to_string(),
     };
     Row {
         endpoint: endpoint.url().to_owned(),
-        error,
-        status: response,
+        error: fetched.as_ref().err().map(message),
+        status: fetched.ok(),
+        foundationdb,
     }
 }
 
-async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointStatus> {
-    let mut client = dialer.connect_to(endpoint).await?;
+/// Sets `foundationdb` even if the endpoint has no status, because those figures may show why.
+async fn fetch_status(
+    mut client: Client,
+    foundationdb: &mut Option<FoundationDb>,
+) -> Result<EndpointStatus> {
     let started = Instant::now();
-    let (mut status, summary) = client.status().await?;
+    let response = client.status().await;
+    if matches!(&response, Err(error) if error.code() == Code::Unavailable) {
+        *foundationdb = FoundationDb::fetch(&client).await;
+    }
+    let (mut status, summary) = response?;
     let latency = started.elapsed();
     kine::correct_status(&mut client, &mut status).await?;
     let header = status.header.unwrap_or_default();
@@ -324,7 +331,7 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
     };
     let standby = client.standby_status().await.ok().flatten();
     // Only kvtool reports on standbys, so no other server gets a further request.
-    let foundationdb = match standby {
+    *foundationdb = match standby {
         Some(_) => FoundationDb::fetch(&client).await,
         None => None,
     };
@@ -358,7 +365,6 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
             site: it.site,
         }),
         standby,
-        foundationdb,
         compression,
         member_id: format!("{:x}", header.member_id),
         cluster_id: format!("{:x}", header.cluster_id),
@@ -447,7 +453,7 @@ fn draw(rows: &[Row]) -> String {
                 },
             );
         }
-        if let Some(store) = row.status.as_ref().and_then(|it| it.foundationdb.as_ref()) {
+        if let Some(store) = &row.foundationdb {
             notes += &format!("\n{}: {}", row.endpoint, store.text());
         }
         if let Some(text) = (row.status.as_ref()).and_then(|it| it.compression.as_ref()?.text()) {
