@@ -112,9 +112,9 @@ async fn pages(space: &Space) {
         .flat_map(|items| [0, 1, 30, usize::MAX].map(|bytes| PageLimit { items, bytes }));
     let prefix_bytes = space.key("").len();
     for limit in limits {
-        // Scanning with all limits in one view would outlive the views of some stores.
-        let view = space.view().await;
         for (start, end) in KEYS.iter().flat_map(|start| KEYS.map(|end| (*start, end))) {
+            // Many scans would outlast a view of FoundationDB.
+            let view = space.view().await;
             for direction in [Direction::Forward, Direction::Backward] {
                 let got = space.scan(&view, (start, end), limit, direction).await;
                 // The byte limit counts the full store keys.
