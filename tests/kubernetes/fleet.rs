@@ -158,6 +158,8 @@ async fn work(tenant: usize, api: &Apiserver, is_over: &Cell<bool>) -> (usize, V
 
 #[tokio::test]
 async fn tenants_survive_a_flood_a_restore_and_a_replaced_server() {
+    // Beside other tests, the new server can lack the CPU time to respond to its peers.
+    crate::support::needs("all cores");
     if !long() {
         return skip(TEST, "it takes minutes; set KVTOOL_TEST_LONG=1");
     }
