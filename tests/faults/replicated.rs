@@ -298,6 +298,8 @@ async fn keep_alive(mut clients: Vec<Client>) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replicated_cluster_survives_each_fault() {
+    // Beside other tests, the five processes can lack the CPU time to recover within the limit.
+    crate::support::needs("all cores");
     if !long() {
         return skip(TEST, "it takes minutes; set KVTOOL_TEST_LONG=1");
     }
