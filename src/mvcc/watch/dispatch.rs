@@ -46,6 +46,8 @@ pub(super) struct Dispatcher {
     /// Those of them that get whole pages, and go first, although memory is tight.
     preferred: CatchUpQueue,
     catch_ups: usize,
+    /// The streams whose progress requests wait for a catch-up read to end.
+    awaiting_progress: BTreeSet<StreamId>,
 }
 
 /// The watchers of one stream that have the same selector.
@@ -96,6 +98,7 @@ impl Dispatcher {
             behind: CatchUpQueue::default(),
             preferred: CatchUpQueue::default(),
             catch_ups: 0,
+            awaiting_progress: BTreeSet::new(),
         }
     }
 
@@ -341,15 +344,7 @@ impl Dispatcher {
                 },
             ),
             Request::Cancel { watch_id } => self.cancel(stream, watch_id),
-            Request::Progress => {
-                let all = entry
-                    .watchers
-                    .values()
-                    .all(|watcher| watcher.is_at(revision));
-                if all && !entry.watchers.is_empty() {
-                    entry.outbox.push_progress(revision, vec![NO_WATCHER]);
-                }
-            }
+            Request::Progress => self.report_progress(stream),
             Request::ProgressOf(mut watch_ids) => {
                 watch_ids.retain(|watch_id| {
                     let watcher = entry.watchers.get(watch_id);
@@ -357,6 +352,28 @@ impl Dispatcher {
                 });
                 entry.outbox.push_progress(revision, watch_ids);
             }
+        }
+    }
+
+    /// Responds to a progress request if all watchers of the stream are synced.
+    ///
+    /// A catch-up read delivers its events before the dispatcher learns of that, so a client may have
+    /// all events while its watcher still counts as unsynced. The request therefore waits while reads
+    /// are in progress. Otherwise the dispatcher ignores it, as etcd does.
+    fn report_progress(&mut self, stream: StreamId) {
+        let revision = self.state.revision;
+        let Some(entry) = self.streams.get(&stream) else {
+            return;
+        };
+        let unsynced = entry.watchers.values().find(|it| !it.is_at(revision));
+        match unsynced.map(|watcher| &watcher.phase) {
+            None if !entry.watchers.is_empty() => {
+                entry.outbox.push_progress(revision, vec![NO_WATCHER]);
+            }
+            Some(Phase::Behind(_)) if self.catch_ups > 0 => {
+                self.awaiting_progress.insert(stream);
+            }
+            _ => {}
         }
     }
 
@@ -546,6 +563,9 @@ impl Dispatcher {
                     self.cancel_as_compacted(&unsynced, self.state.revision, HISTORY_CORRUPT);
                 }
             }
+        }
+        for stream in std::mem::take(&mut self.awaiting_progress) {
+            self.report_progress(stream);
         }
     }
 

@@ -535,6 +535,25 @@ async fn many_watchers_of_one_future_revision_are_removed_quickly() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn progress_request_during_the_last_catch_up_read_is_answered_after_the_events() {
+    let mut world = World::new(TINY, None);
+    let store = Faulty::new(world.context.store.clone(), 7, Rates::default());
+    store.slow_down(Duration::from_millis(10));
+    world.context.store = Store::Faulty(store);
+    for number in 2..=8 {
+        world.put("a", &number.to_string());
+    }
+    let mut client = world.open();
+    client.create(watch_from("a", 2));
+    assert_eq!(client.response().await, created(0, 8));
+    assert_eq!(revisions(&client.response().await), [2, 3, 4, 5]);
+    client.ask_progress();
+    assert_eq!(revisions(&client.response().await), [6, 7, 8]);
+    assert_eq!(client.next().await, Some(Ok(progress(-1, 8))));
+    client.assert_idle().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn idle_watchers_get_one_progress_notification_per_interval() {
     let mut world = World::new(Limits::default(), None);
     let mut client = world.open();
