@@ -129,7 +129,7 @@ where
                             continue;
                         }
                     };
-                    let request = RequestBody::wrap(request, budget.clone(), limits);
+                    let request = RequestBody::wrap(request, deadline, budget.clone(), limits);
                     let respond = Responder {
                         respond,
                         deadline,

@@ -2,6 +2,7 @@
 
 use super::budget::CallBudget;
 use super::framing::{PREFIX_BYTES, is_grpc};
+use super::protocol::Deadline;
 use crate::api::limits::{JSON_FACTOR, Limits};
 use bytes::Bytes;
 use h2::RecvStream;
@@ -20,6 +21,7 @@ const GZIP_RATIO_MAX: usize = 1032;
 /// The body of an HTTP/2 request.
 pub(crate) struct RequestBody {
     stream: RecvStream,
+    deadline: Deadline,
     budget: Arc<CallBudget>,
     /// `None` if the request is not gRPC.
     messages: Option<MessageSizes>,
@@ -31,6 +33,7 @@ impl RequestBody {
     /// Wraps the body of `request`.
     pub(super) fn wrap(
         request: Request<RecvStream>,
+        deadline: Deadline,
         budget: Arc<CallBudget>,
         limits: &Limits,
     ) -> Request<Self> {
@@ -40,6 +43,7 @@ impl RequestBody {
         };
         request.map(|stream| Self {
             stream,
+            deadline,
             budget,
             messages,
             message_bytes_max: limits.message_bytes_max().saturating_mul(factor),
@@ -50,6 +54,10 @@ impl RequestBody {
     fn accept(&mut self, data: Bytes) -> Result<Frame<Bytes>, Status> {
         let released = self.stream.flow_control().release_capacity(data.len());
         released.map_err(disconnected)?;
+        // The thread may have stalled since the call checked its deadline.
+        if self.deadline.has_passed() {
+            return Err(Deadline::exceeded());
+        }
         let bytes = match &mut self.messages {
             Some(messages) => messages.largest(&data),
             None => self.budget.count_unanswered(data.len()),

@@ -136,6 +136,28 @@ async fn read(mut body: RecvStream) -> Result<usize, h2::Error> {
     Ok(bytes)
 }
 
+/// The test reads the body itself, like a call whose thread stalled just after it checked its deadline.
+#[tokio::test(start_paused = true)]
+async fn request_body_fails_after_the_deadline() {
+    let (sender, mut bodies) = mpsc::unbounded_channel();
+    let handler = move |request: Request<RequestBody>| {
+        sender.send(request.into_body()).unwrap();
+        std::future::pending().boxed()
+    };
+    let (mut client, _serving) = connect(LIMITS, handler, std::future::pending::<()>()).await;
+    let head = Request::post("http://test/long")
+        .header("content-type", "application/grpc")
+        .header("grpc-timeout", "1S");
+    let (_response, mut stream) = client.send_request(head.body(()).unwrap(), false).unwrap();
+    let mut body = bodies.recv().await.unwrap();
+    for expected in [None, Some(tonic::Code::DeadlineExceeded)] {
+        stream.send_data(vec![0; 5].into(), false).unwrap();
+        let frame = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await;
+        assert_eq!(frame.unwrap().err().map(|it| it.code()), expected);
+        sleep(2 * SECOND).await;
+    }
+}
+
 /// A waiting call blocks no other call, whether it runs inline or in a task.
 #[tokio::test]
 async fn calls_run_concurrently() {
