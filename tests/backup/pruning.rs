@@ -1,6 +1,6 @@
 //! Pruning, merging and thinning, also when they are interrupted or other commands run.
 
-use super::archive::{catch_up, metric};
+use super::archive::metric;
 use super::mock_s3::MockS3;
 use super::s3::archive_at;
 use super::*;
@@ -188,7 +188,8 @@ async fn running_backup_merges_and_reports_what_is_lost() {
     while backup.logged("starting timeline 2") == 0 {
         add_segments(&mut source, &backup, 10).await;
     }
-    catch_up(&backup, &source).await;
+    // A backup fails if it is stopped before it has started the timeline.
+    assert!(backup.wait_for_log("of timeline 2"));
     assert!(backup.terminate().success());
     assert_eq!(archive.restore(&[]).1["timeline"], 2);
 
