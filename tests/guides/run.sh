@@ -29,6 +29,8 @@ mount --bind "$binary" /run/bin/kvtool
 printf '#!/bin/sh\nexec "$@"\n' >/run/bin/sudo
 chmod +x /run/bin/sudo
 PATH=/run/bin:/usr/local/bin:$PATH:/usr/sbin:/sbin
+# Beside other tests, the first TLS handshake of an unoptimized build can take over two seconds.
+export KVTOOL_DIAL_TIMEOUT=10s
 
 # Each block goes into a numbered file, and its heading into a second one.
 awk '
