@@ -3,7 +3,7 @@
 use super::site::{Site, Victim, faults};
 use crate::support::client::Client;
 use crate::support::drill::{Deployment, Drill};
-use crate::support::{note, repeat_on};
+use crate::support::{needs, note, repeat_on};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
@@ -24,6 +24,8 @@ impl Deployment for Site {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn history_is_linearizable_across_a_switch() {
     repeat_on(&["fdb"]);
+    // `promote` refuses a standby that cannot keep up with its source.
+    needs("idle FoundationDB");
     for fault in faults(&[Some(Victim::StandbyLeader)]) {
         let Some(mut drill) = Drill::begin(TEST, Site::start(TEST)).await else {
             return;
