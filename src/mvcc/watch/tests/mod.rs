@@ -535,7 +535,7 @@ async fn many_watchers_of_one_future_revision_are_removed_quickly() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn progress_request_during_the_last_catch_up_read_is_answered_after_the_events() {
+async fn progress_request_during_the_last_catch_up_read_gets_a_response() {
     let mut world = World::new(TINY, None);
     let store = Faulty::new(world.context.store.clone(), 7, Rates::default());
     store.slow_down(Duration::from_millis(10));
