@@ -2,7 +2,6 @@
 
 use super::{Client, MESSAGE_LIMIT_BYTES, Transport};
 use crate::error::UsageError;
-use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::pb::kvtool::admin::v1::selection_client::SelectionClient;
 use crate::pb::kvtool::admin::v1::tenants_client::TenantsClient;
 use crate::pb::kvtool::admin::v1::{
@@ -62,19 +61,6 @@ pub(crate) fn tenants_client(transport: Transport) -> TenantsClient<Transport> {
 impl Tenant {
     pub(crate) fn name(&self) -> &str {
         self.instance.as_ref().map_or("", |instance| &instance.name)
-    }
-
-    /// Describes each alarm of a tenant.
-    pub(crate) fn alarm_texts(&self) -> impl Iterator<Item = String> {
-        let show = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
-        let alarms = self.alarms.iter().filter(|_| !self.is_own);
-        alarms.map(move |it| {
-            format!(
-                "the tenant {} has the alarm {}",
-                show(self.name()),
-                show(it)
-            )
-        })
     }
 }
 

@@ -1,12 +1,13 @@
 //! `kvtool status`: reports the status of each endpoint.
 
+use super::tenant_load::alarm_texts;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
 use crate::client::{Client, ConnectError, Dialer, kine};
 use crate::output::{OutputArgs, bytes, or_dash, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest};
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
-use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest, Tenant};
+use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest};
 use crate::upstream::tenants::{list_with_reserved, some_of};
 use anyhow::{Context, Result};
 use clap::Args;
@@ -395,7 +396,7 @@ async fn tenant_warnings(client: &Client) -> Option<Vec<String>> {
     Some(
         match listed.context("cannot list the instances").flatten() {
             Ok((listed, reserved)) => {
-                let alarms = listed.tenants.iter().flat_map(Tenant::alarm_texts);
+                let alarms = listed.tenants.iter().flat_map(alarm_texts);
                 let waits = |name| format!("the tenant {} waits for a restore", some_of(&[name]));
                 alarms.chain(reserved.iter().map(waits)).collect()
             }

@@ -1,5 +1,6 @@
-//! The load of each tenant, for `top` and `instance list`.
+//! The load and the alarms of each tenant, for `status`, `top` and `instance list`.
 
+use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::round;
 use crate::pb::kvtool::admin::v1::Tenant;
 use serde::Serialize;
@@ -54,4 +55,12 @@ impl Load {
         let weight = |it: &Self| it.calls_per_second + it.written_bytes_per_second as f64 / 4096.0;
         weight(other).total_cmp(&weight(self))
     }
+}
+
+/// Describes each alarm of a tenant.
+pub(super) fn alarm_texts(tenant: &Tenant) -> impl Iterator<Item = String> {
+    let show = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
+    let name = show(tenant.name());
+    let alarms = tenant.alarms.iter().filter(|_| !tenant.is_own);
+    alarms.map(move |it| format!("the tenant {name} has the alarm {}", show(it)))
 }

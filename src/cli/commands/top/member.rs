@@ -2,7 +2,7 @@
 
 use super::TenantRow;
 use super::clients::Totals;
-use crate::cli::commands::tenant_load::Load;
+use crate::cli::commands::tenant_load::{Load, alarm_texts};
 use crate::client::endpoint::Endpoint;
 use crate::client::errors::error_message;
 use crate::client::kine;
@@ -155,7 +155,7 @@ impl<'a> Poller<'a> {
             .flat_map(|(tenants, _)| tenants);
         poll.problems.extend(
             listed
-                .flat_map(Tenant::alarm_texts)
+                .flat_map(alarm_texts)
                 .map(|it| format!("{url}: {it}")),
         );
         let (mut is_kvtool, mut metrics_problem) = (false, None);
