@@ -386,6 +386,19 @@ pub enum Error {
 }
 
 impl Error {
+    /// Returns whether the store or its leader was briefly unavailable, so that a retry in a new
+    /// view may succeed. A write that failed in this way may have taken effect.
+    pub(crate) fn is_transient(&self) -> bool {
+        matches!(
+            self,
+            Self::Timeout
+                | Self::NoLeader
+                | Self::LeaderChanged
+                | Self::LeaderLost
+                | Self::Store(StoreError::ViewExpired | StoreError::Unavailable(_))
+        )
+    }
+
     /// Returns whether a retry is unlikely to help, because the store has failed or the data is
     /// corrupt.
     pub fn is_permanent(&self) -> bool {

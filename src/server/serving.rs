@@ -303,8 +303,8 @@ impl Serving<'_> {
                     tracing::error!("{reason}");
                     logged = Some(reason);
                 }
-                Ok(Some(_)) | Err(Error::Store(StoreError::ViewExpired)) => {}
-                Err(error) if is_transient(&error) => {}
+                Ok(Some(_)) => {}
+                Err(error) if error.is_transient() => {}
                 // The failed read has started a repair.
                 Err(Error::Store(StoreError::Unreadable(_)))
                     if member.is_some_and(|it| it.can_repair()) => {}
@@ -319,12 +319,7 @@ impl Serving<'_> {
     async fn require_root_password(&self, own: &Instance) -> Result<()> {
         while let Some(password) = &self.root_password {
             match own.require_root_password(password).await {
-                Err(
-                    Error::Store(StoreError::ViewExpired)
-                    | Error::LeaderChanged
-                    | Error::LeaderLost,
-                ) => {}
-                Err(error) if is_transient(&error) => {}
+                Err(error) if error.is_transient() => {}
                 done => return done.context("cannot apply --root-password-file"),
             }
             tokio::time::sleep(OPEN_PAUSE).await;
@@ -393,20 +388,20 @@ impl Serving<'_> {
             )
             .await
             {
-                Err(error) if self.peer_port.is_some() && is_transient(&error) => {
+                // FoundationDB ends all read versions when it recovers.
+                Err(error @ Error::Store(StoreError::ViewExpired)) => {
+                    tracing::warn!(%error, "opening the keyspace again");
+                    tokio::time::sleep(OPEN_PAUSE).await;
+                }
+                Err(error) if self.peer_port.is_some() && error.is_transient() => {
                     if !has_warned {
                         tracing::warn!(%error, "waiting for a quorum of cluster members");
                     }
                     has_warned = true;
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }
-                Err(error) if is_transient(&error) && retries < OPEN_RETRIES => {
+                Err(error) if error.is_transient() && retries < OPEN_RETRIES => {
                     retries += 1;
-                    tracing::warn!(%error, "opening the keyspace again");
-                    tokio::time::sleep(OPEN_PAUSE).await;
-                }
-                // FoundationDB ends all read versions when it recovers.
-                Err(error @ Error::Store(StoreError::ViewExpired)) => {
                     tracing::warn!(%error, "opening the keyspace again");
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }
@@ -437,14 +432,6 @@ async fn check_keyspace(instance: &Instance, others: &PeerHashClient) -> Result<
         ))
         .into()),
     }
-}
-
-/// Returns whether a retry may succeed.
-fn is_transient(error: &Error) -> bool {
-    matches!(
-        error,
-        Error::Timeout | Error::NoLeader | Error::Store(StoreError::Unavailable(_))
-    )
 }
 
 fn log_ready(ports: &Ports) {

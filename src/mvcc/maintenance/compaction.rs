@@ -17,7 +17,7 @@ use crate::mvcc::keyspace::{Change, Layout, Replaced, Revision, blob, changes, i
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request};
-use crate::store::{ApplyError, Batch, Consistency, Direction, Op, PageLimit, StoreError, View};
+use crate::store::{ApplyError, Batch, Consistency, Direction, Op, PageLimit, View};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -153,14 +153,6 @@ pub async fn wait(mut deletion: watch::Receiver<Deletion>, revision: i64) -> Res
     }
 }
 
-/// Returns whether an error is transient, in which case waiters are not notified.
-fn is_transient(error: &Error) -> bool {
-    matches!(
-        error,
-        Error::NoLeader | Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))
-    )
-}
-
 /// Deletes compacted history while this server is the leader, and otherwise tracks the leader's
 /// progress. `compactions` provides the compacted revision, and `done` notifies requests that wait
 /// for a physical compaction.
@@ -207,7 +199,7 @@ pub async fn delete_forever(
             Err(error) => {
                 tracing::warn!(%error, "compaction failed; retrying");
                 let pause = pause_after(&error, RETRY_PAUSE);
-                if !is_transient(&error) {
+                if !error.is_transient() {
                     done.send_modify(|deletion| deletion.failure = Some(error));
                 }
                 tokio::time::sleep(pause).await;

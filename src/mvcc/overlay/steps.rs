@@ -9,7 +9,7 @@ use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{State, lookup, partial};
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::publish::Publisher;
-use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Packing, StoreError, View};
+use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Packing, View};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -144,19 +144,12 @@ impl Steps {
         let Job { store, layout, .. } = &self.job;
         for _ in 0..MAX_ATTEMPTS {
             match lookup::open_view(store, layout, Consistency::Linearizable).await {
-                Err(error) if is_transient(&error) => sleep(RETRY_PAUSE).await,
+                Err(error) if error.is_transient() => sleep(RETRY_PAUSE).await,
                 opened => return opened,
             }
         }
         Err(Error::Timeout)
     }
-}
-
-fn is_transient(error: &Error) -> bool {
-    matches!(
-        error,
-        Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))
-    )
 }
 
 impl Overlay {
@@ -217,8 +210,10 @@ impl Overlay {
     /// Continues in a new view after a read has failed with `error`. Returns the error unless it is
     /// transient and the overlay writes in steps, which would be expensive to start again.
     pub async fn resume_after(&mut self, error: Error) -> Result<()> {
+        // A timeout means that a step has failed, after which no other one may be written.
+        let may_resume = error.is_transient() && error != Error::Timeout;
         match &mut self.steps {
-            Some(steps) if is_transient(&error) && steps.failures < MAX_ATTEMPTS => {
+            Some(steps) if may_resume && steps.failures < MAX_ATTEMPTS => {
                 steps.failures += 1;
             }
             _ => return Err(error),
