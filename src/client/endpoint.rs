@@ -298,7 +298,7 @@ impl Endpoint {
                     true => NEVER,
                     false => endpoint.keepalive_timeout,
                 };
-                io::Result::Ok(TokioIo::new(Watchdog::new(stream, meter, timeout)))
+                io::Result::Ok(TokioIo::new(Watchdog::wrap(stream, meter, timeout)))
             }
         });
         // Without the box, Rust 1.90 cannot prove that the futures of the callers are `Send`.

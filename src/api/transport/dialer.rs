@@ -197,7 +197,7 @@ impl Dialer {
             let way = way.clone();
             async move {
                 let (stream, meter) = way.open(HTTP2).await?;
-                io::Result::Ok(TokioIo::new(Watchdog::new(stream, meter, timeout)))
+                io::Result::Ok(TokioIo::new(Watchdog::wrap(stream, meter, timeout)))
             }
         });
         // tonic's connect timeout does not cover the HTTP/2 handshake.

@@ -4,13 +4,14 @@
 //! request. A watch needs the first and a short request the second, so this hides the end of the
 //! input until a short request has its response.
 
+use super::hooked::{Hooked, Hooks, Output};
 use futures_util::FutureExt;
-use std::io::{self, IoSlice};
+use std::io;
 use std::pin::Pin;
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep};
 
 /// How long a request may run after the end of the input. It may be waiting for the rest of its
@@ -32,9 +33,8 @@ pub(super) fn begin(running: &Weak<()>, is_long: bool) -> Option<Arc<()>> {
     None
 }
 
-/// A connection that reports the end of its input only after the pending response.
-pub(super) struct HalfClose<S> {
-    stream: S,
+/// Makes a connection report the end of its input only after the pending response.
+pub(super) struct HalfClose {
     /// Each running short request holds a reference.
     running: Arc<()>,
     is_write_blocked: bool,
@@ -42,38 +42,33 @@ pub(super) struct HalfClose<S> {
     ended: Option<(Instant, Pin<Box<Sleep>>)>,
 }
 
-impl<S> HalfClose<S> {
+impl HalfClose {
     /// Returns the connection, and the reference that a short request holds while it runs.
-    pub(super) fn new(stream: S) -> (Self, Weak<()>) {
+    pub(super) fn wrap<S>(stream: S) -> (Hooked<S, Self>, Weak<()>) {
         let running = Arc::new(());
         let weak = Arc::downgrade(&running);
-        let connection = Self {
-            stream,
+        let hooks = Self {
             running,
             is_write_blocked: false,
             ended: None,
         };
-        (connection, weak)
+        (Hooked { stream, hooks }, weak)
     }
 
     fn is_running(&self) -> bool {
         Arc::strong_count(&self.running) > 1
     }
-
-    fn after_write<T>(&mut self, result: Poll<T>) -> Poll<T> {
-        self.is_write_blocked = result.is_pending();
-        result
-    }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for HalfClose<S> {
+impl Hooks for HalfClose {
     fn poll_read(
-        mut self: Pin<&mut Self>,
+        &mut self,
+        stream: Pin<&mut impl AsyncRead>,
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let room = buffer.remaining();
-        ready!(Pin::new(&mut self.stream).poll_read(context, buffer))?;
+        ready!(stream.poll_read(context, buffer))?;
         if room > 0 && buffer.remaining() == room {
             let (is_running, is_write_blocked) = (self.is_running(), self.is_write_blocked);
             let start = || (Instant::now(), Box::pin(sleep(CHECK_INTERVAL)));
@@ -86,40 +81,19 @@ impl<S: AsyncRead + Unpin> AsyncRead for HalfClose<S> {
         }
         Poll::Ready(Ok(()))
     }
-}
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for HalfClose<S> {
-    fn poll_write(
-        self: Pin<&mut Self>,
+    fn after(
+        &mut self,
+        output: Output<'_>,
+        is_blocked: bool,
         context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        self.poll_write_vectored(context, &[IoSlice::new(bytes)])
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        slices: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        let result = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
-        self.after_write(result)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.stream.is_write_vectored()
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let result = Pin::new(&mut self.stream).poll_flush(context);
-        if result.is_ready() && !self.is_running() && self.ended.take().is_some() {
+    ) -> io::Result<()> {
+        self.is_write_blocked = is_blocked;
+        let is_flushed = matches!(output, Output::Flush) && !is_blocked;
+        if is_flushed && !self.is_running() && self.ended.take().is_some() {
             // The reader must now learn of the end.
             context.waker().wake_by_ref();
         }
-        self.after_write(result)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(context)
+        Ok(())
     }
 }

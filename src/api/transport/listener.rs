@@ -2,6 +2,7 @@
 
 use super::authority::AuthorityRewriter;
 use super::connection_limit::ConnectionLimit;
+use super::hooked::{Hooked, Hooks};
 use super::progress::Meter;
 use super::resolve::resolve;
 use crate::api::origin::Origin;
@@ -411,8 +412,7 @@ async fn open(
             Err(_) => return tracing::debug!("TLS handshake timed out"),
         },
     };
-    let connection = Connection {
-        io,
+    let hooks = Opened {
         meter,
         origin,
         rewriter: Some(AuthorityRewriter::default()),
@@ -420,7 +420,7 @@ async fn open(
         _held: None,
     };
     // Sending fails during shutdown, which drops and closes the connection.
-    let _ = ready.send(connection).await;
+    let _ = ready.send(Hooked { stream: io, hooks }).await;
 }
 
 /// Returns the connections of all `listeners`. Those beyond `limit` are closed.
@@ -440,9 +440,11 @@ pub(crate) fn connections(
 pub(crate) trait Io: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Io for T {}
 
-/// An open connection, which holds one permit of the connection limit.
-pub(crate) struct Connection {
-    io: Box<dyn Io>,
+/// An open connection.
+pub(crate) type Connection = Hooked<Box<dyn Io>, Opened>;
+
+/// The state of an open connection, which holds one permit of the connection limit.
+pub(crate) struct Opened {
     pub(super) meter: Meter,
     origin: Origin,
     rewriter: Option<AuthorityRewriter>,
@@ -454,29 +456,26 @@ pub(crate) struct Connection {
 impl Connection {
     /// Returns the origin of the connection.
     pub(crate) fn origin(&self) -> &Origin {
-        &self.origin
+        &self.hooks.origin
     }
 
     /// Attaches a reference that is held until the connection closes.
-    pub(crate) fn holding(self, held: [Arc<()>; 2]) -> Self {
-        Self {
-            _held: Some(held),
-            ..self
-        }
+    pub(crate) fn holding(mut self, held: [Arc<()>; 2]) -> Self {
+        self.hooks._held = Some(held);
+        self
     }
 
     /// Waits for the first bytes and returns whether they are the HTTP/2 preface.
     pub(crate) async fn begins_with_http2(&mut self) -> io::Result<bool> {
         poll_fn(|context| {
             loop {
-                let Self { io, rewriter, .. } = &mut *self;
-                let Some(start) = rewriter else {
+                let Some(start) = &mut self.hooks.rewriter else {
                     return Poll::Ready(Ok(false));
                 };
                 if let Some(is_http2) = start.is_http2() {
                     return Poll::Ready(Ok(is_http2));
                 }
-                ready!(poll_begin(io, start, context))?;
+                ready!(poll_begin(Pin::new(&mut self.stream), start, context))?;
             }
         })
         .await
@@ -485,13 +484,13 @@ impl Connection {
 
 /// Reads more bytes into the authority rewriter.
 fn poll_begin(
-    io: &mut Box<dyn Io>,
+    stream: Pin<&mut impl AsyncRead>,
     start: &mut AuthorityRewriter,
     context: &mut Context<'_>,
 ) -> Poll<io::Result<()>> {
     let mut chunk = [0; OPENING_CHUNK_BYTES];
     let mut chunk = ReadBuf::new(&mut chunk);
-    ready!(Pin::new(io).poll_read(context, &mut chunk))?;
+    ready!(stream.poll_read(context, &mut chunk))?;
     match chunk.filled() {
         [] => start.end(),
         bytes => start.feed(bytes),
@@ -499,60 +498,30 @@ fn poll_begin(
     Poll::Ready(Ok(()))
 }
 
-impl AsyncRead for Connection {
+impl Hooks for Opened {
     fn poll_read(
-        mut self: Pin<&mut Self>,
+        &mut self,
+        mut stream: Pin<&mut impl AsyncRead>,
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let Self { io, rewriter, .. } = &mut *self;
-        let Some(start) = rewriter else {
-            return Pin::new(io).poll_read(context, buffer);
+        let Some(start) = &mut self.rewriter else {
+            return stream.poll_read(context, buffer);
         };
         loop {
             let passed = start.take(buffer.remaining());
             if !passed.is_empty() {
                 buffer.put_slice(&passed);
                 if start.is_over() {
-                    *rewriter = None;
+                    self.rewriter = None;
                 }
                 return Poll::Ready(Ok(()));
             }
             if start.is_over() {
                 return Poll::Ready(Ok(()));
             }
-            ready!(poll_begin(io, start, context))?;
+            ready!(poll_begin(stream.as_mut(), start, context))?;
         }
-    }
-}
-
-impl AsyncWrite for Connection {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.io).poll_write(context, bytes)
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        slices: &[io::IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.io).poll_write_vectored(context, slices)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.io.is_write_vectored()
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.io).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.io).poll_shutdown(context)
     }
 }
 

@@ -10,6 +10,7 @@ pub mod dialer;
 mod drain;
 pub(crate) mod framing;
 mod half_close;
+mod hooked;
 pub(crate) mod http2;
 pub mod listener;
 pub(crate) mod progress;
@@ -185,10 +186,10 @@ async fn serve_connection(
             }
         };
         let stopping = stopping.wait_for(|stopping| *stopping);
-        let meter = connection.meter;
+        let meter = connection.hooks.meter;
         return Ok(http2::serve(connection, meter, limits, budget, calls, stopping).await?);
     }
-    let (connection, running) = HalfClose::new(StallGuard::new(connection, memory, origin.peer));
+    let (connection, running) = HalfClose::wrap(StallGuard::wrap(connection, memory, origin.peer));
     let asked = Arc::new(Notify::new());
     let asking = asked.clone();
     let calls = service_fn(move |request: Request<Incoming>| {

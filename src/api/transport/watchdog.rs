@@ -3,12 +3,13 @@
 //! hyper sends the pings, but its own timeout would also close a connection on which the ping merely
 //! waits behind data. So that timeout is set to [`NEVER`], and this stream watches the frames.
 
+use super::hooked::{Hooked, Hooks, Output};
 use super::progress::{Meter, StallTimer};
-use std::io::{self, IoSlice};
+use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, ReadBuf};
 
 /// The ping timeout to give to hyper.
 pub(crate) const NEVER: Duration = Duration::from_secs(365 * 24 * 60 * 60);
@@ -22,8 +23,7 @@ const ACK: u8 = 1;
 
 /// The client's side of an HTTP/2 connection. It fails if a ping is unanswered or a write is blocked,
 /// and the connection makes no progress for `timeout`.
-pub(crate) struct Watchdog<S> {
-    stream: S,
+pub(crate) struct Watchdog {
     meter: Meter,
     timeout: Duration,
     sent: FrameScanner,
@@ -33,11 +33,10 @@ pub(crate) struct Watchdog<S> {
     timer: Option<StallTimer>,
 }
 
-impl<S> Watchdog<S> {
+impl Watchdog {
     /// Wraps a new connection. `meter` belongs to the socket below `stream`.
-    pub(crate) fn new(stream: S, meter: Meter, timeout: Duration) -> Self {
-        Self {
-            stream,
+    pub(crate) fn wrap<S>(stream: S, meter: Meter, timeout: Duration) -> Hooked<S, Self> {
+        let hooks = Self {
             meter,
             timeout,
             sent: FrameScanner::after(PREFACE_BYTES),
@@ -45,7 +44,8 @@ impl<S> Watchdog<S> {
             is_ping_pending: false,
             is_write_blocked: false,
             timer: None,
-        }
+        };
+        Hooked { stream, hooks }
     }
 
     /// Runs the timer while the server is expected to act.
@@ -63,29 +63,17 @@ impl<S> Watchdog<S> {
             Poll::Pending => Ok(()),
         }
     }
-
-    fn after_write<T>(
-        &mut self,
-        context: &mut Context<'_>,
-        result: Poll<io::Result<T>>,
-    ) -> Poll<io::Result<T>> {
-        self.is_write_blocked = result.is_pending();
-        self.check(context)?;
-        result
-    }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Watchdog<S> {
+impl Hooks for Watchdog {
     fn poll_read(
-        mut self: Pin<&mut Self>,
+        &mut self,
+        stream: Pin<&mut impl AsyncRead>,
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
-        if Pin::new(&mut self.stream)
-            .poll_read(context, buffer)?
-            .is_pending()
-        {
+        if stream.poll_read(context, buffer)?.is_pending() {
             self.check(context)?;
             return Poll::Pending;
         }
@@ -93,45 +81,22 @@ impl<S: AsyncRead + Unpin> AsyncRead for Watchdog<S> {
         self.timer = None;
         Poll::Ready(Ok(()))
     }
-}
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Watchdog<S> {
-    fn poll_write(
-        self: Pin<&mut Self>,
+    fn after(
+        &mut self,
+        output: Output<'_>,
+        is_blocked: bool,
         context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        self.poll_write_vectored(context, &[IoSlice::new(bytes)])
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        slices: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        let result = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
-        if let Poll::Ready(Ok(mut left)) = result {
+    ) -> io::Result<()> {
+        if let Output::Write(slices, mut left) = output {
             for slice in slices {
                 let written = &slice[..left.min(slice.len())];
                 left -= written.len();
                 self.is_ping_pending |= self.sent.has_ping(written, 0);
             }
         }
-        self.after_write(context, result)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.stream.is_write_vectored()
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let result = Pin::new(&mut self.stream).poll_flush(context);
-        self.after_write(context, result)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let result = Pin::new(&mut self.stream).poll_shutdown(context);
-        self.after_write(context, result)
+        self.is_write_blocked = is_blocked;
+        self.check(context)
     }
 }
 
@@ -191,15 +156,15 @@ mod tests {
         frame(PING, flags, &[0; 8])
     }
 
-    async fn connect() -> (Watchdog<DuplexStream>, DuplexStream) {
+    async fn connect() -> (Hooked<DuplexStream, Watchdog>, DuplexStream) {
         let (client, server) = duplex(CAPACITY);
-        let mut client = Watchdog::new(client, Meter::default(), TIMEOUT);
+        let mut client = Watchdog::wrap(client, Meter::default(), TIMEOUT);
         client.write_all(&[PING; PREFACE_BYTES]).await.unwrap();
         (client, server)
     }
 
     /// Returns whether the connection fails although the server keeps it open.
-    async fn fails(client: &mut Watchdog<DuplexStream>) -> bool {
+    async fn fails(client: &mut Hooked<DuplexStream, Watchdog>) -> bool {
         let read = timeout(3 * TIMEOUT, client.read_to_end(&mut Vec::new())).await;
         read.is_ok_and(|read| read.unwrap_err().kind() == io::ErrorKind::TimedOut)
     }
