@@ -93,10 +93,10 @@ impl Evaluation {
                 && pending.mode == Mode::OneBatch
                 && matches!(request, Request::Txn(_) | Request::Delete(_))
                 && !request.collect_reads(&mut Vec::new(), &mut Vec::new());
-            let response = match &pending.update {
+            let response = match &pending.internal {
                 _ if is_skipped => Err(Error::Timeout),
-                Some(update) => {
-                    let applied = Box::pin(update.apply(&mut self.overlay)).await;
+                Some(write) => {
+                    let applied = Box::pin(write.apply(&mut self.overlay)).await;
                     applied.map(|()| Response::LeaseExpire(false))
                 }
                 None => pending.call.evaluate(&mut self.overlay).await,
@@ -129,8 +129,8 @@ impl Evaluation {
             && let Some(next) = waiting.get(prefetched)
         {
             let (call, known) = (&next.call, leases.len());
-            match &next.update {
-                Some(update) => update.collect_reads(&mut keys, &mut leases),
+            match &next.internal {
+                Some(write) => write.collect_reads(&mut keys, &mut leases),
                 None => _ = call.request.collect_reads(&mut keys, &mut leases),
             }
             self.overlay.options.wants_values |= call.request.reads_values();

@@ -23,6 +23,7 @@ pub mod authorize;
 pub(crate) mod batch;
 pub(crate) mod format;
 pub mod forward;
+pub(crate) mod internal;
 mod linger;
 pub(crate) mod queue;
 pub(crate) mod renew;

@@ -17,16 +17,8 @@ const LEASE_BYTES: usize = 64;
 /// adds two levels of protobuf messages and decoding stops at 100, so a much deeper request or
 /// response could not be decoded.
 const MAX_FORWARDED_DEPTH: usize = 40;
-
-// `Request` and the protocol between servers are public, and programs match on all their variants.
-// Further requests therefore take the form of one that no client can send.
-
-/// The due time of an expiry check that stands for [`lease::primary::check`].
-const CHECK_IN_MEMORY: i64 = -1;
-/// The due time of an expiry check that stands for [`lease::primary::take_over`].
-const TAKE_OVER: i64 = -2;
-/// The TTL of a grant that asks the leader for a lease's remaining time. An older leader rejects
-/// it as too large.
+/// The TTL of a grant that asks the leader for a lease's remaining time. The protocol between
+/// servers has no message for that question. A leader before 0.4.0 rejects the TTL as too large.
 const ASK_TIME_LEFT: i64 = i64::MAX;
 
 /// A request together with its caller.
@@ -122,18 +114,6 @@ impl Call {
     pub(crate) fn no_op() -> Self {
         // This expiry check matches no lease.
         let (due_ms, lease) = (0, 0);
-        Self::internal(Request::LeaseExpire(Due { due_ms, lease }))
-    }
-
-    /// Creates a call that writes the deadline or a later bound of a lease in memory.
-    pub(crate) fn check_lease_in_memory(lease: i64) -> Self {
-        let due_ms = CHECK_IN_MEMORY;
-        Self::internal(Request::LeaseExpire(Due { due_ms, lease }))
-    }
-
-    /// Creates a call that makes this server the primary in place of `previous`.
-    pub(crate) fn take_over_leases(previous: u64) -> Self {
-        let (due_ms, lease) = (TAKE_OVER, previous as i64);
         Self::internal(Request::LeaseExpire(Due { due_ms, lease }))
     }
 
@@ -291,14 +271,6 @@ impl Request {
                 // The lease has corrupt keys. A retry reports the corruption.
                 false => return Err(Error::Timeout),
             },
-            Request::LeaseExpire(due) if due.due_ms == CHECK_IN_MEMORY => {
-                lease::primary::check(overlay, due.lease).await?;
-                Response::LeaseExpire(false)
-            }
-            Request::LeaseExpire(due) if due.due_ms == TAKE_OVER => {
-                lease::primary::take_over(overlay, due.lease as u64).await?;
-                Response::LeaseExpire(false)
-            }
             Request::LeaseExpire(due) => {
                 let received_ms = overlay.clock().check_time_ms(since, due.due_ms);
                 Response::LeaseExpire(lease::expire_or_postpone(overlay, *due, received_ms).await?)

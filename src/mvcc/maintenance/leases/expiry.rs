@@ -156,7 +156,7 @@ impl<'a> Expiry<'a> {
         };
         let (begin, left) = (Instant::now(), left.filter(|it| *it > 0));
         if self.clock.since_stamp() >= interval
-            && let Err(error) = self.writer.submit(Call::no_op()).await
+            && let Err(error) = self.writer.commit_no_op().await
         {
             tracing::debug!(%error, "could not record the lease clock");
         }
@@ -171,7 +171,7 @@ impl<'a> Expiry<'a> {
     async fn scan(&mut self, batch: BatchId) -> Result<Duration> {
         if self.publisher.state().is_partial() {
             // Any write waits for the large transaction, or undoes it if its server is gone.
-            self.writer.submit(Call::no_op()).await?;
+            self.writer.commit_no_op().await?;
         }
         let view = self.job.store.view(Consistency::Linearizable).await?;
         if self.from.due_ms > self.clock.now_ms() {
@@ -219,10 +219,10 @@ impl<'a> Expiry<'a> {
 
     /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.
     async fn expire_due(&mut self, due: &[Due], now_ms: i64) -> Result<Duration> {
-        let calls = due
-            .iter()
-            .map(|it| Call::internal(Request::LeaseExpire(*it)));
-        let outcomes = self.writer.submit_all(calls.collect()).await;
+        let sequencer = self.writer.sequencer;
+        let expire = |it: &Due| sequencer.submit(Call::internal(Request::LeaseExpire(*it)));
+        let writes = due.iter().map(expire).collect();
+        let outcomes = self.writer.wait_for_all(writes).await;
         // `first_ms` is the due time of the first entry that the next scan must see again.
         let (mut pause, mut first_ms) = (Duration::ZERO, None);
         for (entry, outcome) in due.iter().zip(outcomes) {

@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::mvcc::keyspace::renewals::{Primary, Renewal};
 use crate::mvcc::keyspace::{LeaseRecord, lookup, successor};
 use crate::mvcc::lease::LEADER_CHANGE_GRACE;
-use crate::mvcc::write::request::Call;
+use crate::mvcc::write::internal::Internal;
 use crate::store::{Consistency, Direction, Leadership, PageLimit};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -116,7 +116,11 @@ impl Duties {
             Decision::TakeOver(stays) => {
                 publisher.renewals.reset();
                 (self.has_adopted, self.stays) = (false, stays);
-                writer.submit(Call::take_over_leases(primary.id)).await?;
+                let previous = primary.id;
+                let write = writer
+                    .sequencer
+                    .submit_internal(Internal::TakeOverLeases { previous });
+                writer.wait_for(write).await?;
                 Ok(Some(Duration::ZERO))
             }
             Decision::Keep if facts.is_own && !self.has_adopted => {
@@ -187,8 +191,10 @@ pub(super) async fn write_due(writer: &mut Writer<'_>) -> Duration {
 
 /// Checks leases in memory. Returns whether all checks were committed.
 async fn check(writer: &mut Writer<'_>, leases: &[i64]) -> bool {
-    let calls = leases.iter().copied().map(Call::check_lease_in_memory);
-    let outcomes = writer.submit_all(calls.collect()).await;
+    let sequencer = writer.sequencer;
+    let submit = |id: &i64| sequencer.submit_internal(Internal::CheckLease(*id));
+    let writes = leases.iter().map(submit).collect();
+    let outcomes = writer.wait_for_all(writes).await;
     let renewals = &writer.publisher.renewals;
     for (lease, outcome) in leases.iter().zip(&outcomes) {
         match outcome {

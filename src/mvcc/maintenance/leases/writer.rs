@@ -20,7 +20,7 @@ pub(super) struct Writer<'a> {
     pub(super) publisher: &'a Publisher,
     /// The server's own instance, if this one is a tenant.
     pub(super) host: Option<&'a Host>,
-    sequencer: &'a Handle,
+    pub(super) sequencer: &'a Handle,
     /// How long the last write took.
     pub(super) write_time: Duration,
     /// Whether the last write timed out. The store then counts as unavailable.
@@ -44,12 +44,15 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Submits calls together, and returns their outcomes.
-    pub(super) async fn submit_all(&mut self, calls: Vec<Call>) -> Vec<Result<Response>> {
-        let (begin, sequencer) = (Instant::now(), self.sequencer);
+    /// Waits for writes that are submitted together, and returns their outcomes.
+    pub(super) async fn wait_for_all(
+        &mut self,
+        writes: Vec<impl Future<Output = Result<Response>>>,
+    ) -> Vec<Result<Response>> {
+        let begin = Instant::now();
         let outcomes = tokio::select! {
             biased;
-            outcomes = join_all(calls.into_iter().map(|call| sequencer.submit(call))) => outcomes,
+            outcomes = join_all(writes) => outcomes,
             never = self.run_clock(), if !self.has_timed_out => match never {},
         };
         self.write_time = begin.elapsed();
@@ -57,9 +60,17 @@ impl<'a> Writer<'a> {
         outcomes
     }
 
-    /// Submits a call that reads no keys, so that it times out only if the store does.
-    pub(super) async fn submit(&mut self, call: Call) -> Result<()> {
-        let outcomes = self.submit_all(vec![call]).await;
+    /// Commits a batch that only records the clocks.
+    pub(super) async fn commit_no_op(&mut self) -> Result<()> {
+        self.wait_for(self.sequencer.submit(Call::no_op())).await
+    }
+
+    /// Waits for a write that reads no keys, so that it times out only if the store does.
+    pub(super) async fn wait_for(
+        &mut self,
+        write: impl Future<Output = Result<Response>>,
+    ) -> Result<()> {
+        let outcomes = self.wait_for_all(vec![write]).await;
         if self.has_timed_out {
             // The keep-alives that have to be written cannot have got through either.
             self.publisher.lease_clock.suspend_expiry(LOST_LEADER_GRACE);

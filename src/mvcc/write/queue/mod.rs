@@ -21,6 +21,7 @@ pub use pending::{Mode, Pending};
 
 use super::apply::standby::Update;
 use super::forward::{self, NewestSeen};
+use super::internal::Internal;
 use super::request::{Call, Response};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
@@ -119,43 +120,38 @@ impl Handle {
     /// If there is capacity, the request is queued before the future is first polled. After
     /// `Timeout`, it may or may not be applied.
     pub fn submit(&self, call: Call) -> impl Future<Output = Result<Response>> + Send + use<'_> {
-        let submission = self.route(call);
-        async move {
-            let mut response = pin!(self.await_response(submission));
-            let mut deadline = Instant::now() + self.timeout;
-            let outcome = loop {
-                if let Ok(outcome) = timeout_at(deadline, &mut response).await {
-                    break outcome;
-                }
-                match self.last_step.later_deadline(self.timeout) {
-                    Some(later) => deadline = later,
-                    None => break Err(Error::Timeout),
-                }
-            };
-            if let Err(Error::Timeout | Error::LeaderLost | Error::LeaderChanged) = outcome {
-                self.stats.failed.add(1);
+        self.await_in_time(self.route(call))
+    }
+
+    /// Like [`submit`](Self::submit), for a write to this server's own sequencer.
+    pub(crate) async fn submit_internal(&self, write: Internal) -> Result<Response> {
+        let outcome = self.enqueue_internal(write, Some(self.slots.try_take()?))?;
+        self.await_in_time(Either::Right(Submission::Queued(outcome)))
+            .await
+    }
+
+    async fn await_in_time(&self, submission: Routed) -> Result<Response> {
+        let mut response = pin!(self.await_response(submission));
+        let mut deadline = Instant::now() + self.timeout;
+        let outcome = loop {
+            if let Ok(outcome) = timeout_at(deadline, &mut response).await {
+                break outcome;
             }
-            outcome
+            match self.last_step.later_deadline(self.timeout) {
+                Some(later) => deadline = later,
+                None => break Err(Error::Timeout),
+            }
+        };
+        if let Err(Error::Timeout | Error::LeaderLost | Error::LeaderChanged) = outcome {
+            self.stats.failed.add(1);
         }
+        outcome
     }
 
     /// Queues the writes of a standby together, and waits for them. The caller limits their size.
     pub(crate) async fn update(&self, updates: Vec<Update>) -> Result<()> {
-        let mut outcomes = Vec::with_capacity(updates.len());
-        for update in updates {
-            let (call, (reply, outcome)) = (Call::no_op(), oneshot::channel());
-            let pending = Pending {
-                bytes: self.try_permit(&call).map_err(|_| Error::TooManyRequests)?,
-                call,
-                staged: Vec::new(),
-                mode: Mode::OneBatch,
-                update: Some(Box::new(update)),
-                reply,
-                slot: None,
-            };
-            self.queue.try_send(pending).map_err(|_| Error::Stopped)?;
-            outcomes.push(outcome);
-        }
+        let enqueue = |update| self.enqueue_internal(Internal::Update(update), None);
+        let outcomes: Vec<_> = updates.into_iter().map(enqueue).collect::<Result<_>>()?;
         for outcome in outcomes {
             match outcome.await.map_err(|_| Error::Stopped)? {
                 Outcome::Completed(response) => response?,
@@ -163,6 +159,26 @@ impl Handle {
             };
         }
         Ok(())
+    }
+
+    /// Queues an internal write, however many bytes the clients have queued.
+    fn enqueue_internal(
+        &self,
+        write: Internal,
+        slot: Option<OwnedSemaphorePermit>,
+    ) -> Result<oneshot::Receiver<Outcome>> {
+        let (reply, outcome) = oneshot::channel();
+        let no_bytes = self.bytes.clone().try_acquire_many_owned(0);
+        let queued = self.queue.try_send(Pending {
+            call: Call::no_op(),
+            staged: Vec::new(),
+            mode: Mode::OneBatch,
+            internal: Some(Box::new(write)),
+            reply,
+            bytes: no_bytes.map_err(|_| Error::Stopped)?,
+            slot,
+        });
+        queued.map(|()| outcome).map_err(|_| Error::Stopped)
     }
 
     /// Queues the request immediately if there is capacity and it has no values to stage.
@@ -258,7 +274,7 @@ impl Handle {
             call,
             staged,
             mode: Mode::OneBatch,
-            update: None,
+            internal: None,
             reply,
             bytes,
             slot: Some(slot),

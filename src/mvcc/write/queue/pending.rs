@@ -2,7 +2,7 @@
 
 use crate::error::Result;
 use crate::mvcc::overlay::Staged;
-use crate::mvcc::write::apply::standby::Update;
+use crate::mvcc::write::internal::Internal;
 use crate::mvcc::write::request::{Call, Response};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
@@ -14,9 +14,8 @@ pub struct Pending {
     pub staged: Vec<Staged>,
     /// How the request's changes are committed.
     pub mode: Mode,
-    /// A standby's write, which is executed in place of the call. It is not a variant of
-    /// `Request`, because that enum is public and programs match on all of its variants.
-    pub(crate) update: Option<Box<Update>>,
+    /// A write that is executed in place of the call.
+    pub(crate) internal: Option<Box<Internal>>,
     pub(super) reply: oneshot::Sender<Outcome>,
     pub(super) bytes: OwnedSemaphorePermit,
     /// The request's queue slot, held until the sequencer dequeues it.
