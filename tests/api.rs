@@ -3,6 +3,7 @@
 
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
 use crate::support::server::test_store;
 use bytes::Bytes;
 use kvtool::api::limits::Limits;
@@ -334,11 +335,7 @@ async fn hashes_match_etcd() {
         let response = maintenance.hash_kv(request).await.unwrap().into_inner();
         (response.hash_revision, response.hash)
     };
-    let request = |key: &'static str, value: &'static str| PutRequest {
-        key: key.into(),
-        value: value.into(),
-        ..PutRequest::default()
-    };
+    let request = |key: &'static str, value: &'static str| put_request(key, value);
     assert_eq!(hash(0).await, (1, 1_084_519_789));
     kv.put(request("a", "1")).await.unwrap();
     assert_eq!(hash(0).await, (2, 2_587_454_935));
@@ -360,26 +357,23 @@ async fn hashes_match_etcd() {
     assert_eq!(hash(0).await, (4, 776_148_148));
 }
 
-fn put(value_bytes: usize) -> PutRequest {
-    PutRequest {
-        key: Bytes::from_static(b"k"),
-        value: vec![7; value_bytes].into(),
-        ..PutRequest::default()
-    }
-}
-
 #[tokio::test]
 async fn oversized_requests_get_etcd_errors() {
     let server = Server::start().await;
     let mut kv = KvClient::new(server.channel().await);
-    kv.put(put(MAX_REQUEST_BYTES - 1024)).await.unwrap();
+    kv.put(put_request("k", vec![7; MAX_REQUEST_BYTES - 1024]))
+        .await
+        .unwrap();
 
-    let refused = kv.put(put(MAX_REQUEST_BYTES)).await.unwrap_err();
+    let refused = kv
+        .put(put_request("k", vec![7; MAX_REQUEST_BYTES]))
+        .await
+        .unwrap_err();
     assert_eq!(refused.code(), Code::InvalidArgument);
     assert_eq!(refused.message(), "etcdserver: request is too large");
 
     let limit = MAX_REQUEST_BYTES + 512 * 1024;
-    let refused = kv.put(put(limit)).await.unwrap_err();
+    let refused = kv.put(put_request("k", vec![7; limit])).await.unwrap_err();
     assert_eq!(refused.code(), Code::ResourceExhausted);
     let text = format!(
         "grpc: received message larger than max ({} vs. {limit})",
@@ -410,13 +404,16 @@ async fn compressed_requests_are_read_within_the_same_limits() {
     let server = Server::start().await;
     let channel = server.channel().await;
     let mut kv = KvClient::new(channel.clone()).send_compressed(CompressionEncoding::Gzip);
-    kv.put(put(1000)).await.unwrap();
-    let refused = kv.put(put(10 * 1024 * 1024)).await.unwrap_err();
+    kv.put(put_request("k", vec![7; 1000])).await.unwrap();
+    let refused = kv
+        .put(put_request("k", vec![7; 10 * 1024 * 1024]))
+        .await
+        .unwrap_err();
     assert_eq!(refused.code(), Code::ResourceExhausted);
 
     let mut watches = WatchClient::new(channel).send_compressed(CompressionEncoding::Gzip);
     let create = WatchCreateRequest {
-        key: put(0).key,
+        key: "k".into(),
         start_revision: 2,
         ..WatchCreateRequest::default()
     };
@@ -436,11 +433,7 @@ async fn large_range_response_arrives_complete() {
     let server = Server::start().await;
     let mut kv = KvClient::new(server.channel().await).max_decoding_message_size(usize::MAX);
     for number in 0..600 {
-        let request = PutRequest {
-            key: format!("{number:03}").into(),
-            value: vec![b'v'; number * 3].into(),
-            ..PutRequest::default()
-        };
+        let request = put_request(format!("{number:03}"), vec![b'v'; number * 3]);
         server.instance.put(request).await.unwrap();
     }
     for limit in [0, 101, 250, 600, 1000] {
@@ -460,13 +453,13 @@ async fn large_range_response_arrives_complete() {
 async fn call_metadata_is_checked() {
     let server = Server::start().await;
     let mut kv = KvClient::new(server.channel().await);
-    let mut request = Request::new(put(1));
+    let mut request = Request::new(put_request("k", vec![7; 1]));
     let metadata = request.metadata_mut();
     metadata.insert("client-api-version", MetadataValue::from_static("3.7"));
     metadata.insert("hasleader", MetadataValue::from_static("true"));
     kv.put(request).await.unwrap();
 
-    let mut request = Request::new(put(1));
+    let mut request = Request::new(put_request("k", vec![7; 1]));
     let not_text = MetadataValue::try_from(&b"\xff"[..]).unwrap();
     request
         .metadata_mut()
@@ -595,11 +588,17 @@ async fn a_tls_port_serves_grpc_and_http_to_clients_with_a_certificate() {
         .unwrap()
         .connect()
         .await;
-    KvClient::new(channel.unwrap()).put(put(1)).await.unwrap();
+    KvClient::new(channel.unwrap())
+        .put(put_request("k", vec![7; 1]))
+        .await
+        .unwrap();
     let channel = endpoint.tls_config(trust).unwrap().connect().await;
     // With TLS 1.3, a client may see the rejection only after its handshake completes.
     if let Ok(channel) = channel {
-        KvClient::new(channel).put(put(1)).await.unwrap_err();
+        KvClient::new(channel)
+            .put(put_request("k", vec![7; 1]))
+            .await
+            .unwrap_err();
     }
 
     let stream = TcpStream::connect(server.addresses[1]).await.unwrap();

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::Client;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Program, Server};
 use kvtool::pb::etcdserverpb::request_op::Request;
 use kvtool::pb::etcdserverpb::*;
@@ -11,17 +12,12 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-fn put(key: &'static [u8]) -> PutRequest {
-    PutRequest {
-        key: key.into(),
-        value: "the value".into(),
-        ..PutRequest::default()
-    }
-}
-
 /// Returns a transaction that puts `key` if it does not exist.
 fn create(key: &'static str) -> TxnRequest {
-    let request = Some(Request::RequestPut(put(key.as_bytes())));
+    let request = Some(Request::RequestPut(put_request(
+        key.as_bytes(),
+        "the value",
+    )));
     TxnRequest {
         compare: vec![Compare {
             key: key.into(),
@@ -55,7 +51,11 @@ async fn audit_log_says_who_did_what_and_survives_rotation() {
     let flags = ["--audit-log", path.to_str().unwrap()];
     let mut server = Server::start(&Program::Kvtool, &data, &flags);
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
-    client.kv.put(put(b"\xff\n")).await.unwrap();
+    client
+        .kv
+        .put(put_request(b"\xff\n", "the value"))
+        .await
+        .unwrap();
     for _ in 0..2 {
         client.kv.txn(create("a")).await.unwrap();
     }
@@ -65,7 +65,11 @@ async fn audit_log_says_who_did_what_and_survives_rotation() {
     }
     std::fs::rename(&path, &rotated).unwrap();
     server.signal("HUP");
-    client.kv.put(put(b"b")).await.unwrap_err();
+    client
+        .kv
+        .put(put_request(b"b", "the value"))
+        .await
+        .unwrap_err();
     let delete = DeleteRangeRequest {
         key: "a".into(),
         range_end: "z".into(),
@@ -125,7 +129,7 @@ async fn slow_requests_and_top_name_the_user() {
 
     let writing = tokio::spawn(async move {
         loop {
-            let mut request = tonic::Request::new(put(b"busy"));
+            let mut request = tonic::Request::new(put_request(b"busy", "the value"));
             *request.metadata_mut() = token.clone();
             client.kv.put(request).await.unwrap();
         }

@@ -1,9 +1,8 @@
 //! Turns compression on in a running cluster, and checks what clients and new members get.
 #![allow(clippy::unwrap_used)]
 
-use crate::support::keyspace::everything;
+use crate::support::keyspace::{everything, put_request};
 use crate::support::raft_cluster::RaftCluster;
-use kvtool::pb::etcdserverpb::PutRequest;
 use serde_json::Value;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -95,10 +94,7 @@ async fn older_cluster_compresses_on_command_and_a_new_member_copies_both_forms(
     assert!(kvtool(endpoint, &["status"], 0).contains("compression saves 8"));
 
     let mut client = cluster.client(follower).await;
-    let put = PutRequest {
-        key: "last".into(),
-        ..PutRequest::default()
-    };
+    let put = put_request("last", "");
     let header = client.kv.put(put).await.unwrap().into_inner().header;
     let revision = header.unwrap().revision;
     let expected = everything(&client, revision).await;

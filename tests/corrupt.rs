@@ -2,9 +2,10 @@
 //! rejected until it is replaced.
 
 use crate::support::client::{Client, get};
-use crate::support::keyspace;
+use crate::support::keyspace::{self, put_request};
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::Server;
+use crate::support::wait::{POLL_INTERVAL, TIMEOUT};
 use axum::Router;
 use axum::routing::post;
 use kvtool::pb::etcdserverpb::*;
@@ -12,27 +13,14 @@ use lsm_tree::{AbstractTree, Config, Guard, KvSeparationOptions, SeqNo, Sequence
 use std::future::pending;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::Code;
 use tonic::service::Routes;
 
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between checks of a condition.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const INTACT: &[u8] = b"what was written";
 const CORRUPTED: &[u8] = b"what was misread";
-
-fn put(key: &str) -> PutRequest {
-    PutRequest {
-        key: key.to_owned().into(),
-        value: INTACT.into(),
-        ..PutRequest::default()
-    }
-}
 
 /// Corrupts the values of a stopped member by writing directly to its LSM trees. Returns the number
 /// of records changed.
@@ -96,7 +84,12 @@ async fn corrupted_cluster(flags: &[&str]) -> (RaftCluster, usize, u64) {
     cluster.start_all();
     let client = cluster.client(0).await;
     for key in ["a", "b", "c"] {
-        client.kv.clone().put(put(key)).await.expect("put");
+        client
+            .kv
+            .clone()
+            .put(put_request(key, INTACT))
+            .await
+            .expect("put");
     }
     let leader = cluster.leader(&[0, 1, 2]).await;
     let victim = (leader + 1) % 3;
@@ -168,7 +161,12 @@ async fn corrupt_member_raises_an_alarm_that_blocks_writes() {
         alarm: AlarmType::Corrupt.into(),
     };
     assert_eq!(raised, [expected]);
-    let refused = client.kv.clone().put(put("d")).await.expect_err("refused");
+    let refused = client
+        .kv
+        .clone()
+        .put(put_request("d", INTACT))
+        .await
+        .expect_err("refused");
     assert_eq!(refused.code(), Code::DataLoss);
     assert_eq!(refused.message(), "etcdserver: corrupt cluster");
     let port = cluster.server(other).port();
@@ -194,7 +192,12 @@ async fn corrupt_member_raises_an_alarm_that_blocks_writes() {
     let command = cluster.joining(victim);
     cluster.start_as(victim, command);
     drop(cluster.client(victim).await);
-    client.kv.clone().put(put("d")).await.expect("put");
+    client
+        .kv
+        .clone()
+        .put(put_request("d", INTACT))
+        .await
+        .expect("put");
     assert!(alarms(&client).await.is_empty());
 }
 
@@ -208,7 +211,12 @@ async fn corrupt_member_fails_the_initial_check() {
     let log = server.log();
     assert!(log.contains("found data inconsistency with peers"), "{log}");
     let client = cluster.client((victim + 1) % 3).await;
-    client.kv.clone().put(put("d")).await.expect("put");
+    client
+        .kv
+        .clone()
+        .put(put_request("d", INTACT))
+        .await
+        .expect("put");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

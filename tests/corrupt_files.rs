@@ -2,21 +2,21 @@
 //! usable.
 
 use crate::support::client::{Client, get};
+use crate::support::keyspace::{leased_put, put};
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::server::{Server, free_port};
+use crate::support::wait::{TIMEOUT, eventually};
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tokio_stream::StreamExt;
 use tonic::{Code, Status, Streaming};
 
 const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
 const LEASE: i64 = 7;
 
 /// Returns a value that cannot be compressed, so that it can be found in the files.
@@ -61,17 +61,6 @@ fn kvtool(args: &[&str]) -> (Option<i32>, String) {
     (output.status.code(), text)
 }
 
-async fn put(client: &mut Client, key: &str, value: Bytes, lease: i64) -> i64 {
-    let request = PutRequest {
-        key: key.to_owned().into(),
-        value,
-        lease,
-        ..PutRequest::default()
-    };
-    let response = client.kv.put(request).await.expect(key).into_inner();
-    response.header.expect("a header").revision
-}
-
 async fn read(client: &mut Client, key: &str) -> Result<RangeResponse, Status> {
     let request = RangeRequest {
         key: key.to_owned().into(),
@@ -106,9 +95,8 @@ async fn pad(client: &mut Client, prefix: &str) {
     for number in 0..8 {
         put(
             client,
-            &format!("{prefix}{number}"),
+            format!("{prefix}{number}"),
             noise(100 + number, 1000),
-            0,
         )
         .await;
     }
@@ -173,10 +161,11 @@ async fn replace_corrupt_keys(store: &str, bytes: usize) {
     };
     client.lease.lease_grant(grant).await.expect("grants");
     pad(&mut client, "before/").await;
-    put(&mut client, "before/large", noise(9, 5000), 0).await;
+    put(&client, "before/large", noise(9, 5000)).await;
     for (seed, key) in (0..).zip(KEYS) {
         let lease = if key == "key/leased" { LEASE } else { 0 };
-        put(&mut client, key, noise(seed, bytes), lease).await;
+        let request = leased_put(key, noise(seed, bytes), lease);
+        client.kv.put(request).await.expect("puts");
     }
     pad(&mut client, "later/").await;
     assert!(
@@ -213,7 +202,7 @@ async fn replace_corrupt_keys(store: &str, bytes: usize) {
     assert_eq!(deleted.into_inner().deleted, 1);
     let revoke = LeaseRevokeRequest { id: LEASE };
     client.lease.lease_revoke(revoke).await.expect("revokes");
-    let revision = put(&mut client, KEYS[2], "new".into(), 0).await;
+    let revision = put(&client, KEYS[2], "new").await;
     let mut changed = Vec::new();
     while changed.len() < KEYS.len() {
         let response = tokio::time::timeout(TIMEOUT, events.message()).await;
@@ -235,7 +224,7 @@ async fn replace_corrupt_keys(store: &str, bytes: usize) {
     assert_eq!((&kv.value[..], kv.version), (&b"new"[..], 2));
 
     // The documented way to a clean directory.
-    let revision = revision.max(put(&mut client, "last", "1".into(), 0).await);
+    let revision = revision.max(put(&client, "last", "1").await);
     let compaction = CompactionRequest {
         revision,
         physical: true,
@@ -265,19 +254,17 @@ async fn lease_of_a_corrupt_key_expires() {
         // The lease must outlast the first run. Its time does not pass while the server is down.
         let grant = LeaseGrantRequest { ttl: 10, id: LEASE };
         client.lease.lease_grant(grant).await.expect("grants");
-        put(&mut client, "key/leased", noise(0, bytes), LEASE).await;
+        let request = leased_put("key/leased", noise(0, bytes), LEASE);
+        client.kv.put(request).await.expect("puts");
         stop_flushed(server, client).await;
         corrupt(directory.path(), &noise(0, bytes));
         let (_server, mut client) = start(store, directory.path()).await;
         let _events = watch(&mut client).await;
-        let deadline = Instant::now() + TIMEOUT;
-        while !read(&mut client, "key/leased")
-            .await
-            .is_ok_and(|it| it.kvs.is_empty())
-        {
-            assert!(Instant::now() < deadline, "{store}: the key remains");
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+        let is_gone = async || {
+            let found = read(&mut client, "key/leased").await;
+            found.is_ok_and(|it| it.kvs.is_empty())
+        };
+        eventually(store, is_gone).await;
     };
     tokio::join!(expire("raft", 5000), expire("local", 500));
 }
@@ -287,7 +274,7 @@ async fn corrupt_leader_transfers_leadership_and_the_cluster_keeps_writing() {
     let mut cluster = RaftCluster::new(3, &["--auto-repair=false"]);
     cluster.start_all();
     let mut client = cluster.client(0).await;
-    put(&mut client, "key/large", noise(0, 5000), 0).await;
+    put(&client, "key/large", noise(0, 5000)).await;
     let header = read(&mut client, "key/large").await.expect("reads").header;
     let target_id = header.expect("a header").member_id;
     assert!(cluster.server(0).terminate().success());
@@ -310,6 +297,6 @@ async fn corrupt_leader_transfers_leadership_and_the_cluster_keeps_writing() {
             .move_leader(request)
             .await;
     }
-    let mut client = cluster.client(cluster.leader(&[1, 2]).await).await;
-    put(&mut client, "key/large", "new".into(), 0).await;
+    let client = cluster.client(cluster.leader(&[1, 2]).await).await;
+    put(&client, "key/large", "new").await;
 }

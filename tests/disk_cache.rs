@@ -5,8 +5,10 @@
 use crate::metrics::Page;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Server, free_port};
-use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
+use crate::support::wait::TIMEOUT;
+use kvtool::pb::etcdserverpb::RangeRequest;
 use std::fs::File;
 use std::net::SocketAddr;
 use std::os::unix::fs::FileExt;
@@ -14,8 +16,6 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
 /// The size of a value with two chunks, and of those chunks in the cache.
 const VALUE_BYTES: usize = 100_000;
 const STORED_BYTES: f64 = (26 * 4096) as f64;
@@ -118,11 +118,7 @@ async fn values_come_from_the_cache_or_else_from_the_cluster() {
     let mut server = Server::launch(command, address);
     let value = Vec::from_iter((0..VALUE_BYTES).map(|place| (place % 251) as u8));
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
-    let put = PutRequest {
-        key: "key".into(),
-        value: value.clone().into(),
-        ..PutRequest::default()
-    };
+    let put = put_request("key", value.clone());
     client.kv.put(put).await.unwrap();
     wait_written(address, 1.0).await;
     assert_eq!(read(&server, address, &value).await, [2.0, 0.0]);

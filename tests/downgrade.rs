@@ -3,13 +3,12 @@
 use crate::support::client::{Client, get};
 use crate::support::server::{Etcd, Program, Server};
 use crate::support::skip;
+use crate::support::wait::{TIMEOUT, eventually};
 use kvtool::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Timeout for etcd to determine its cluster version.
-const TIMEOUT: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(100);
 
 async fn downgrade(client: &mut Client, action: DowngradeAction, version: &str) -> String {
@@ -58,18 +57,8 @@ async fn transcript(program: &Program, directory: &Path) -> Vec<String> {
     use DowngradeAction::{Cancel, Enable, Validate};
     let server = Server::start(program, directory, &[]);
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
-    let deadline = Instant::now() + TIMEOUT;
-    while !downgrade(&mut client, Validate, "3.6")
-        .await
-        .starts_with("3.7 ")
-    {
-        assert!(
-            Instant::now() < deadline,
-            "{}",
-            downgrade(&mut client, Validate, "3.6").await
-        );
-        tokio::time::sleep(PAUSE).await;
-    }
+    let mut validate = async || downgrade(&mut client, Validate, "3.6").await;
+    eventually("version 3.7", async || validate().await.starts_with("3.7 ")).await;
     let mut all = Vec::new();
     for version in [
         "", "3", "v3.6", "3.6.x", "3.8.0", "3.7.0", "3.5.0", "4.6.0", "3.6.4",

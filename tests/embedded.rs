@@ -1,16 +1,13 @@
 //! Tests servers that run inside the test process.
 #![allow(clippy::unwrap_used)]
 
+use crate::support::keyspace::put_request;
 use bytes::Bytes;
-use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
+use kvtool::pb::etcdserverpb::RangeRequest;
 use kvtool::server::{EmbeddedError, EmbeddedServer};
 
 async fn put(server: &EmbeddedServer, value: &'static str) {
-    let request = PutRequest {
-        key: "key".into(),
-        value: value.into(),
-        ..PutRequest::default()
-    };
+    let request = put_request("key", value);
     let mut client = server.client().await.unwrap();
     client.kv.put(request).await.unwrap();
 }

@@ -8,16 +8,13 @@
 use crate::support;
 use crate::support::client::Client;
 use crate::support::server::{Etcd, Program, Server, version_of};
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::{RangeResponse, StatusRequest};
 use prost::Message;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
-use std::time::Duration;
-
-/// Timeout for one command.
-const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The expected output of a step on any server.
 enum Expect {

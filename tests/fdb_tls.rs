@@ -4,11 +4,10 @@
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
+use crate::support::keyspace::put_request;
 use crate::support::server::{Server, free_port};
-use kvtool::pb::etcdserverpb::PutRequest;
 use std::ffi::OsString;
 use std::process::{Command, Output};
-use std::time::{Duration, Instant};
 
 /// Time within which a server must give up on an unreachable cluster: its 5 s timeout, plus 5 s for
 /// a busy machine.
@@ -60,10 +59,7 @@ async fn tls_cluster_is_reachable_only_with_valid_certificates() {
         let command = serve(&cluster, port, &tls);
         let mut server = Server::launch(command, ([127, 0, 0, 1], port).into());
         let mut client = Client::connect(&server.endpoint()).await.expect("connects");
-        let put = PutRequest {
-            key: "over TLS".into(),
-            ..PutRequest::default()
-        };
+        let put = put_request("over TLS", "");
         client.kv.put(put).await.expect("a response");
         assert!(server.terminate().success());
     }

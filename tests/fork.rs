@@ -2,42 +2,23 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::get;
+use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::Server;
+use crate::support::wait::retry;
 use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::process::Command;
-use std::time::{Duration, Instant};
 use tonic::Status;
 
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between attempts.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The exit code for corrupt data.
 const EXIT_DATA: i32 = 5;
-
-/// Repeats `attempt` until it succeeds.
-async fn retry<T>(attempt: impl AsyncFn() -> Result<T, Status>) -> T {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        match attempt().await {
-            Ok(result) => return result,
-            Err(status) => assert!(Instant::now() < deadline, "{status}"),
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
 
 /// Writes the key `color` through a member, `times` times.
 async fn put(cluster: &RaftCluster, number: usize, value: &'static str, times: usize) {
     let client = cluster.client(number).await;
-    let request = PutRequest {
-        key: "color".into(),
-        value: value.into(),
-        ..PutRequest::default()
-    };
+    let request = put_request("color", value);
     for _ in 0..times {
         retry(async || client.kv.clone().put(request.clone()).await).await;
     }
@@ -67,7 +48,7 @@ async fn lead(cluster: &RaftCluster, number: usize, running: &[usize]) -> u64 {
         let leader = cluster.leader(running).await;
         let mut leader = cluster.client(leader).await.maintenance;
         leader.move_leader(MoveLeaderRequest { target_id }).await?;
-        Ok(target_id)
+        Ok::<_, Status>(target_id)
     })
     .await
 }

@@ -6,8 +6,10 @@
 use crate::support;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
 use crate::support::random::Random;
 use crate::support::server::{Server, free_port};
+use crate::support::wait::{POLL_INTERVAL, TIMEOUT};
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use std::collections::{HashMap, HashSet};
@@ -21,11 +23,6 @@ use tonic::Code;
 const DEFAULT_ROUNDS: usize = 4;
 /// Writers per server.
 const WRITERS: usize = 8;
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Pause before polling a server again that reports no leader, or an outdated one.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A fault injected into the leader.
 #[derive(Debug, Clone, Copy)]
@@ -152,11 +149,7 @@ async fn write(
         };
         number += 1;
         let key = format!("{name}/{number}");
-        let request = PutRequest {
-            key: key.clone().into(),
-            value: key.clone().into(),
-            ..PutRequest::default()
-        };
+        let request = put_request(key.clone(), key.clone());
         let begin = Instant::now();
         match connected.kv.put(request).await {
             Ok(response) => {

@@ -3,7 +3,7 @@
 use crate::snapshots::{run, text};
 use crate::support::client::Client;
 use crate::support::history::mod_revision;
-use crate::support::keyspace::{self, revision};
+use crate::support::keyspace::{self, leased_put, put_request, revision};
 use crate::support::server::{Program, Server, test_store};
 use crate::support::{long, repeat_on, skip};
 use kvtool::pb::etcdserverpb::*;
@@ -37,12 +37,11 @@ async fn fill(client: &mut Client, (keys, bytes): (usize, usize)) -> i64 {
     let grant = client.lease.lease_grant(LeaseGrantRequest { ttl, id });
     grant.await.expect("grants");
     let put = |number: usize| RequestOp {
-        request: Some(request_op::Request::RequestPut(PutRequest {
-            key: format!("k{number:05}{}", "-".repeat(bytes)).into(),
-            value: number.to_string().into(),
-            lease: LEASE,
-            ..PutRequest::default()
-        })),
+        request: Some(request_op::Request::RequestPut(leased_put(
+            format!("k{number:05}{}", "-".repeat(bytes)),
+            number.to_string(),
+            LEASE,
+        ))),
     };
     for first in (0..keys).step_by(KEYS_AT_ONCE) {
         let txn = TxnRequest {
@@ -157,10 +156,7 @@ async fn large_delete_is_migrated() {
     assert_eq!(deleted.into_inner().deleted, KEYS as i64);
     migrate();
     // This run first compares the events of the delete with the copy.
-    let put = PutRequest {
-        key: "later".into(),
-        ..PutRequest::default()
-    };
+    let put = put_request("later", "");
     client.kv.put(put).await.expect("puts");
     migrate();
 }

@@ -4,6 +4,7 @@
 use crate::support::client::Client;
 use crate::support::server::{Etcd, Program, Server};
 use crate::support::skip;
+use crate::support::wait::{POLL_INTERVAL, TIMEOUT};
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest, RangeRequest};
 use kvtool::pb::mvccpb::KeyValue;
 use kvtool::pb::v3electionpb::election_client::ElectionClient;
@@ -17,8 +18,6 @@ use tonic::transport::{Channel, Endpoint};
 
 /// A call without a response after this long is considered blocked.
 const WAITS: Duration = Duration::from_millis(300);
-/// Timeout for a response.
-const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Clients of one server, and a transcript of its responses.
 struct Script {
@@ -75,7 +74,7 @@ impl Script {
             if kvs.len() == count {
                 return kvs;
             }
-            tokio::time::sleep(TIMEOUT / 1000).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         panic!("there are never {count} keys");
     }

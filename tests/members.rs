@@ -3,9 +3,11 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::{Client, get};
+use crate::support::keyspace::put_request;
 use crate::support::server::{Program, Server, free_port};
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::{
-    AuthDisableRequest, PutRequest, RangeRequest, SnapshotRequest, StatusRequest, WatchRequest,
+    AuthDisableRequest, RangeRequest, SnapshotRequest, StatusRequest, WatchRequest,
 };
 use serde_json::Value;
 use std::io::Read;
@@ -15,8 +17,6 @@ use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(30);
 const NAMES: [&str; 3] = ["a", "b", "c"];
 
 /// A three-member cluster on loopback.
@@ -184,10 +184,7 @@ impl TestCluster {
             };
             let stale = client.kv.range(read.clone()).await;
             read.serializable = false;
-            let put = PutRequest {
-                key: "key".into(),
-                ..PutRequest::default()
-            };
+            let put = put_request("key", "");
             let watch = futures_util::stream::pending::<WatchRequest>();
             let snapshot = client.maintenance.snapshot(SnapshotRequest {}).await;
             [
@@ -446,7 +443,6 @@ fn force_new_cluster_recovers_from_one_member() {
 /// at a time.
 #[tokio::test]
 async fn member_without_quorum_is_live_but_not_ready() {
-    const TIMEOUT: Duration = Duration::from_secs(30);
     let directory = tempfile::tempdir().expect("a temporary directory");
     let [watched, peer, other, client] = [(); 4].map(|()| free_port());
     let url = |port: u16| format!("http://127.0.0.1:{port}");

@@ -1,12 +1,13 @@
 //! Tests Raft groups whose members have `--store memory`.
 #![allow(clippy::unwrap_used)]
 
+use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::skip;
-use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest, RangeResponse};
+use crate::support::wait::retry;
+use kvtool::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 /// Starts a member with the same flags each time.
 fn start(cluster: &mut RaftCluster, number: usize) {
@@ -31,17 +32,9 @@ fn wait_until_ready(cluster: &mut RaftCluster, number: usize) {
 }
 
 /// Writes a key, retrying during elections.
-async fn put(cluster: &RaftCluster, number: usize, key: String) {
-    let request = PutRequest {
-        key: key.into(),
-        ..PutRequest::default()
-    };
+async fn put_through(cluster: &RaftCluster, number: usize, key: String) {
     let mut kv = cluster.client(number).await.kv;
-    let deadline = Instant::now() + Duration::from_secs(60);
-    while let Err(status) = kv.put(request.clone()).await {
-        assert!(Instant::now() < deadline, "{status}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    retry(async || kv.put(put_request(&key, "")).await).await;
 }
 
 /// Reads the keys that a member has itself.
@@ -67,9 +60,9 @@ async fn the_data_outlives_every_process_but_not_a_majority() {
     let first = keys(&cluster, 0).await.header.unwrap().cluster_id;
     for number in 0..3 {
         let before = keys(&cluster, number).await.header.unwrap();
-        put(&cluster, number, format!("k{number} before")).await;
+        put_through(&cluster, number, format!("k{number} before")).await;
         cluster.kill(number);
-        put(&cluster, (number + 1) % 3, format!("k{number} after")).await;
+        put_through(&cluster, (number + 1) % 3, format!("k{number} after")).await;
         start(&mut cluster, number);
         wait_until_ready(&mut cluster, number);
         let found = keys(&cluster, number).await;

@@ -4,9 +4,11 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use kvtool::pb::etcdserverpb::request_op::Request;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
@@ -17,8 +19,6 @@ use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 use tonic::Code;
 
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between polls of a metric.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -179,14 +179,6 @@ fn range(key: &str) -> RangeRequest {
     }
 }
 
-fn put(key: &str) -> PutRequest {
-    PutRequest {
-        key: key.to_owned().into(),
-        value: "value".into(),
-        ..PutRequest::default()
-    }
-}
-
 fn delete(key: &str) -> DeleteRangeRequest {
     DeleteRangeRequest {
         key: key.to_owned().into(),
@@ -234,21 +226,21 @@ async fn script(client: &mut Client, address: SocketAddr) -> impl Sized + use<> 
         assert!(events.message().await.unwrap().unwrap().created);
     }
 
-    kv.put(put("a")).await.unwrap();
+    kv.put(put_request("a", "value")).await.unwrap();
     let with_previous = PutRequest {
         prev_kv: true,
-        ..put("a")
+        ..put_request("a", "value")
     };
     kv.put(with_previous).await.unwrap();
     let keeping = PutRequest {
         ignore_value: true,
         value: Default::default(),
-        ..put("a")
+        ..put_request("a", "value")
     };
     kv.put(keeping).await.unwrap();
     let unknown_lease = PutRequest {
         lease: 77,
-        ..put("c")
+        ..put_request("c", "value")
     };
     let refused = kv.put(unknown_lease).await.unwrap_err();
     assert_eq!(refused.code(), Code::NotFound);
@@ -270,7 +262,7 @@ async fn script(client: &mut Client, address: SocketAddr) -> impl Sized + use<> 
     let found = TxnRequest {
         compare: vec![exists("a"), exists("a")],
         success: ops([
-            Request::RequestPut(put("b")),
+            Request::RequestPut(put_request("b", "value")),
             Request::RequestRange(range("b")),
         ]),
         ..TxnRequest::default()
@@ -278,7 +270,7 @@ async fn script(client: &mut Client, address: SocketAddr) -> impl Sized + use<> 
     kv.txn(found).await.unwrap();
     let missing = TxnRequest {
         compare: vec![exists("none"), exists("a")],
-        failure: ops([Request::RequestPut(put("c"))]),
+        failure: ops([Request::RequestPut(put_request("c", "value"))]),
         ..TxnRequest::default()
     };
     kv.txn(missing).await.unwrap();
@@ -306,7 +298,7 @@ async fn script(client: &mut Client, address: SocketAddr) -> impl Sized + use<> 
     for key in ["l1", "l2", "l1"] {
         let leased = PutRequest {
             lease: 7,
-            ..put(key)
+            ..put_request(key, "value")
         };
         kv.put(leased).await.unwrap();
     }
@@ -603,11 +595,11 @@ async fn forwarded_writes_are_counted_on_the_leader() {
     // Wait until the other server has connected to the leader.
     while Page::of(address(other)).sample(forwarded) == 0.0 {
         assert!(begin.elapsed() < TIMEOUT, "no write was forwarded");
-        client.kv.put(put("a")).await.unwrap();
+        client.kv.put(put_request("a", "value")).await.unwrap();
     }
     let before = [leader, other].map(|server| Page::of(address(server)));
     for _ in 0..PUTS {
-        client.kv.put(put("a")).await.unwrap();
+        client.kv.put(put_request("a", "value")).await.unwrap();
     }
     client.kv.range(range("a")).await.unwrap();
     let after = [leader, other].map(|server| Page::of(address(server)));

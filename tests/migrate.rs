@@ -8,6 +8,7 @@ pub mod listing;
 use crate::snapshots::{WRITES, assert_same, describe_keyspace, fill, run, text, write};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::{leased_put, put_request};
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
@@ -75,11 +76,7 @@ async fn check(source: &Server, backend: &[&str], expected: &str) {
     let mut client = Client::connect(&endpoint).await.expect("a server");
     let lease = LeaseGrantRequest { ttl: 1000, id: 7 };
     client.lease.lease_grant(lease).await.expect("a lease");
-    let put = PutRequest {
-        key: "leased".into(),
-        lease: 7,
-        ..PutRequest::default()
-    };
+    let put = leased_put("leased", "", 7);
     client.kv.put(put).await.expect("put");
     let second = migrated(&endpoint, backend);
     assert_eq!(second["revision"], second["source_revision"], "{second}");
@@ -161,10 +158,7 @@ async fn auth_is_migrated_and_other_clusters_are_refused() {
     // Compact the revisions that the copy lacks before the next run.
     let mut newest = 0;
     for key in ["a", "b"] {
-        let put = PutRequest {
-            key: key.into(),
-            ..PutRequest::default()
-        };
+        let put = put_request(key, "");
         let put = client.kv.put(put).await.expect("put").into_inner();
         newest = put.header.expect("a header").revision;
     }

@@ -10,7 +10,7 @@
 
 use crate::support;
 use crate::support::client::Client;
-use crate::support::keyspace::revision;
+use crate::support::keyspace::{put_request, revision};
 use crate::support::server::{Etcd, Program, Server, free_port};
 use kvtool::pb::etcdserverpb::*;
 use prost::Message;
@@ -44,11 +44,10 @@ fn range(revision: i64) -> RangeRequest {
 /// that each key gets the same revision on every server.
 async fn fill(client: &mut Client, keys: u64, round: &str) -> i64 {
     let put = |number: u64| RequestOp {
-        request: Some(request_op::Request::RequestPut(PutRequest {
-            key: key(number).into(),
-            value: format!("{:.<VALUE_BYTES$}", format!("{round} {number}")).into(),
-            ..PutRequest::default()
-        })),
+        request: Some(request_op::Request::RequestPut(put_request(
+            key(number),
+            format!("{:.<VALUE_BYTES$}", format!("{round} {number}")),
+        ))),
     };
     for first in (0..keys).step_by(TXN_PUTS as usize) {
         let txn = TxnRequest {

@@ -6,12 +6,14 @@
 
 use crate::support::client::Client;
 use crate::support::image::Image;
+use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Program, Server, free_port};
+use crate::support::wait::TIMEOUT;
 use crate::support::{env_number, long, note, skip};
 use bytes::Bytes;
-use kvtool::pb::etcdserverpb::{CompactionRequest, DefragmentRequest, PutRequest, RangeRequest};
+use kvtool::pb::etcdserverpb::{CompactionRequest, DefragmentRequest, RangeRequest};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -19,8 +21,6 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(120);
 const KEYS: u64 = 96;
 /// Value sizes: inline, one blob and a blob in chunks. Together the keys hold about 7 MB.
 const VALUE_BYTES: [usize; 3] = [100, 5_000, 200_000];
@@ -73,11 +73,7 @@ impl Writes {
         self.count += 1;
         let number = self.count;
         self.unknown.insert(number);
-        let put = PutRequest {
-            key: key(number),
-            value: value(number),
-            ..PutRequest::default()
-        };
+        let put = put_request(key(number), value(number));
         let Ok(response) = client.kv.put(put).await else {
             return false;
         };

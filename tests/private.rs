@@ -2,9 +2,9 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::Client;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Server, free_port};
 use crate::support::skip;
-use kvtool::pb::etcdserverpb::PutRequest;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
@@ -51,10 +51,7 @@ async fn serve_and_write(store: &str, directory: &Path) -> Server {
     command.args(["--listen-client-urls", &format!("http://127.0.0.1:{port}")]);
     let server = Server::run(command, ([127, 0, 0, 1], port).into());
     assert!(server.wait_for_log("ready to serve client requests"));
-    let put = PutRequest {
-        key: "password".into(),
-        ..PutRequest::default()
-    };
+    let put = put_request("password", "");
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
     client.kv.put(put).await.unwrap();
     server

@@ -3,15 +3,16 @@
 
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::request_op::Request as Op;
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
 use tonic::{Response, Status};
 
 const QUOTA: &str = "--quota-backend-bytes=262144";
@@ -25,11 +26,7 @@ fn put(key: &'static str, bytes: usize) -> PutRequest {
     // Use random bytes, because a backend may compress values.
     let mut random = Random::new(7);
     let value = std::iter::repeat_with(|| random.next() as u8).take(bytes);
-    PutRequest {
-        key: key.into(),
-        value: value.collect::<Vec<_>>().into(),
-        ..PutRequest::default()
-    }
+    put_request(key, value.collect::<Vec<_>>())
 }
 
 fn delete(key: &'static str) -> DeleteRangeRequest {
@@ -153,7 +150,6 @@ async fn exceeding_the_quota_matches_etcd() {
 async fn quota_on_foundationdb_is_eventually_enforced() {
     const QUOTA_BYTES: usize = 8 << 20;
     const LARGE_BYTES: usize = 1 << 20;
-    const TIMEOUT: Duration = Duration::from_secs(60);
     let Some(cluster) = Cluster::get("a full keyspace on FoundationDB") else {
         return;
     };

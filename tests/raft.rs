@@ -5,9 +5,10 @@ use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::Tls;
-use crate::support::keyspace;
+use crate::support::keyspace::{self, put};
 use crate::support::raft_cluster::{Host, RaftCluster};
 use crate::support::server::{Program, Server, version_of};
+use crate::support::wait::{POLL_INTERVAL, TIMEOUT, eventually};
 use futures_util::future::join_all;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
@@ -16,38 +17,13 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
-use std::time::Duration;
 use tonic::{Code, Request};
 
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between checks of a condition.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Twice the log size retained for slow followers. A follower further behind gets a Raft snapshot.
 const LOG_BYTES: usize = 160 << 20;
 const VALUE_BYTES: usize = 1 << 20;
 /// Rounds of garbage. A busy machine can cause an unrelated election, but not in every round.
 const GARBAGE_ROUNDS: usize = 3;
-
-async fn wait_until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let waited = async {
-        while !is_so() {
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-    };
-    let in_time = tokio::time::timeout(TIMEOUT, waited).await;
-    assert!(in_time.is_ok(), "{what}");
-}
-
-async fn put(client: &Client, key: &str, value: impl Into<bytes::Bytes>) -> i64 {
-    let request = PutRequest {
-        key: key.to_owned().into(),
-        value: value.into(),
-        ..PutRequest::default()
-    };
-    let response = client.kv.clone().put(request).await.expect("puts");
-    response.into_inner().header.expect("it has one").revision
-}
 
 async fn get(client: &Client, key: &str) -> Option<bytes::Bytes> {
     let request = RangeRequest {
@@ -204,7 +180,7 @@ async fn members_wait_for_a_quorum_and_serve_with_one() {
     for _ in 0..2 {
         cluster.start(0);
         let server = cluster.server(0);
-        wait_until("it logs the unreachable members", || {
+        eventually("it logs the unreachable members", async || {
             server.logged("peer is unreachable") >= 2
         })
         .await;
@@ -335,7 +311,7 @@ async fn member_of_another_cluster_is_rejected() {
     let (bootstrapping, again, mut emptied) = (foreign(), foreign(), foreign());
     cluster.start_as(2, bootstrapping);
     let server = cluster.server(2);
-    wait_until("it has bootstrapped", || {
+    eventually("it has bootstrapped", async || {
         server.logged("peer is unreachable") > 0
     })
     .await;
@@ -346,10 +322,13 @@ async fn member_of_another_cluster_is_rejected() {
     put(&client, "key", "1").await;
     cluster.start_as(2, again);
     let server = cluster.server(2);
-    wait_until("it is rejected", || server.logged("is of the cluster") > 0).await;
+    eventually("it is rejected", async || {
+        server.logged("is of the cluster") > 0
+    })
+    .await;
     for number in [0, 1] {
         let server = cluster.server(number);
-        wait_until("each refuses it", || {
+        eventually("each refuses it", async || {
             server.logged("rejected peer request") > 0
         })
         .await;
@@ -399,7 +378,7 @@ async fn member_stopped_right_after_joining_can_restart() {
         deaf.args(["--initial-advertise-peer-urls", &url]);
         cluster.start_as(2, deaf);
         let server = cluster.server(2);
-        wait_until("it knows of the others", || {
+        eventually("it knows of the others", async || {
             server.logged("established TCP") == 2
         })
         .await;
@@ -506,7 +485,7 @@ async fn peer_tls_rejects_expired_and_untrusted_certificates() {
         command.args(flags);
         cluster.start_as(2, command);
         let server = cluster.server(2);
-        wait_until("its certificate is refused", || {
+        eventually("its certificate is refused", async || {
             server.logged("peer is unreachable") >= 2
         })
         .await;
@@ -576,7 +555,7 @@ async fn peer_tls_checks_common_name_hostname_address_and_crl() {
     ] {
         start_with(&mut cluster, 2, &wrong);
         let server = cluster.server(2);
-        wait_until("it is refused by both", || {
+        eventually("it is refused by both", async || {
             server.logged("peer is unreachable") >= 2
         })
         .await;

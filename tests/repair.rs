@@ -2,8 +2,10 @@
 //! response may be wrong, and no write on another member may fail.
 
 use crate::support::client::{Client, get};
+use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
+use crate::support::wait::TIMEOUT;
 use crate::support::{env_number, long};
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
@@ -12,8 +14,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Upper bound for one repair.
-const TIMEOUT: Duration = Duration::from_secs(120);
 const KEYS: u64 = 40;
 
 type Model = BTreeMap<Bytes, Bytes>;
@@ -129,10 +129,7 @@ async fn members_repair_themselves_under_load() {
         cluster.start(victim);
         let load = async {
             for number in 0_u64.. {
-                let put = PutRequest {
-                    key: format!("load/{}", number % 100).into(),
-                    ..PutRequest::default()
-                };
+                let put = put_request(format!("load/{}", number % 100), "");
                 other.kv.put(put).await.expect(&case);
             }
         };

@@ -1,11 +1,12 @@
 //! Tests `kvtool serve` as a process: startup, startup errors, signals and restarts.
 #![allow(clippy::unwrap_used)]
 
+use crate::support::keyspace::put_request;
 use crate::support::server;
 use bytes::Bytes;
 use kvtool::error::{EXIT_DATA, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
+use kvtool::pb::etcdserverpb::RangeRequest;
 use kvtool::pb::etcdserverpb::kv_client::KvClient;
-use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::OsStr;
 use std::fs;
@@ -117,11 +118,7 @@ impl Drop for Server {
 }
 
 async fn put(server: &Server, key: &'static str, value: &'static str) {
-    let request = PutRequest {
-        key: key.into(),
-        value: value.into(),
-        ..PutRequest::default()
-    };
+    let request = put_request(key, value);
     server.kv().await.put(request).await.unwrap();
 }
 
@@ -230,10 +227,7 @@ async fn server_stops_when_its_data_directory_is_deleted() {
         command.arg("--data-dir").arg(&data);
         let mut server = Server::start_with(command);
         let mut kv = server.kv().await;
-        let request = PutRequest {
-            key: "a".into(),
-            ..PutRequest::default()
-        };
+        let request = put_request("a", "");
         let mut put_for = async |duration| {
             let writes = async { while kv.put(request.clone()).await.is_ok() {} };
             tokio::time::timeout(duration, writes).await.is_err()

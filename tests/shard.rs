@@ -17,7 +17,6 @@ use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
 use serde_json::Value;
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 /// A sharded keyspace, identified by the URL of its master.
 struct Plane(String);
@@ -57,15 +56,6 @@ impl Plane {
         command.args(["shard", "serve", "--listen-url", &url]);
         command.args(["--endpoints", &self.0]).args(flags);
         Server::launch(command, ([127, 0, 0, 1], port).into())
-    }
-}
-
-/// Waits until `holds` returns true.
-async fn eventually(holds: impl AsyncFn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(120);
-    while !holds().await {
-        assert!(Instant::now() < deadline, "the condition never held");
-        tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
 

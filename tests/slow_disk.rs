@@ -3,8 +3,10 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::{Client, get};
+use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::Etcd;
+use crate::support::wait::TIMEOUT;
 use crate::support::{long, note, skip};
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
@@ -25,7 +27,7 @@ const TEST: &str = "a slow disk";
 /// The TTL of the lease that is renewed while no client writes, in seconds.
 const TTL: i64 = 10;
 /// How long an operation may take apart from its syncs. This is etcdctl's timeout.
-const TIMEOUT: Duration = Duration::from_secs(5);
+const RESPONSE_LIMIT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Operation {
@@ -238,7 +240,7 @@ async fn measure(etcd: Option<&Etcd>, is_leader: bool, delay: Duration) -> Optio
             token: String::new(),
             leases: [0; 2],
         };
-        user.time(Login, 12 * TIMEOUT).await.unwrap();
+        user.time(Login, TIMEOUT).await.unwrap();
         user.token = user.log_in().await.unwrap();
         for (index, ttl) in [TTL, 3600].into_iter().enumerate() {
             let grant = user.signed(LeaseGrantRequest { ttl, id: 0 });
@@ -256,11 +258,11 @@ async fn measure(etcd: Option<&Etcd>, is_leader: bool, delay: Duration) -> Optio
     }
     // The slow member must not begin with a sync of the setup's writes.
     sleep(Duration::from_secs(2)).await;
-    users[0].time(Read, 12 * TIMEOUT).await.unwrap();
+    users[0].time(Read, TIMEOUT).await.unwrap();
     let _delay = SyncFault::delay(cluster.server(slow).pid(), delay).await?;
     let mut times = Times::new();
     for (syncs, operations) in GROUPS {
-        let limit = TIMEOUT + syncs * delay;
+        let limit = RESPONSE_LIMIT + syncs * delay;
         // Without writes, the rounds go on until a lease that is not renewed would have ended.
         for round in 0..if syncs == 0 { TTL / 2 + 2 } else { 1 } {
             sleep(Duration::from_secs(2 * u64::from(round > 0))).await;
@@ -349,10 +351,7 @@ async fn follower_keeps_forwarding_renewals_to_a_leader_that_syncs() {
         return skip(TEST, "strace is missing or cannot attach");
     };
     let mut kv = cluster.client(leader).await.kv;
-    let put = kv.put(PutRequest {
-        key: "a".into(),
-        ..Default::default()
-    });
+    let put = kv.put(put_request("a", ""));
     let renewal = async {
         sleep(Duration::from_secs(2)).await;
         let requests = stream::iter([LeaseKeepAliveRequest { id }]);
@@ -370,20 +369,17 @@ async fn single_member_with_a_hung_disk_is_not_ready() {
     cluster.start(0);
     assert!(cluster.server(0).wait_for_log("ready to serve"));
     let (pid, port) = (cluster.server(0).pid(), cluster.server(0).port());
-    let Some(_delay) = SyncFault::delay(pid, 60 * TIMEOUT).await else {
+    let Some(_delay) = SyncFault::delay(pid, 60 * RESPONSE_LIMIT).await else {
         return skip(TEST, "strace is missing or cannot attach");
     };
-    let put = PutRequest {
-        key: "a".into(),
-        ..Default::default()
-    };
+    let put = put_request("a", "");
     cluster.client(0).await.kv.put(put).await.unwrap_err();
     let unready = async {
         while !get(port, "/readyz").await.contains("the disk") {
             sleep(Duration::from_millis(200)).await;
         }
     };
-    timeout(12 * TIMEOUT, unready).await.unwrap();
+    timeout(TIMEOUT, unready).await.unwrap();
     assert!(get(port, "/health").await.starts_with("HTTP/1.1 503"));
     assert!(get(port, "/livez").await.starts_with("HTTP/1.1 200"));
 }
@@ -394,10 +390,7 @@ async fn single_member_stops_and_acknowledges_nothing_if_a_sync_fails() {
     cluster.start(0);
     assert!(cluster.server(0).wait_for_log("ready to serve"));
     let mut client = cluster.client(0).await;
-    let put = PutRequest {
-        key: "a".into(),
-        ..Default::default()
-    };
+    let put = put_request("a", "");
     client.kv.put(put.clone()).await.unwrap();
     let Some(_fault) = SyncFault::inject(cluster.server(0).pid(), "error=EIO").await else {
         return skip(TEST, "strace is missing or cannot attach");

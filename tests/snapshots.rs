@@ -3,22 +3,19 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::{leased_put, put_request};
 use crate::support::mount::Mount;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
+use crate::support::wait::eventually;
 use kvtool::mvcc::{Instance, Options};
 use kvtool::pb::etcdserverpb::*;
 use kvtool::store::{Store, memory::Memory};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
-/// Upper bound for members to connect to each other.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between polls of a log.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Number of writes to the keyspace that is saved.
 pub const WRITES: usize = 150;
 /// The largest value size. It triggers key-value separation and spans many pages of a snapshot
@@ -52,12 +49,11 @@ pub async fn fill(endpoint: &str) {
 pub async fn write(client: &mut Client, random: &mut Random, number: usize) {
     let key = format!("key/{}", random.below(40));
     let length = if number % 50 == 25 { LARGE_BYTES } else { 20 };
-    let put = PutRequest {
-        key: key.clone().into(),
-        value: vec![number as u8; length].into(),
-        lease: random.pick(&[0, 0, 5, 6]),
-        ..PutRequest::default()
-    };
+    let put = leased_put(
+        key.clone(),
+        vec![number as u8; length],
+        random.pick(&[0, 0, 5, 6]),
+    );
     let delete = DeleteRangeRequest {
         key: key.into(),
         ..DeleteRangeRequest::default()
@@ -67,10 +63,7 @@ pub async fn write(client: &mut Client, random: &mut Random, number: usize) {
             client.kv.delete_range(delete).await.expect("deleted");
         }
         2 => {
-            let other = PutRequest {
-                key: format!("other/{number}").into(),
-                ..PutRequest::default()
-            };
+            let other = put_request(format!("other/{number}"), "");
             let op = |put| RequestOp {
                 request: Some(request_op::Request::RequestPut(put)),
             };
@@ -313,10 +306,7 @@ async fn members_restored_from_different_files_reject_each_other() {
     };
     save(&path("a.db"));
     let mut client = Client::connect(&endpoint).await.expect("a server");
-    let put = PutRequest {
-        key: "key".into(),
-        ..PutRequest::default()
-    };
+    let put = put_request("key", "");
     client.kv.put(put).await.expect("put");
     save(&path("b.db"));
     // The environment variable works like `--initial-cluster`, but a backend without members
@@ -342,11 +332,8 @@ async fn members_restored_from_different_files_reject_each_other() {
     cluster.start_all();
     let led = cluster.leader(&[0, 1]).await;
     assert_ne!(led, 2);
-    let deadline = Instant::now() + TIMEOUT;
-    while cluster.server(2).logged("peer is unreachable") < 2 {
-        assert!(Instant::now() < deadline, "{}", cluster.server(2).log());
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    let has_tried = async || cluster.server(2).logged("peer is unreachable") >= 2;
+    eventually("two unreachable peers", has_tried).await;
     assert!(cluster.server(2).wait_for_log("was meant"));
     assert_eq!(cluster.server(2).logged("established TCP"), 0);
 }
@@ -514,11 +501,7 @@ async fn snapshot_needs_free_space_only_for_its_instance() {
     };
     let (large, small) = (open("large").await, open("small").await);
     for number in 0..20u8 {
-        let put = PutRequest {
-            key: vec![number].into(),
-            value: vec![number; 1 << 20].into(),
-            ..PutRequest::default()
-        };
+        let put = put_request(vec![number], vec![number; 1 << 20]);
         large.put(put).await.expect("put");
     }
     let take = async |instance: &Instance| instance.snapshot("3.7.0".to_owned()).await;
@@ -539,11 +522,7 @@ async fn save_and_restore_refuse_to_fill_the_disk() {
     let server = Server::start(&Program::Kvtool, &path("kvtool"), &[]);
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
     for number in 0..10u8 {
-        let put = PutRequest {
-            key: vec![number].into(),
-            value: vec![number; 1 << 20].into(),
-            ..PutRequest::default()
-        };
+        let put = put_request(vec![number], vec![number; 1 << 20]);
         client.kv.put(put).await.expect("put");
     }
     let (file, endpoint, small) = (path("saved.db"), server.endpoint(), mount.data());
@@ -587,10 +566,7 @@ async fn the_users_of_a_snapshot_log_in_where_it_is_restored() {
     ]);
     let server = Server::start(&Program::Kvtool, &backend, &[]);
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
-    let put = PutRequest {
-        key: "a".into(),
-        ..PutRequest::default()
-    };
+    let put = put_request("a", "");
     let response = client.kv.put(put.clone()).await.expect_err("no user");
     assert_eq!(response.message(), "etcdserver: user name is empty");
     let request = client.as_root(put).await;

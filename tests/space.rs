@@ -2,23 +2,22 @@
 //! backends that have a data directory.
 
 use crate::support::client::Client;
+use crate::support::keyspace::put_request;
 use crate::support::mount::Mount;
 use crate::support::random::Random;
 use crate::support::server::{Server, free_port};
+use crate::support::wait::eventually;
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::*;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
 const STORES: [&str; 2] = ["raft", "local"];
 const MIB: u64 = 1 << 20;
 /// The size of every value.
 const VALUE_BYTES: u64 = MIB / 4;
-/// The time within which the space must come back, with a margin for a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(180);
 
 async fn start(store: &str, data: &Path, flags: &[&str]) -> (Server, Client) {
     let port = free_port();
@@ -47,11 +46,7 @@ fn key(number: u64) -> Bytes {
 async fn write(client: &mut Client, mebibytes: u64) -> Result<(), Status> {
     let value = noise();
     for number in 0..mebibytes * MIB / VALUE_BYTES {
-        let put = PutRequest {
-            key: key(number),
-            value: value.clone(),
-            ..PutRequest::default()
-        };
+        let put = put_request(key(number), value.clone());
         client.kv.put(put).await?;
     }
     Ok(())
@@ -82,14 +77,6 @@ fn disk_bytes(path: &Path) -> u64 {
     let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
     let below: u64 = entries.map(|entry| disk_bytes(&entry.path())).sum();
     below + path.metadata().map_or(0, |it| it.blocks() * 512)
-}
-
-async fn eventually(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !holds().await {
-        assert!(Instant::now() < deadline, "{what}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
 }
 
 #[tokio::test]

@@ -2,6 +2,7 @@
 //! instance.
 #![allow(clippy::unwrap_used)]
 
+use crate::support::keyspace::put_request;
 use bytes::Bytes;
 use kvtool::api::limits::Limits;
 use kvtool::api::metrics::Metrics;
@@ -41,10 +42,7 @@ async fn connect(address: SocketAddr) -> Channel {
 }
 
 async fn put(channel: &Channel, key: &'static str) -> PutResponse {
-    let request = PutRequest {
-        key: Bytes::from_static(key.as_bytes()),
-        ..PutRequest::default()
-    };
+    let request = put_request(Bytes::from_static(key.as_bytes()), "");
     let response = KvClient::new(channel.clone()).put(request).await;
     response.unwrap().into_inner()
 }

@@ -12,22 +12,20 @@ mod switch;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Server, free_port};
 use crate::support::three_members::Trio;
+use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::{Command, Output};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Status};
 
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between checks of a condition.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// One tenant's quota, and a value size of which only a few fit in it.
 const QUOTA_BYTES: usize = 128 << 10;
 const VALUE_BYTES: usize = 8 << 10;
@@ -242,14 +240,6 @@ impl TenantServer {
     }
 }
 
-fn put(key: &str, value: Vec<u8>) -> PutRequest {
-    PutRequest {
-        key: key.to_owned().into(),
-        value: value.into(),
-        ..PutRequest::default()
-    }
-}
-
 fn everything() -> RangeRequest {
     RangeRequest {
         key: "\0".into(),
@@ -268,20 +258,15 @@ fn value() -> Vec<u8> {
 /// Writes up to `most` values. Returns the number of successful writes and the first error.
 async fn fill(client: &mut Client, most: usize) -> (usize, Option<Status>) {
     for done in 0..most {
-        let written = client.kv.put(put(&format!("fill/{done}"), value())).await;
+        let written = client
+            .kv
+            .put(put_request(format!("fill/{done}"), value()))
+            .await;
         if let Err(status) = written {
             return (done, Some(status));
         }
     }
     (most, None)
-}
-
-async fn eventually(what: &str, mut is_true: impl AsyncFnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !is_true().await {
-        assert!(Instant::now() < deadline, "timed out waiting for: {what}");
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
 }
 
 #[tokio::test]
@@ -306,10 +291,10 @@ async fn tenants_cannot_see_each_other() {
         assert!(watched.message().await.unwrap().unwrap().created);
 
         for number in 0..20 {
-            let secret = put(&format!("secret/{number}"), SECRET.into());
+            let secret = put_request(format!("secret/{number}"), SECRET);
             one.kv.put(secret).await.unwrap();
         }
-        let written = two.kv.put(put("own", "own".into())).await.unwrap();
+        let written = two.kv.put(put_request("own", "own")).await.unwrap();
         assert_eq!(written.into_inner().header.unwrap().revision, 2);
         let events = watched.message().await.unwrap().unwrap().events;
         let keys: Vec<_> = events
@@ -402,7 +387,7 @@ async fn tenant_limits_are_independent() {
             // measured.
             let mut status = StatusResponse::default();
             eventually("the alarm is raised", async || {
-                let refused = one.kv.put(put("more", value())).await;
+                let refused = one.kv.put(put_request("more", value())).await;
                 assert_eq!(refused.unwrap_err().code(), Code::ResourceExhausted);
                 let report = one.maintenance.status(StatusRequest {}).await;
                 status = report.unwrap().into_inner();
@@ -437,7 +422,7 @@ async fn tenant_limits_are_independent() {
             };
             one.kv.compact(compact).await.unwrap();
             eventually("there is room again", async || {
-                one.kv.put(put("again", value())).await.is_ok()
+                one.kv.put(put_request("again", value())).await.is_ok()
             })
             .await;
         }
@@ -481,9 +466,9 @@ async fn tenant_limits_are_independent() {
             true
         })
         .await;
-        let large = two.kv.put(put("large", value())).await;
+        let large = two.kv.put(put_request("large", value())).await;
         large.expect("one is let in, however large");
-        let refused = two.kv.put(put("small", Vec::new())).await;
+        let refused = two.kv.put(put_request("small", Vec::new())).await;
         assert_eq!(
             refused.unwrap_err().message(),
             "etcdserver: too many requests"
@@ -541,7 +526,7 @@ async fn instances_are_created_listed_and_deleted() {
         assert_eq!(code(&["list", "--control-url", "unix:///nowhere"]), Some(3));
 
         let mut client = site.client("one").await;
-        client.kv.put(put("a", value())).await.unwrap();
+        client.kv.put(put_request("a", value())).await.unwrap();
         let listed = site.run_json(&["list"]);
         let rows = listed["instances"].as_array().unwrap();
         let row = |name: &str| rows.iter().find(|row| row["name"] == *name).cloned();
@@ -575,7 +560,7 @@ async fn instances_are_created_listed_and_deleted() {
         .await;
         let found = found.unwrap().into_inner();
         assert_eq!((found.count, found.header.unwrap().revision), (0, 1));
-        client.kv.put(put("a", value())).await.unwrap();
+        client.kv.put(put_request("a", value())).await.unwrap();
     }
 }
 
@@ -623,14 +608,17 @@ async fn tenant_writes_are_forwarded_to_the_leader() {
     // A follower that has opened the tenant before the leader connects after the next write.
     let mut last = 0;
     eventually("writes are forwarded", async || {
-        let written = clients[0].kv.put(put("0", value())).await.unwrap();
+        let written = clients[0].kv.put(put_request("0", value())).await.unwrap();
         last = written.into_inner().header.unwrap().revision;
         let count: usize = members.iter().map(|member| member.logged(LOG_LINE)).sum();
         count >= 4
     })
     .await;
     for (number, client) in clients.iter_mut().enumerate() {
-        let written = client.kv.put(put(&format!("{number}"), value())).await;
+        let written = client
+            .kv
+            .put(put_request(format!("{number}"), value()))
+            .await;
         let revision = written.unwrap().into_inner().header.unwrap().revision;
         assert_eq!(revision, last + 1 + number as i64);
         let read = client.kv.range(everything()).await.unwrap().into_inner();

@@ -5,18 +5,17 @@ use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Server, free_port};
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::authpb::{Permission, permission::Type};
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Status};
-
-/// Upper bound for any wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn serve(directory: &Path, port: u16, arguments: &[String]) -> Server {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
@@ -52,13 +51,6 @@ async fn is_accepted(server: &Server, trusted: &str, identity: Option<&(String, 
 
 fn range(key: &str) -> RangeRequest {
     RangeRequest {
-        key: key.to_owned().into(),
-        ..Default::default()
-    }
-}
-
-fn put(key: &str) -> PutRequest {
-    PutRequest {
         key: key.to_owned().into(),
         ..Default::default()
     }
@@ -213,18 +205,18 @@ async fn a_common_name_is_a_user() {
     };
     root.auth.role_grant_permission(grant).await.unwrap();
     root.auth.auth_enable(AuthEnableRequest {}).await.unwrap();
-    root.kv.put(put("b")).await.unwrap();
+    root.kv.put(put_request("b", "")).await.unwrap();
     let code = |response: Result<_, Status>| response.map(drop).map_err(|status| status.code());
     let mut alice = client("alice").await;
-    assert_eq!(code(alice.kv.put(put("a")).await), Ok(()));
+    assert_eq!(code(alice.kv.put(put_request("a", "")).await), Ok(()));
     assert_eq!(
-        code(alice.kv.put(put("b")).await),
+        code(alice.kv.put(put_request("b", "")).await),
         Err(Code::PermissionDenied)
     );
     // This common name is not a known user.
     let mut mallory = client("mallory").await;
     assert_eq!(
-        code(mallory.kv.put(put("a")).await),
+        code(mallory.kv.put(put_request("a", "")).await),
         Err(Code::PermissionDenied)
     );
     // A token takes precedence over the certificate.
@@ -233,12 +225,12 @@ async fn a_common_name_is_a_user() {
         password: "alice".to_owned(),
     };
     let token = mallory.auth.authenticate(login).await.unwrap().into_inner();
-    let mut request = tonic::Request::new(put("a"));
+    let mut request = tonic::Request::new(put_request("a", ""));
     request
         .metadata_mut()
         .insert("token", token.token.parse().unwrap());
     assert_eq!(code(mallory.kv.put(request).await), Ok(()));
-    let mut request = tonic::Request::new(put("a"));
+    let mut request = tonic::Request::new(put_request("a", ""));
     request
         .metadata_mut()
         .insert("token", "forged".parse().unwrap());
@@ -333,11 +325,11 @@ async fn check_tenant_isolation(store: &[String]) {
     };
     let (mut one, mut two) = (client(&["one"]).await, client(&["two"]).await);
     for key in ["a", "b", "c"] {
-        one.kv.put(put(key)).await.unwrap();
+        one.kv.put(put_request(key, "")).await.unwrap();
     }
     let grant = LeaseGrantRequest { ttl: 1000, id: 7 };
     one.lease.lease_grant(grant).await.unwrap();
-    two.kv.put(put("z")).await.unwrap();
+    two.kv.put(put_request("z", "")).await.unwrap();
     // Another tenant can use the same lease id.
     two.lease.lease_grant(grant).await.unwrap();
     let revoke = LeaseRevokeRequest { id: 7 };
@@ -369,19 +361,23 @@ async fn check_tenant_isolation(store: &[String]) {
     assert_eq!(denied(response.map(drop)), Code::PermissionDenied);
     // Two instances are open, so a third is rejected. A certificate with two names selects none.
     let mut third = client(&["three"]).await;
-    let refused = third.kv.put(put("x")).await.unwrap_err();
+    let refused = third.kv.put(put_request("x", "")).await.unwrap_err();
     assert!(
         refused.message().contains("too many keyspaces"),
         "{refused}"
     );
     // etcd clients abandon their watchers after most other codes.
     assert_eq!(refused.code(), Code::Unavailable);
-    let response = client(&["one", "two"]).await.kv.put(put("x")).await;
+    let response = client(&["one", "two"])
+        .await
+        .kv
+        .put(put_request("x", ""))
+        .await;
     assert_eq!(denied(response.map(drop)), Code::PermissionDenied);
     // When a tenant disconnects, its slot is freed and its data remains.
     drop(one);
     let entered = async {
-        while third.kv.put(put("x")).await.is_err() {
+        while third.kv.put(put_request("x", "")).await.is_err() {
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
         }
     };
@@ -461,7 +457,7 @@ async fn writes_are_forwarded_over_tls() {
     loop {
         for (server, watched) in &servers {
             let client = connect(server, &authority.pem(), Some(&identity)).await;
-            client.unwrap().kv.put(put("a")).await.unwrap();
+            client.unwrap().kv.put(put_request("a", "")).await.unwrap();
             let page = support::client::get(*watched, "/metrics").await;
             let name = "kvtool_forwarded_requests_total{outcome=\"answered\"} ";
             let count = page

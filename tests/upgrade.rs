@@ -8,13 +8,14 @@ use crate::compression::{kvtool, write_pods};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::drill::{Deployment, Drill};
+use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Server, free_port, version_of};
 use crate::support::{needs, skip};
 use kvtool::error::Error;
 use kvtool::mvcc::keyspace::Layout;
 use kvtool::mvcc::{Instance, Options};
-use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
+use kvtool::pb::etcdserverpb::RangeRequest;
 use kvtool::store::{Batch, BatchId, Op, Store, fdb};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -222,10 +223,7 @@ async fn released_server_delays_a_new_format_or_is_stopped_by_it() {
     };
     let mut old = ready(serve(&cluster, released, free_port()));
     let mut client = Client::connect(&old.endpoint()).await.expect("connects").kv;
-    let put = PutRequest {
-        key: "key".into(),
-        ..PutRequest::default()
-    };
+    let put = put_request("key", "");
     let range = RangeRequest {
         key: "key".into(),
         ..RangeRequest::default()

@@ -3,25 +3,16 @@
 use super::*;
 use crate::metrics::Page;
 use crate::snapshots::{etcdutl, run};
+use crate::support::keyspace::put_request;
 use crate::support::server::free_port;
+use crate::support::wait::block_until;
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Instant;
 use tempfile::TempDir;
 
 const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
-const TIMEOUT: Duration = Duration::from_secs(180);
-
-#[track_caller]
-pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
-    let started = Instant::now();
-    while !is_true() {
-        assert!(started.elapsed() < TIMEOUT, "timed out: {what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
 
 /// Returns the metric `kvtool_backup_NAME` of a running backup.
 pub fn metric(backup: &Server, name: &str) -> f64 {
@@ -31,7 +22,7 @@ pub fn metric(backup: &Server, name: &str) -> f64 {
 /// Waits until the archive has the source's current revision.
 pub async fn catch_up(backup: &Server, source: &Source) {
     let revision = revision(&source.client).await as f64;
-    eventually("the backup catches up", || {
+    block_until("the backup catches up", || {
         metric(backup, "revision") == revision
     });
 }
@@ -75,11 +66,7 @@ impl Source {
     }
 
     pub async fn put(&mut self, key: &'static str, value: &'static str) {
-        let put = PutRequest {
-            key: key.into(),
-            value: value.into(),
-            ..PutRequest::default()
-        };
+        let put = put_request(key, value);
         self.client.kv.put(put).await.unwrap();
     }
 
@@ -168,7 +155,7 @@ impl Archive {
     /// Waits until the current time can be restored. An idle backup takes a minute for that.
     pub fn wait_until_now(&self) {
         let now = SystemTime::now();
-        eventually("the archive reaches the present", || {
+        block_until("the archive reaches the present", || {
             let listing = self.json("list", &[]);
             let period = listing["periods"].as_array().unwrap().last().unwrap();
             humantime::parse_rfc3339(period["to"].as_str().unwrap()).unwrap() > now

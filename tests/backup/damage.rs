@@ -2,6 +2,7 @@
 
 use super::archive::catch_up;
 use super::*;
+use crate::support::wait::block_until;
 
 /// Returns an archive with the revisions 2 to 4, each in a segment of its own.
 async fn filled(flags: &[&str]) -> (Source, Archive, Server) {
@@ -130,13 +131,13 @@ async fn running_backup_notices_an_altered_base_or_segment() {
     for (folder, timeline) in [("bases", 2.0), ("log", 3.0)] {
         let file = archive.files(folder).pop().unwrap();
         // The backup may not have listed the object before the first change.
-        eventually("a new timeline", || {
+        block_until("a new timeline", || {
             fs::write(&file, format!("{:?}", SystemTime::now())).unwrap();
             super::archive::metric(&backup, "timeline") >= timeline
         });
         assert_eq!(super::archive::metric(&backup, "problems"), 1.0);
     }
-    eventually("a restorable state", || {
+    block_until("a restorable state", || {
         archive.kvtool(&["dump", "--backup", &archive.url]).0 == 0
     });
 }

@@ -18,7 +18,7 @@ use crate::support::client::Client;
 use crate::support::keyspace::{everything, revision};
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Program, Server};
-use archive::{Source, eventually};
+use archive::Source;
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::time::{Duration, SystemTime};

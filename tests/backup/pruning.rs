@@ -4,6 +4,7 @@ use super::archive::metric;
 use super::mock_s3::MockS3;
 use super::s3::archive_at;
 use super::*;
+use crate::support::wait::block_until;
 
 const SHORT_INTERVAL: &str = "--interval=5ms";
 
@@ -213,7 +214,7 @@ async fn pruning_keeps_every_state_of_the_kept_time() {
     for _ in 0..4 {
         let bases = backup.logged("stored a base");
         source.put("a", "b").await;
-        eventually("two bases", || backup.logged("stored a base") > bases + 1);
+        block_until("two bases", || backup.logged("stored a base") > bases + 1);
         times.push(SystemTime::now());
     }
     assert!(backup.terminate().success());
@@ -237,5 +238,5 @@ async fn pruning_keeps_every_state_of_the_kept_time() {
 
     let newest = archive.files("bases").pop().unwrap();
     let _backup = archive.run(&source.server, &["--base-interval=300ms", "--keep=1ms"]);
-    eventually("the backup prunes", || !newest.exists());
+    block_until("the backup prunes", || !newest.exists());
 }

@@ -3,6 +3,7 @@
 use super::*;
 use crate::support::server::free_port;
 use crate::support::skip;
+use crate::support::wait::block_until;
 use std::process::Command;
 use tempfile::TempDir;
 
@@ -86,7 +87,7 @@ impl SeaweedFs {
             "http://127.0.0.1:{}/buckets/bucket/",
             self.ports[3][0]
         ));
-        eventually("the bucket", || upload.output().unwrap().status.success());
+        block_until("the bucket", || upload.output().unwrap().status.success());
     }
 }
 

@@ -4,6 +4,8 @@ use super::archive::{catch_up, metric};
 use super::mock_s3::{CUT_BYTES, MockS3};
 use super::s3::archive_at;
 use super::*;
+use crate::support::keyspace::put_request;
+use crate::support::wait::block_until;
 
 async fn assert_restores(archive: &Archive, source: &Source) {
     let restored = start_from(&Program::Kvtool, &archive.restore(&[]).0, &[]);
@@ -21,11 +23,10 @@ async fn archive_survives_conflicts_object_lock_throttling_and_cut_downloads() {
     store.bucket().needs_checksums = true;
     store.bucket().conflicted = Some(Default::default());
     // The base needs more attempts than the store's client library makes by itself.
-    let put = PutRequest {
-        key: "large".into(),
-        value: (0..8 * CUT_BYTES).map(|_| rand::random::<u8>()).collect(),
-        ..PutRequest::default()
-    };
+    let put = put_request(
+        "large",
+        Vec::from_iter((0..8 * CUT_BYTES).map(|_| rand::random::<u8>())),
+    );
     source.client.kv.put(put).await.unwrap();
     let mut backup = archive.run(&source.server, &[]);
     source.put("later", "1").await;
@@ -53,7 +54,7 @@ async fn cold_objects_matter_only_to_the_states_that_need_them() {
     assert!(archive.run(&source.server, &[]).terminate().success());
     let old = store.bucket().objects.keys().cloned().collect();
     let mut backup = archive.run(&source.server, &["--base-interval=200ms"]);
-    eventually("two more bases", || backup.logged("stored a base") >= 2);
+    block_until("two more bases", || backup.logged("stored a base") >= 2);
     source.put("later", "1").await;
     assert!(backup.terminate().success());
     store.bucket().cold = old;

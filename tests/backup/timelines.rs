@@ -2,6 +2,7 @@
 
 use super::archive::{catch_up, metric};
 use super::*;
+use crate::support::wait::block_until;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn compaction_starts_a_timeline_only_if_it_overtakes_the_backup() {
@@ -89,7 +90,7 @@ async fn second_backup_waits_and_takes_over() {
     let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
     let mut backups = [(); 2].map(|()| archive.run(&source.server, &[]));
     source.put("a", "1").await;
-    eventually("one waits", || {
+    block_until("one waits", || {
         backups.iter().any(|it| it.logged("this one waits") > 0)
     });
     backups.sort_by_key(|backup| metric(backup, "active") == 0.0);
@@ -106,7 +107,7 @@ async fn second_backup_waits_and_takes_over() {
     assert_eq!(metric(active, "timeline"), 1.0);
 
     source.server.kill();
-    eventually("the age grows", || metric(active, "age_seconds") > 2.0);
+    block_until("the age grows", || metric(active, "age_seconds") > 2.0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,8 +1,9 @@
 //! Tests of `kvtool dump`: output formats, and consistency under concurrent changes.
 
 use super::{Keyspace, LARGE_VALUE_BYTES, MANY_KEYS, keys, lines, piped, programs};
+use crate::support::keyspace::leased_put;
 use crate::support::server::{Program, Server};
-use kvtool::pb::etcdserverpb::{LeaseGrantRequest, PutRequest};
+use kvtool::pb::etcdserverpb::LeaseGrantRequest;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read};
 
@@ -17,12 +18,7 @@ async fn dump_prints_the_same_records_in_every_format() {
         keyspace.client.lease.lease_grant(request).await.unwrap();
         keyspace.put("/a/1", "old").await;
         keyspace.put("/a/1", "text").await;
-        let request = PutRequest {
-            key: "/a/2".into(),
-            value: vec![0xff, 0].into(),
-            lease: 0x694d,
-            ..Default::default()
-        };
+        let request = leased_put("/a/2", vec![0xff, 0], 0x694d);
         keyspace.client.kv.put(request).await.unwrap();
         keyspace.put("/b", "").await;
         let records = json!([

@@ -1,9 +1,10 @@
 //! Tests of `kvtool inspect-keyspace`: key statistics, growth and raw storage usage.
 
 use super::{Keyspace, command, failed, piped, programs, succeeded};
+use crate::support::keyspace::put_request;
 use crate::support::{cluster::Cluster, server::Program};
 use kvtool::mvcc::{Instance, Options};
-use kvtool::pb::etcdserverpb::{DeleteRangeRequest, PutRequest};
+use kvtool::pb::etcdserverpb::DeleteRangeRequest;
 use kvtool::store::{
     Store,
     fdb::{self, Fdb},
@@ -194,11 +195,7 @@ async fn write_instance(store: Store, name: &str) {
         .await
         .unwrap();
     for key in ["a", "a", "b"] {
-        let request = PutRequest {
-            key: key.into(),
-            value: "1".into(),
-            ..Default::default()
-        };
+        let request = put_request(key, "1");
         instance.put(request).await.unwrap();
     }
     instance.close().await;

@@ -2,8 +2,9 @@
 
 use super::{Keyspace, keys, lines, path_in, programs, succeeded};
 use crate::support::client::Client;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Program, Server};
-use kvtool::pb::etcdserverpb::{LeaseRevokeRequest, PutRequest};
+use kvtool::pb::etcdserverpb::LeaseRevokeRequest;
 use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::process::Command;
@@ -40,11 +41,7 @@ async fn every_format_is_loaded_exactly() {
             .put("a/text", "- \"x\": y,\r\n]}\0\u{85}\u{2028}\u{1f600} ")
             .await;
         keyspace.put_leased("a/leased", "1", -2).await;
-        let binary = PutRequest {
-            key: b"a/\xff\0".to_vec().into(),
-            value: Vec::from_iter(0..=u8::MAX).into(),
-            ..Default::default()
-        };
+        let binary = put_request(b"a/\xff\0", Vec::from_iter(0..=u8::MAX));
         keyspace.client.kv.put(binary).await.unwrap();
         let dump = keyspace.run(&["dump"]);
         let options = ["-o=jsonl", "-o=json", "-o=yaml", "--encoding=hex"];

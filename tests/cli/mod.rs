@@ -23,13 +23,12 @@ mod terminal;
 mod top;
 
 use crate::support;
+use crate::support::keyspace::{leased_put, put_request};
 use crate::support::{
     client::Client,
     server::{Etcd, Program, Server},
 };
-use kvtool::pb::etcdserverpb::{
-    CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, PutRequest,
-};
+use kvtool::pb::etcdserverpb::{CompactionRequest, DeleteRangeRequest, LeaseGrantRequest};
 use serde_json::Value;
 use std::{
     path::Path,
@@ -61,11 +60,7 @@ impl Keyspace {
     }
 
     async fn put(&mut self, key: &str, value: impl Into<Vec<u8>>) -> i64 {
-        let request = PutRequest {
-            key: key.to_owned().into(),
-            value: value.into().into(),
-            ..Default::default()
-        };
+        let request = put_request(key, value.into());
         let response = self.client.kv.put(request).await.unwrap().into_inner();
         response.header.unwrap().revision
     }
@@ -77,12 +72,7 @@ impl Keyspace {
             id: lease,
         };
         let _ = self.client.lease.lease_grant(grant).await;
-        let request = PutRequest {
-            key: key.to_owned().into(),
-            value: value.to_owned().into(),
-            lease,
-            ..Default::default()
-        };
+        let request = leased_put(key, value.to_owned(), lease);
         self.client.kv.put(request).await.unwrap();
     }
 

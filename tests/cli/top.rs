@@ -1,9 +1,9 @@
 //! Tests of the samples that `kvtool top` prints.
 
 use super::{Keyspace, command, failed, programs, succeeded};
+use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Program, free_port};
-use kvtool::pb::etcdserverpb::PutRequest;
 use serde_json::Value;
 use std::time::Duration;
 use tokio::task::JoinHandle;
@@ -13,10 +13,7 @@ pub(super) fn keep_writing(keyspace: &Keyspace, key: &'static str) -> JoinHandle
     let mut kv = keyspace.client.kv.clone();
     tokio::spawn(async move {
         loop {
-            let put = PutRequest {
-                key: key.into(),
-                ..PutRequest::default()
-            };
+            let put = put_request(key, "");
             kv.put(put).await.unwrap();
             tokio::time::sleep(Duration::from_millis(10)).await;
         }

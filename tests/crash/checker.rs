@@ -1,6 +1,7 @@
 //! Tests that the history checker accepts valid histories and rejects invalid ones.
 
 use crate::support::history::{Outcome, Recorded, Request, Response};
+use crate::support::keyspace::{leased_put, put_request};
 use crate::support::model::Model;
 use kvtool::pb::etcdserverpb::request_op::Request as OpRequest;
 use kvtool::pb::etcdserverpb::*;
@@ -8,11 +9,7 @@ use kvtool::pb::mvccpb::Event;
 use std::time::{Duration, Instant};
 
 fn put(value: &'static str) -> Request {
-    Request::Put(PutRequest {
-        key: "key".into(),
-        value: value.into(),
-        ..PutRequest::default()
-    })
+    Request::Put(put_request("key", value))
 }
 
 fn recorded(request: Request, outcome: Outcome) -> Recorded {
@@ -59,11 +56,7 @@ fn accepts_unknown_outcomes_whether_applied_or_not() {
 /// only the deletion can have created revision 5.
 #[test]
 fn backtracks_when_several_requests_could_explain_a_revision() {
-    let leased = Request::Put(PutRequest {
-        key: "key".into(),
-        lease: 7,
-        ..PutRequest::default()
-    });
+    let leased = Request::Put(leased_put("key", "", 7));
     let revoke = Request::Revoke(LeaseRevokeRequest { id: 7 });
     let delete = Request::Delete(DeleteRangeRequest {
         key: "key".into(),
@@ -107,10 +100,7 @@ fn finds_a_gap_in_the_history() {
 #[test]
 fn finds_a_partial_transaction() {
     let operation = |key: &'static str| RequestOp {
-        request: Some(OpRequest::RequestPut(PutRequest {
-            key: key.into(),
-            ..PutRequest::default()
-        })),
+        request: Some(OpRequest::RequestPut(put_request(key, ""))),
     };
     let txn = Request::Txn(TxnRequest {
         success: vec![operation("a"), operation("b")],

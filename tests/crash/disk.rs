@@ -3,14 +3,15 @@
 
 use crate::support;
 use crate::support::client::Client;
+use crate::support::keyspace::put_request;
 use crate::support::mount::Mount;
 use crate::support::random::Random;
 use crate::support::server::{Program, Server, free_port};
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::*;
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use tonic::{Code, Status};
 
 /// Number of keys written before the fault, which must all survive it.
@@ -21,9 +22,6 @@ const VALUE_BYTES: [usize; 3] = [10, 3_000, 100_000];
 
 /// Free space left on a disk that is about to fill up.
 const SPARE_BYTES: u64 = 4 << 20;
-
-/// Timeout for a response from a server with a disk fault.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns whether the backend has a data directory, and prints a `SKIP` line if not.
 fn has_directory(test: &str) -> bool {
@@ -49,11 +47,7 @@ fn value(number: usize) -> Vec<u8> {
 }
 
 async fn put(client: &mut Client, number: usize) -> Result<(), Status> {
-    let request = PutRequest {
-        key: key(number).into(),
-        value: value(number).into(),
-        ..PutRequest::default()
-    };
+    let request = put_request(key(number), value(number));
     let put = tokio::time::timeout(TIMEOUT, client.kv.put(request));
     let put = put
         .await

@@ -3,6 +3,7 @@
 
 use super::disk::{files, refused};
 use crate::support::client::Client;
+use crate::support::keyspace::put;
 use crate::support::server::{Server, free_port};
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
@@ -29,15 +30,6 @@ async fn start(store: &str, directory: &Path, flags: &[&str]) -> (Server, Client
     (server, client)
 }
 
-async fn put(client: &mut Client, number: usize, value: &'static str) {
-    let request = PutRequest {
-        key: format!("key/{number}").into(),
-        value: value.into(),
-        ..PutRequest::default()
-    };
-    client.kv.put(request).await.expect("puts");
-}
-
 async fn count(client: &mut Client) -> usize {
     let request = RangeRequest {
         key: "key/".into(),
@@ -50,10 +42,10 @@ async fn count(client: &mut Client) -> usize {
 
 /// Writes the keys, stops the server with `signal` and returns its log file.
 async fn fill(store: &str, directory: &Path, signal: &str) -> PathBuf {
-    let (mut server, mut client) = start(store, directory, &[]).await;
+    let (mut server, client) = start(store, directory, &[]).await;
     for number in 0..=2 * WRITES {
         let value = if number == WRITES { MARKER } else { "v" };
-        put(&mut client, number, value).await;
+        put(&client, format!("key/{number}"), value).await;
     }
     drop(client);
     server.signal(signal);
@@ -97,7 +89,7 @@ async fn flipped_bit_is_refused_until_the_operator_cuts_the_log() {
             _ => WRITES,
         };
         assert_eq!(count(&mut client).await, kept, "{store} {signal}");
-        put(&mut client, 100, "v").await;
+        put(&client, "key/100", "v").await;
     }
 }
 

@@ -18,6 +18,7 @@ use crate::support::load::{Progress, Writer};
 use crate::support::model::Model;
 use crate::support::random::Random;
 use crate::support::server::{Program, Server, free_port};
+use crate::support::wait::TIMEOUT;
 use crate::support::watcher::ResumingWatcher;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -30,9 +31,6 @@ const DEFAULT_ROUNDS: u64 = 5;
 const REQUESTS: (i64, i64) = (20, 600);
 
 const WRITERS: u64 = 8;
-
-/// Timeout for the requests of a round.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nothing_acknowledged_is_lost_by_kill_9() {

@@ -1,20 +1,17 @@
 //! Calls any method over gRPC or the JSON gateway, with messages written as JSON.
 
 use crate::support::json::post;
+use crate::support::wait::TIMEOUT;
 use bytes::{Buf, BufMut};
 use prost_reflect::prost::Message;
 use prost_reflect::{DescriptorPool, DeserializeOptions, DynamicMessage, MethodDescriptor};
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::LazyLock;
-use std::time::Duration;
 use tonic::client::Grpc;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Status};
-
-/// Timeout for a response.
-const TIMEOUT: Duration = Duration::from_secs(20);
 
 static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
     let written = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));

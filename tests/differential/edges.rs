@@ -5,19 +5,17 @@ use super::operation::{Operation, Reply, Target, mask};
 use super::reference;
 use crate::support;
 use crate::support::client::Client;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Program, Server};
+use crate::support::wait::TIMEOUT;
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::request_op::Request;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::Event;
-use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Code;
-
-/// Timeout for a response on a watch stream.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A value size that triggers key-value separation in kvtool.
 const LARGE_BYTES: usize = 150_000;
@@ -243,11 +241,10 @@ async fn large_values_and_responses_match_etcd() {
     pair.same(Operation::Range(everything())).await;
     for start in (0..MANY).step_by(100) {
         let operation = |number: i64| RequestOp {
-            request: Some(Request::RequestPut(PutRequest {
-                key: format!("many/{number:06}").into(),
-                value: format!("{number:0300}").into(),
-                ..PutRequest::default()
-            })),
+            request: Some(Request::RequestPut(put_request(
+                format!("many/{number:06}"),
+                format!("{number:0300}"),
+            ))),
         };
         pair.same(Operation::Txn(TxnRequest {
             success: (start..start + 100).map(operation).collect(),
@@ -389,11 +386,7 @@ async fn ignored_watch_requests_match_etcd() {
         assert!(first.created, "{first:?}");
         messages.send(progress).await;
         for value in ["too early", "awaited"] {
-            let put = PutRequest {
-                key: "key".into(),
-                value: value.into(),
-                ..PutRequest::default()
-            };
+            let put = put_request("key", value);
             client.kv.put(put).await.expect("puts");
         }
         let second = messages.next().await;
@@ -473,11 +466,10 @@ async fn watch_fragments_match_etcd() {
     }
     for _ in 0..2 {
         let operation = |number: usize| RequestOp {
-            request: Some(Request::RequestPut(PutRequest {
-                key: format!("key/{number}").into(),
-                value: vec![b'0' + number as u8; LARGE_BYTES].into(),
-                ..PutRequest::default()
-            })),
+            request: Some(Request::RequestPut(put_request(
+                format!("key/{number}"),
+                vec![b'0' + number as u8; LARGE_BYTES],
+            ))),
         };
         let txn = TxnRequest {
             success: (0..10).map(operation).collect(),

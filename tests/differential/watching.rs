@@ -7,6 +7,7 @@
 use super::generate::ODD_STREAM;
 use super::operation::{Reply, mask};
 use crate::support::client::Client;
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::Event;
@@ -17,9 +18,6 @@ use tokio::sync::{Notify, mpsc};
 use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
-
-/// Timeout for an event or a response.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Interval for resending a progress request, which etcd drops while a watcher is catching up.
 const PROGRESS_RETRY_INTERVAL: Duration = Duration::from_millis(30);

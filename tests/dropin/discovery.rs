@@ -2,9 +2,10 @@
 
 use super::{READY, Server, etcd};
 use crate::support::client::Client;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Etcd, Program, Server as Registry, free_port};
 use crate::support::skip;
-use kvtool::pb::etcdserverpb::{MemberListRequest, PutRequest};
+use kvtool::pb::etcdserverpb::MemberListRequest;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
@@ -69,11 +70,7 @@ async fn find_each_other(program: &Program, data_dir: &Path) {
     let (code, output) = refusal(&mut a.command(&registry));
     assert_eq!(code, Some(1), "{output}");
     assert!(output.contains("size key not found"), "{output}");
-    let size = PutRequest {
-        key: "/_etcd/registry/t/_config/size".into(),
-        value: "3".into(),
-        ..PutRequest::default()
-    };
+    let size = put_request("/_etcd/registry/t/_config/size", "3");
     let mut keys = Client::connect(&registry.endpoint()).await.unwrap();
     keys.kv.put(size).await.unwrap();
 

@@ -5,16 +5,13 @@ use super::{Server, etcd};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Tls;
+use crate::support::keyspace::put_request;
 use crate::support::server::free_port;
+use crate::support::wait::retry;
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
-use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
-
-/// Timeout for a node to catch up.
-const TIMEOUT: Duration = Duration::from_secs(30);
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A cluster node. All nodes share one IP address.
 struct Node {
@@ -108,20 +105,6 @@ impl Node {
     }
 }
 
-/// Retries a call until it succeeds.
-async fn retry_until_ok<T>(
-    mut ask: impl AsyncFnMut() -> Result<tonic::Response<T>, tonic::Status>,
-) -> T {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        match ask().await {
-            Ok(granted) => return granted.into_inner(),
-            Err(status) => assert!(Instant::now() < deadline, "{status}"),
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn nodes_start_join_and_leave_as_with_kubeadm() {
     let authority = CertificateAuthority::new();
@@ -131,10 +114,7 @@ async fn nodes_start_join_and_leave_as_with_kubeadm() {
     assert_eq!(server.warned_flags(), ["snapshot-count"]);
     first.assert_healthy().await;
     let mut client = first.client().await;
-    let put = PutRequest {
-        key: "key".into(),
-        ..PutRequest::default()
-    };
+    let put = put_request("key", "");
     client.kv.put(put).await.unwrap();
 
     let second = Node::new("second", &authority);
@@ -148,7 +128,7 @@ async fn nodes_start_join_and_leave_as_with_kubeadm() {
     let joined = second.start(&both, &["--initial-cluster-state=existing"]);
     let promote = MemberPromoteRequest { id };
     let mut cluster = client.cluster.clone();
-    retry_until_ok(async || cluster.member_promote(promote).await).await;
+    retry(async || cluster.member_promote(promote).await).await;
     second.assert_healthy().await;
     let mut other = second.client().await;
     let key = RangeRequest {
@@ -178,9 +158,9 @@ async fn nodes_start_join_and_leave_as_with_kubeadm() {
     );
 
     let remove = MemberRemoveRequest { id };
-    retry_until_ok(async || cluster.member_remove(remove).await).await;
+    retry(async || cluster.member_remove(remove).await).await;
     drop(joined);
-    retry_until_ok(async || client.kv.range(key.clone()).await).await;
+    retry(async || client.kv.range(key.clone()).await).await;
     first.assert_healthy().await;
     assert_eq!(server.stop(), Some(0));
 }

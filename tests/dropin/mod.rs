@@ -14,6 +14,7 @@ use crate::support;
 use crate::support::client::Client;
 use crate::support::server::{Etcd, free_port};
 use crate::support::skip;
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::MemberListRequest;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -24,7 +25,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tempfile::TempDir;
 use tonic::transport::Endpoint;
 
@@ -48,8 +49,6 @@ fn clean_command(program: &Path, directory: &Path) -> Command {
     command
 }
 
-/// How long to wait for an expected log entry.
-const TIMEOUT: Duration = Duration::from_secs(60);
 /// The message that a server logs when it is ready.
 const READY: &str = "ready to serve client requests";
 

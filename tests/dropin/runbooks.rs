@@ -4,20 +4,17 @@ use super::takeover::refusal;
 use super::{READY, Server, clean_command, etcd};
 use crate::snapshots::etcdutl;
 use crate::support::client::Client;
+use crate::support::keyspace::put_request;
 use crate::support::server::free_port;
 use crate::support::skip;
+use crate::support::wait::{block_until, retry};
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
 use tempfile::TempDir;
-
-/// Timeout for a cluster to accept a request.
-const TIMEOUT: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The members of a cluster, in one directory.
 struct Site {
@@ -98,10 +95,7 @@ impl Site {
     }
 
     async fn put(&self, key: &'static str) {
-        let put = PutRequest {
-            key: key.into(),
-            ..PutRequest::default()
-        };
+        let put = put_request(key, "");
         retry(async || self.client(0).await.kv.put(put.clone()).await).await;
     }
 
@@ -111,7 +105,9 @@ impl Site {
             range_end: "\0".into(),
             ..RangeRequest::default()
         };
-        let found = retry(async || self.client(member).await.kv.range(all.clone()).await).await;
+        let found = retry(async || self.client(member).await.kv.range(all.clone()).await)
+            .await
+            .into_inner();
         found.kvs.into_iter().map(|kv| kv.key).collect()
     }
 
@@ -119,7 +115,9 @@ impl Site {
     async fn add_again(&self, member: usize) -> Server {
         let cluster = async || self.client(0).await.cluster;
         let list = MemberListRequest { linearizable: true };
-        let listed = retry(async || cluster().await.member_list(list).await).await;
+        let listed = retry(async || cluster().await.member_list(list).await)
+            .await
+            .into_inner();
         let peer_ur_ls = vec![self.urls[member].1.clone()];
         let old = listed.members.iter().find(|it| it.peer_ur_ls == peer_ur_ls);
         let id = old.unwrap().id;
@@ -145,18 +143,6 @@ impl Site {
 fn succeed(command: &mut Command) {
     let output = command.output().unwrap();
     assert!(output.status.success(), "{output:?}");
-}
-
-/// Repeats a call until the cluster has a leader and accepts it.
-async fn retry<T>(call: impl AsyncFn() -> tonic::Result<tonic::Response<T>>) -> T {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        match call().await {
-            Ok(response) => return response.into_inner(),
-            Err(status) => assert!(Instant::now() < deadline, "{status}"),
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -273,11 +259,7 @@ fn log_file_is_rotated_and_compressed() {
     fs::write(site.path("logs/etcd.log"), &lines).unwrap();
     fs::write(&older, "").unwrap();
     let _server = Server::start(rotating("logs/etcd.log,stderr"));
-    let deadline = Instant::now() + TIMEOUT;
-    while older.exists() {
-        assert!(Instant::now() < deadline, "the older file is kept");
-        std::thread::sleep(POLL_INTERVAL);
-    }
+    block_until("the older file is deleted", || !older.exists());
     assert!(fs::metadata(site.path("logs/etcd.log")).unwrap().len() < 1 << 20);
     let unzipped = site
         .tool("sh")

@@ -1,10 +1,12 @@
 //! Tests kvtool taking over an etcd data directory.
 
-use super::{Server, TIMEOUT, clean_command, etcd};
+use super::{Server, clean_command, etcd};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::leased_put;
 use crate::support::server::{Etcd, free_port};
 use crate::support::skip;
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::os::unix::net::UnixDatagram;
@@ -85,12 +87,7 @@ impl Node {
 
     /// Puts a key and returns the revision.
     async fn put(&self, key: &'static str, lease: i64) -> i64 {
-        let put = PutRequest {
-            key: key.into(),
-            value: "v".into(),
-            lease,
-            ..PutRequest::default()
-        };
+        let put = leased_put(key, "v", lease);
         let response = self.client().await.kv.put(put).await.unwrap();
         response.into_inner().header.unwrap().revision
     }

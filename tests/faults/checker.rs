@@ -1,6 +1,7 @@
 //! Tests that the checks used by fault drills accept valid histories and reject invalid ones.
 
 use crate::support::history::{Outcome, Recorded, Request, Response};
+use crate::support::keyspace::leased_put;
 use crate::support::model::Model;
 use crate::support::watcher::ResumingWatcher;
 use kvtool::pb::etcdserverpb::*;
@@ -10,11 +11,7 @@ use std::time::{Duration, Instant};
 const LEASE: i64 = 7;
 
 fn put(key: &'static str, lease: i64) -> Request {
-    Request::Put(PutRequest {
-        key: key.into(),
-        lease,
-        ..PutRequest::default()
-    })
+    Request::Put(leased_put(key, "", lease))
 }
 
 fn end() -> Request {

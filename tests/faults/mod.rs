@@ -15,6 +15,7 @@ mod rollback;
 mod testbed;
 
 use crate::support::drill::{Deployment as _, Drill};
+use crate::support::wait::{POLL_INTERVAL, eventually, retry};
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest, StatusRequest};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use testbed::{SERVERS, Testbed, is_leader};
@@ -30,14 +31,8 @@ const CUTS: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(9)];
 const FROZEN: Duration = Duration::from_secs(6);
 const LONG_FROZEN: Duration = Duration::from_secs(60);
 
-/// Time allowed for another server to replace a frozen leader.
-const FAILOVER_TIMEOUT: Duration = Duration::from_secs(8);
-
 /// Clock offsets in seconds, applied in rotation.
 const CLOCK_OFFSETS: [i64; 5] = [4, -4, 12, -12, 0];
-
-/// Pause between polls.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cluster_is_paused() {
@@ -131,7 +126,7 @@ async fn a_server_is_frozen_and_thawed() {
         return;
     };
     while drill.should_continue().await {
-        let leader = leader(&drill, FAILOVER_TIMEOUT).await;
+        let leader = leader(&drill).await;
         let victim = if drill.random.one_in(3) {
             (leader + 1) % SERVERS
         } else {
@@ -141,13 +136,8 @@ async fn a_server_is_frozen_and_thawed() {
         drill.site.servers[victim].signal("STOP");
         if victim == leader {
             let other = &drill.clients[(leader + 1) % SERVERS];
-            let leads = async {
-                while is_leader(other).await != Some(true) {
-                    tokio::time::sleep(POLL_INTERVAL).await;
-                }
-            };
-            let succeeded = tokio::time::timeout(FAILOVER_TIMEOUT, leads).await;
-            succeeded.expect("the other server leads soon");
+            let leads = async || is_leader(other).await == Some(true);
+            eventually("the other server leads", leads).await;
         }
         let frozen = if drill.is_long() { LONG_FROZEN } else { FROZEN };
         tokio::time::sleep(frozen.saturating_sub(since.elapsed())).await;
@@ -161,23 +151,17 @@ async fn a_server_is_frozen_and_thawed() {
 }
 
 /// Waits until exactly one server reports that it is the leader, and returns it.
-async fn leader(drill: &Drill<Testbed>, timeout: Duration) -> usize {
-    let lead = async {
-        loop {
-            let mut leaders = Vec::new();
-            for (number, client) in drill.clients.iter().enumerate() {
-                if is_leader(client).await == Some(true) {
-                    leaders.push(number);
-                }
+async fn leader(drill: &Drill<Testbed>) -> usize {
+    let only_leader = async || {
+        let mut leaders = Vec::new();
+        for (number, client) in drill.clients.iter().enumerate() {
+            if is_leader(client).await == Some(true) {
+                leaders.push(number);
             }
-            if let [leader] = leaders[..] {
-                return leader;
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
         }
+        <[usize; 1]>::try_from(leaders)
     };
-    let led = tokio::time::timeout(timeout, lead).await;
-    led.expect("one server leads")
+    retry(only_leader).await[0]
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

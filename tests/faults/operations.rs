@@ -4,13 +4,13 @@
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 const TEST: &str = "faults operations";
-const TIMEOUT: Duration = Duration::from_secs(120);
 
 fn kvtool(arguments: &str, file: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));

@@ -7,6 +7,7 @@ use crate::support::cluster::programs;
 use crate::support::drill::{Deployment, Drill};
 use crate::support::mount::Mount;
 use crate::support::server::Server;
+use crate::support::wait::{TIMEOUT, eventually};
 use crate::support::{long, note, skip};
 use futures_util::stream;
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseKeepAliveRequest};
@@ -37,7 +38,6 @@ const ROLES: [&str; 10] = [
 const TTL: i64 = 10;
 const LONG_FAULT: Duration = Duration::from_secs(15);
 const SHORT_FAULT: Duration = Duration::from_secs(5);
-const TIMEOUT: Duration = Duration::from_secs(180);
 
 struct Replicated {
     servers: Vec<Server>,
@@ -186,7 +186,8 @@ impl Replicated {
             ("kill", role) => {
                 let victim = process_of(cluster, role).expect("the role is filled");
                 self.processes[victim].kill();
-                sleep(SHORT_FAULT).await;
+                // This returns once the cluster has recovered without the process.
+                self.fdbcli("getversion");
                 self.processes[victim] = self.start_process(victim);
             }
             ("pause", role) => {
@@ -230,7 +231,6 @@ impl Replicated {
             ("fill", role) => {
                 let victim = process_of(cluster, role).expect("the role is filled");
                 let filler = block_in_place(|| self.disks[victim].fill(32 << 20));
-                sleep(LONG_FAULT).await;
                 let is_low = |it: &Value| it.as_u64().is_some_and(|bytes| bytes < 200 << 20);
                 self.wait_for_status("free_bytes", is_low).await;
                 std::fs::remove_file(filler).expect("removes");
@@ -357,11 +357,8 @@ async fn metrics_show_whether_the_cluster_is_available() {
         ("CONT", "kvtool_fdb_available 1"),
     ] {
         site.cluster.signal(signal);
-        let deadline = Instant::now() + TIMEOUT;
-        while !get(site.servers[0].port(), "/metrics").await.contains(line) {
-            assert!(Instant::now() < deadline, "{line}");
-            sleep(Duration::from_millis(500)).await;
-        }
+        let metrics = async || get(site.servers[0].port(), "/metrics").await;
+        eventually(line, async || metrics().await.contains(line)).await;
     }
 }
 

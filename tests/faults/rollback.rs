@@ -2,18 +2,17 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
-use crate::support::keyspace::watch;
+use crate::support::keyspace::{put, watch};
 use crate::support::server::{Server, free_port};
+use crate::support::wait::TIMEOUT;
 use foundationdb::{Database, RangeOption};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::store::fdb::{Connection, Options};
 use std::process::Command;
-use std::time::Duration;
 
 const TEST: &str = "faults rollback";
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 type Pairs = Vec<(Vec<u8>, Vec<u8>)>;
 
@@ -40,15 +39,6 @@ async fn start(cluster: &Cluster, name: &str) -> (Server, Client) {
     (server, client)
 }
 
-async fn put(client: &mut Client, key: &'static str) -> i64 {
-    let request = PutRequest {
-        key: key.into(),
-        ..PutRequest::default()
-    };
-    let response = client.kv.put(request).await.expect("writes").into_inner();
-    response.header.expect("a header").revision
-}
-
 fn bump(server: &Server) {
     let mut bump = Command::new(env!("CARGO_BIN_EXE_kvtool"));
     bump.args([
@@ -72,11 +62,11 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
         ..Options::default()
     };
     let connection = Connection::open(&options).await.expect("connects");
-    let (mut server, mut client) = start(&cluster, "a").await;
+    let (mut server, client) = start(&cluster, "a").await;
     let (frozen, mut other) = start(&cluster, "b").await;
-    put(&mut client, "kept").await;
+    put(&client, "kept", "").await;
     let backup = save(connection.database()).await;
-    let lost = put(&mut client, "lost").await;
+    let lost = put(&client, "lost", "").await;
     let create = WatchCreateRequest {
         key: "lost".into(),
         start_revision: lost,
@@ -107,8 +97,8 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
         server.log()
     );
     server.kill();
-    let (server, mut client) = start(&cluster, "a").await;
-    while put(&mut client, "kept").await < lost + 10 {}
+    let (server, client) = start(&cluster, "a").await;
+    while put(&client, "kept", "").await < lost + 10 {}
     frozen.signal("CONT");
     bump(&server);
 
@@ -117,7 +107,7 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
         Ok(response) => assert!(response.expect("a reason").compact_revision > 0),
         Err(status) => assert!(status.message().contains("compacted"), "{status}"),
     }
-    assert!(put(&mut client, "kept").await > lost + 1_000_000);
+    assert!(put(&client, "kept", "").await > lost + 1_000_000);
 }
 
 /// The store still has the history of these watchers, so only the bump itself can cancel them.
@@ -133,8 +123,8 @@ async fn a_bump_cancels_watchers_on_all_servers_and_never_repeats_a_revision() {
     let connection = Connection::open(&options).await.expect("connects");
     let (mut backup, mut highest) = (None, 0);
     for _ in 0..2 {
-        let mut servers = [start(&cluster, "a").await, start(&cluster, "b").await];
-        let revision = put(&mut servers[0].1, "kept").await;
+        let servers = [start(&cluster, "a").await, start(&cluster, "b").await];
+        let revision = put(&servers[0].1, "kept", "").await;
         let saved = save(connection.database()).await;
         let mut watches = Vec::new();
         for ((_, client), start_revision) in
@@ -157,7 +147,7 @@ async fn a_bump_cancels_watchers_on_all_servers_and_never_repeats_a_revision() {
             watches.push((requests, responses));
         }
         bump(&servers[0].0);
-        let next = put(&mut servers[0].1, "kept").await;
+        let next = put(&servers[0].1, "kept", "").await;
         assert!(next > highest, "{next}");
         highest = next;
         for (_, responses) in &mut watches {

@@ -3,6 +3,7 @@
 use super::target::strip;
 use crate::support::json::post;
 use crate::support::server::{Program, Server};
+use crate::support::wait::TIMEOUT;
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -12,8 +13,6 @@ use tokio_tungstenite::tungstenite::http::HeaderValue;
 use tokio_tungstenite::tungstenite::{Error, Message};
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-/// Timeout for a message.
-const TIMEOUT: Duration = Duration::from_secs(20);
 /// Pause between polls of a count.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 

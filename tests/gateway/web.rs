@@ -4,8 +4,9 @@ use super::MIN_BCRYPT_COST;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::json::{Http, post};
+use crate::support::keyspace::put_request;
 use crate::support::server::{Program, Server, free_port};
-use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
+use kvtool::pb::etcdserverpb::RangeRequest;
 use serde_json::json;
 use std::path::Path;
 use std::time::Duration;
@@ -208,14 +209,7 @@ async fn host_whitelist_applies_to_plain_http() {
     }
     // gRPC is exempt, because browsers cannot send it.
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
-    client
-        .kv
-        .put(PutRequest {
-            key: "a".into(),
-            ..Default::default()
-        })
-        .await
-        .unwrap();
+    client.kv.put(put_request("a", "")).await.unwrap();
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ use crate::support::cgroup::Cgroup;
 use crate::support::client::Client;
 use crate::support::mount::Mount;
 use crate::support::server::{Etcd, Program, Server};
+use crate::support::wait::TIMEOUT;
 use crate::support::{env_number, needs, note, repeat_on};
 use futures_util::future::join_all;
 use kvtool::pb::etcdserverpb::SnapshotRequest;

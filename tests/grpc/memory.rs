@@ -3,6 +3,7 @@
 
 use super::*;
 use crate::support::server::{Server, free_port};
+use crate::support::wait::TIMEOUT;
 use crate::support::{long, note, skip};
 use kvtool::pb::etcdserverpb::{RangeRequest, WatchResponse};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};

@@ -6,11 +6,12 @@ mod memory;
 mod pressure;
 mod protocol;
 
+use crate::support::keyspace::put_request;
 use bytes::Bytes;
 use h2::client::{ResponseFuture, SendRequest};
 use h2::{Reason, RecvStream, SendStream};
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
-use kvtool::pb::etcdserverpb::{PutRequest, WatchCreateRequest, WatchRequest};
+use kvtool::pb::etcdserverpb::{WatchCreateRequest, WatchRequest};
 use prost::Message;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -19,8 +20,6 @@ use tonic::{Code, Status};
 
 const PUT: &str = "/etcdserverpb.KV/Put";
 const WATCH: &str = "/etcdserverpb.Watch/Watch";
-/// Time after which a test fails rather than hangs.
-const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// An HTTP/2 connection to a local server.
 struct Connection(SendRequest<Bytes>);
@@ -125,11 +124,7 @@ fn framed(message: &impl Message) -> Bytes {
 }
 
 fn put(key: &str, value_bytes: usize) -> Bytes {
-    framed(&PutRequest {
-        key: key.to_owned().into(),
-        value: vec![7; value_bytes].into(),
-        ..PutRequest::default()
-    })
+    framed(&put_request(key, vec![7; value_bytes]))
 }
 
 fn create_watcher(key: impl Into<Bytes>) -> Bytes {

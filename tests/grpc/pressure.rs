@@ -5,6 +5,7 @@ use super::*;
 use crate::metrics::Page;
 use crate::support::client::Client;
 use crate::support::server::{Program, Server};
+use crate::support::wait::TIMEOUT;
 use crate::support::{env_number, note, repeat_on};
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseKeepAliveRequest, RangeRequest};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};

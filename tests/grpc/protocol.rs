@@ -6,6 +6,7 @@ use super::*;
 use crate::support::client::Client;
 use crate::support::json::post;
 use crate::support::server::{Program, Server};
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseLeasesRequest, RangeRequest};
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};

@@ -2,6 +2,7 @@
 
 use crate::support::ca::CertificateAuthority;
 use crate::support::server::{Server, free_port};
+use crate::support::wait::{TIMEOUT, eventually};
 use serde_json::Value;
 use std::future::poll_fn;
 use std::path::{Path, PathBuf};
@@ -13,10 +14,6 @@ use tonic::codegen::{Body as _, http};
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use tower::ServiceExt;
 
-/// Upper bound for any wait in these tests.
-pub const TIMEOUT: Duration = Duration::from_secs(90);
-/// Pause between checks of a condition.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The token of a cluster administrator.
 const TOKEN: &str = "31ada4fd-adec-460c-809a-9e56ceb75269";
 
@@ -268,14 +265,5 @@ impl Watch {
                 return Some(event);
             }
         }
-    }
-}
-
-/// Waits until a condition holds.
-pub async fn eventually(what: &str, is_true: impl AsyncFn() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !is_true().await {
-        assert!(Instant::now() < deadline, "timed out waiting for: {what}");
-        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

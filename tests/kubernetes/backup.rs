@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::backup::{Archive, start_from};
+use crate::support::wait::eventually;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn apiserver_starts_on_a_restored_etcd() {

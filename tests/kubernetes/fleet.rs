@@ -5,6 +5,7 @@ use super::*;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Cluster;
 use crate::support::long;
+use crate::support::wait::{TIMEOUT, eventually};
 use futures_util::future::join_all;
 use std::cell::Cell;
 use std::time::{Duration, Instant, SystemTime};
@@ -85,7 +86,7 @@ impl Fleet {
 
     /// Repeats a command until it succeeds, and returns its output.
     async fn operate(&self, arguments: &str) -> String {
-        let deadline = Instant::now() + apiserver::TIMEOUT;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let mut command = self.operator(arguments);
             let running = tokio::task::spawn_blocking(move || command.output().unwrap());

@@ -4,10 +4,10 @@
 //! Everything except the kubelets and their containers is real. kubeadm runs phase by phase, and
 //! the `node` module does the kubelet's work in between.
 
-use super::apiserver::eventually;
 use super::node::{Node, Nodes, Pod, printed};
 use super::{apiserver, called};
 use crate::support::server::Server;
+use crate::support::wait::eventually;
 use crate::support::{note, skip};
 use serde_json::json;
 use std::process::{Child, Command, Stdio};

@@ -22,8 +22,9 @@ mod toolkit;
 
 use crate::support::client::get;
 use crate::support::server::{Etcd, Program, Server, free_port, version_of};
+use crate::support::wait::eventually;
 use crate::support::{note, skip};
-use apiserver::{Apiserver, Watch, eventually};
+use apiserver::{Apiserver, Watch};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -2,10 +2,10 @@
 //! connected by a bridge. The test acts as their kubelet: it runs the static pods and reports them
 //! to the API server.
 
-use super::apiserver::eventually;
 use crate::support::network::Networks;
 use crate::support::server::Server;
 use crate::support::skip;
+use crate::support::wait::eventually;
 use serde_json::{Value, json};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{BufRead, BufReader, Write};

@@ -5,15 +5,16 @@
 //! by its client: etcd's `client/v3/kubernetes` and the storage layer above it.
 
 use crate::support::client::Client;
+use crate::support::keyspace::leased_put;
 use crate::support::server::{Etcd, Program, Server};
 use crate::support::skip;
+use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use kvtool::pb::etcdserverpb::request_op::Request as Op;
 use kvtool::pb::etcdserverpb::response_op::Response as Done;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::event::EventType;
-use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Streaming};
@@ -21,8 +22,6 @@ use tonic::{Code, Request, Streaming};
 const PREFIX: &str = "/registry/configmaps/";
 const PREFIX_END: &str = "/registry/configmaps0";
 const COMPACT_KEY: &str = "compact_rev_key";
-/// Timeout for a response.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn key(name: &str) -> String {
     format!("{PREFIX}test/{name}")
@@ -63,12 +62,7 @@ fn guarded(key: &str, target: CompareTarget, is: TargetUnion, op: Op, read: Op) 
 }
 
 fn put(key: &str, value: &str, lease: i64) -> Op {
-    Op::RequestPut(PutRequest {
-        key: key.to_owned().into(),
-        value: value.to_owned().into(),
-        lease,
-        ..PutRequest::default()
-    })
+    Op::RequestPut(leased_put(key, value.to_owned(), lease))
 }
 
 fn at(key: &str, revision: i64, op: Op) -> TxnRequest {

@@ -1,11 +1,12 @@
 //! Switches a control plane from etcd to kvtool while clients write, watch and hold a lock.
 
-use super::apiserver::{self, Apiserver, TIMEOUT};
+use super::apiserver::{self, Apiserver};
 use super::{MAPS, map};
 use crate::standby::site::{Fault, Site, Victim, connect, faults};
 use crate::standby::{grant, put};
 use crate::support::client::Client;
 use crate::support::keyspace::everything;
+use crate::support::wait::TIMEOUT;
 use crate::support::{note, repeat_on, skip};
 use kvtool::pb::etcdserverpb::LeaseKeepAliveRequest;
 use kvtool::pb::v3lockpb::lock_client::LockClient;

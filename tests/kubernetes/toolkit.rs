@@ -1,8 +1,9 @@
 //! Decodes the objects of a real API server, and restores a deleted namespace while it runs.
 
-use super::apiserver::{self, Apiserver, eventually};
+use super::apiserver::{self, Apiserver};
 use crate::support::server::{Program, Server};
 use crate::support::skip;
+use crate::support::wait::eventually;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::process::Command;

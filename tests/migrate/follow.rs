@@ -4,7 +4,7 @@ use super::{migrate, migrated, serve};
 use crate::snapshots::text;
 use crate::standby;
 use crate::support::client::Client;
-use crate::support::keyspace::{everything, revision};
+use crate::support::keyspace::{everything, put, revision};
 use crate::support::server::{Etcd, Program, Server};
 use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::*;
@@ -19,16 +19,6 @@ pub fn follow(endpoint: &str, copy: &Path, flags: &[&str]) -> Server {
     let follower = Server::run(command, ([127, 0, 0, 1], 0).into());
     assert!(follower.wait_for_log("lag 0 revisions"));
     follower
-}
-
-async fn put(client: &mut Client, key: String) -> i64 {
-    let put = PutRequest {
-        key: key.into(),
-        value: "value".into(),
-        ..PutRequest::default()
-    };
-    let response = client.kv.put(put).await.expect("a put").into_inner();
-    response.header.expect("a header").revision
 }
 
 async fn compact(client: &mut Client, revision: i64) {
@@ -56,12 +46,12 @@ async fn follow_survives_a_restart_and_compactions_until_a_signal() {
         let _source = Server::start_at(&program, &data, source.port(), &[]);
         let mut client = Client::connect(&endpoint).await.expect("a server");
         for number in 0..20 {
-            put(&mut client, format!("key/{}", number % 7)).await;
+            put(&client, format!("key/{}", number % 7), "value").await;
         }
         // The source may compact everything that has been copied.
         assert!(follower.wait_for_log("copied revision 21, lag 0"));
         compact(&mut client, 20).await;
-        let last = put(&mut client, "last".to_owned()).await;
+        let last = put(&client, "last", "value").await;
         follower.signal("TERM");
         assert!(follower.wait_exit().success(), "{}", follower.log());
         let report = format!("up to revision {last}, and the hashes match");
@@ -81,10 +71,10 @@ async fn cut_over_fails_while_clients_write_and_succeeds_when_they_stop() {
     let mut follower = follow(&source.endpoint(), &copy, &[]);
     let client = Client::connect(&source.endpoint()).await.expect("a server");
     let writing = tokio::spawn({
-        let mut client = client.clone();
+        let client = client.clone();
         async move {
             loop {
-                put(&mut client, "busy".to_owned()).await;
+                put(&client, "busy", "value").await;
             }
         }
     });
@@ -105,7 +95,7 @@ async fn dry_run_predicts_the_next_run_and_changes_nothing() {
     let source = Server::start(&Program::Kvtool, &directory.path().join("source"), &[]);
     let endpoint = source.endpoint();
     let mut client = Client::connect(&endpoint).await.expect("a server");
-    put(&mut client, "a".to_owned()).await;
+    put(&client, "a", "value").await;
     let copy = directory.path().join("copy");
     let target = ["--data-dir", text(&copy)];
     let dry_run = [&target[..], &["--dry-run"]].concat();
@@ -114,7 +104,7 @@ async fn dry_run_predicts_the_next_run_and_changes_nothing() {
     assert!(!copy.exists());
 
     migrated(&endpoint, &target);
-    put(&mut client, "b".to_owned()).await;
+    put(&client, "b", "value").await;
     for _ in 0..2 {
         let plan = migrated(&endpoint, &dry_run);
         assert!(
@@ -168,5 +158,5 @@ async fn copy_of_a_lost_source_has_its_leases_and_users_but_not_its_fence() {
     assert_eq!(standby::ttl(&copied, lease).await, 3600);
     let users = copied.auth.user_list(AuthUserListRequest {}).await;
     assert_eq!(users.expect("a list").get_ref().users, ["alice"]);
-    assert_eq!(put(&mut copied, "new".to_owned()).await, 3);
+    assert_eq!(put(&copied, "new", "value").await, 3);
 }

@@ -4,7 +4,7 @@ use super::follow::follow;
 use super::{front, migrate, migrated, serve};
 use crate::snapshots::{WRITES, fill, text, write};
 use crate::support::client::Client;
-use crate::support::keyspace::{everything, history, revision};
+use crate::support::keyspace::{everything, history, leased_put, put_request, revision};
 use crate::support::kine;
 use crate::support::random::Random;
 use crate::support::server::{Program, Server};
@@ -82,12 +82,11 @@ impl ApiServer {
                 .await;
             return;
         }
-        let put = PutRequest {
-            key: key.clone().into(),
-            value: vec![number as u8; if number % 40 == 39 { 100_000 } else { 9 }].into(),
-            lease: if key.ends_with('1') { LEASE } else { 0 },
-            ..PutRequest::default()
-        };
+        let put = leased_put(
+            key.clone(),
+            vec![number as u8; if number % 40 == 39 { 100_000 } else { 9 }],
+            if key.ends_with('1') { LEASE } else { 0 },
+        );
         let written = self
             .txn(compare, Request::RequestPut(put), known.is_some())
             .await;
@@ -102,11 +101,7 @@ impl ApiServer {
             target_union: Some(TargetUnion::Version(self.compactions)),
             ..Compare::default()
         };
-        let put = PutRequest {
-            key: compare.key.clone(),
-            value: "0".into(),
-            ..PutRequest::default()
-        };
+        let put = put_request(compare.key.clone(), "0");
         self.compactions += 1;
         self.txn(compare, Request::RequestPut(put), true).await
     }
@@ -195,10 +190,7 @@ async fn source_that_behaves_like_kine_migrates() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let source = Server::start(&Program::Kvtool, &directory.path().join("source"), &[]);
     let client = Client::connect(&source.endpoint()).await.expect("a server");
-    let health = PutRequest {
-        key: "/registry/health".into(),
-        ..PutRequest::default()
-    };
+    let health = put_request("/registry/health", "");
     client.clone().kv.put(health).await.expect("a put");
     let endpoint = front::start(client.clone(), true).await;
     let copy = directory.path().join("copy");
@@ -213,11 +205,7 @@ async fn copy_of_another_kine_is_detected() {
     for (value, is_accepted) in [("one", true), ("other", false)] {
         let source = Server::start(&Program::Kvtool, &directory.path().join(value), &[]);
         let mut client = Client::connect(&source.endpoint()).await.expect("a server");
-        let put = PutRequest {
-            key: "/key".into(),
-            value: value.into(),
-            ..PutRequest::default()
-        };
+        let put = put_request("/key", value);
         client.kv.put(put).await.expect("a put");
         let endpoint = front::start(client, true).await;
         let (done, output) = migrate(&endpoint, &["--data-dir", text(&copy)]);

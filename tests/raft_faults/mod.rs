@@ -9,7 +9,8 @@ pub mod network;
 mod testbed;
 
 use crate::support::drill::Drill;
-use kvtool::pb::etcdserverpb::PutRequest;
+use crate::support::keyspace::put_request;
+use crate::support::wait::TIMEOUT;
 use std::time::{Duration, Instant};
 use testbed::{SERVERS, Testbed};
 use tonic::Code;
@@ -109,17 +110,13 @@ async fn a_member_is_cut_off_from_the_others() {
 /// Leadership moves to a member with free space before the leader's disk is full.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_with_a_nearly_full_disk_steps_down() {
-    const TIMEOUT: Duration = Duration::from_secs(60);
     let Some(site) = Testbed::with_disks("raft disk nearly full") else {
         return;
     };
     let full = site.leader().await;
     site.fill_disk(full, 48 << 20);
     let put = async |number: usize| {
-        let request = PutRequest {
-            key: "key".into(),
-            ..PutRequest::default()
-        };
+        let request = put_request("key", "");
         site.group.client(number).await.kv.put(request).await
     };
     let moved = async {
@@ -144,7 +141,7 @@ async fn leader_with_a_nearly_full_disk_steps_down() {
             assert_eq!(refusal.code(), Code::ResourceExhausted, "{refusal}");
         }
     };
-    let refused = tokio::time::timeout(3 * TIMEOUT, refused).await;
+    let refused = tokio::time::timeout(TIMEOUT, refused).await;
     refused.expect("nothing is added");
     std::fs::remove_file(filler).expect("removes");
     let taken = async {

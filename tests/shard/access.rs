@@ -1,11 +1,12 @@
 //! TLS, certificates and tokens on the listeners of gateways and nodes.
 
+use super::Plane;
 use super::nodes::stub;
-use super::{Plane, eventually};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::json::Http;
 use crate::support::server::{Program, Server};
+use crate::support::wait::eventually;
 use kvtool::client::endpoint::ClientArgs;
 use kvtool::client::sharded::{ShardClient, default_args};
 use kvtool::pb::etcdserverpb::{AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest};
@@ -133,7 +134,7 @@ async fn node_has_reflection_and_respects_the_authentication_of_its_keyspace() {
     ];
     let node = Server::start(&Program::Kvtool, &directory.path().join("a"), &flags);
     let get = async || stub(&node.endpoint()).get(GetRequest::default()).await;
-    eventually(async || get().await.is_ok()).await;
+    eventually("a read", async || get().await.is_ok()).await;
 
     let channel = Endpoint::from_shared(node.endpoint())
         .unwrap()
@@ -232,7 +233,10 @@ async fn rejected_uploads_over_http2_are_read_to_their_end() {
         for (token, status) in [("Bearer x", 401), ("Bearer r", 403), ("Bearer w", 413)] {
             // The server stops reading if this process stalls for a second.
             let header = ("authorization", token);
-            eventually(async || upload(server, header).await == Some(status)).await;
+            eventually("the status of an upload", async || {
+                upload(server, header).await == Some(status)
+            })
+            .await;
         }
         let mut swap = tonic::Request::new(CompareAndSwapRequest::default());
         let token = "Bearer r".parse().unwrap();

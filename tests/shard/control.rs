@@ -1,8 +1,9 @@
 //! The control plane, snapshots, and the subcommands that match them.
 
+use super::Plane;
 use super::nodes::{pair, scan};
-use super::{Plane, eventually};
 use crate::support::server::{Program, Server, free_port};
+use crate::support::wait::eventually;
 use kvtool::client::sharded::ShardClient;
 use kvtool::pb::kvtool::data::v1::ScanRequest;
 use kvtool::pb::kvtool::master::v1::master_client::MasterClient;
@@ -81,7 +82,7 @@ impl Setup {
     /// Waits until a job has succeeded with this many keys.
     async fn finish(&self, started: Result<Response<Job>, Status>, keys: u64) {
         let id = started.unwrap().into_inner().id;
-        eventually(async || {
+        eventually("the operation", async || {
             let request = admin(GetJobRequest { id: id.clone() });
             let job = self.master().await.get_job(request).await;
             let job = job.unwrap().into_inner();

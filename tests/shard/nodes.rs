@@ -1,9 +1,10 @@
 //! Shard nodes and the gRPC data plane.
 
-use super::{Plane, call, eventually};
+use super::{Plane, call};
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::server::{Program, Server};
+use crate::support::wait::eventually;
 use crate::support::{env_number, long};
 use bytes::Bytes;
 use kvtool::client::sharded::{ShardClient, bad_node, default_args};
@@ -40,7 +41,7 @@ pub(super) async fn scan(client: &ShardClient, request: ScanRequest) -> Vec<Pair
 
 /// Waits until the configuration lists `count` URLs for a group, and no change is in progress.
 pub(super) async fn registered(plane: &Plane, group: &str, count: usize) {
-    eventually(async || {
+    eventually("the nodes", async || {
         let known = plane.changed(&["list"]);
         let urls = known["groups"][group].as_array().map_or(0, Vec::len);
         urls == count && known["change"].is_null()
@@ -146,7 +147,10 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
         kv.range(request).await.unwrap().into_inner().count
     };
     assert_eq!(keys("kvtool/shard/s/", "kvtool/shard/s0").await, 1);
-    eventually(async || keys("kvtool/shard/d/z", "").await == 0).await;
+    eventually("the cleanup", async || {
+        keys("kvtool/shard/d/z", "").await == 0
+    })
+    .await;
 
     let url = a.endpoint();
     for (workload, target) in [("put", "shard-numbered"), ("get", "shard")] {
@@ -269,7 +273,10 @@ impl Load {
     /// Waits until the clients have made some progress.
     async fn progress(&self) {
         let wanted = self.calls.load(Ordering::Relaxed) + 10;
-        eventually(async || self.calls.load(Ordering::Relaxed) >= wanted).await;
+        eventually("more calls", async || {
+            self.calls.load(Ordering::Relaxed) >= wanted
+        })
+        .await;
     }
 }
 
@@ -377,7 +384,7 @@ async fn appends_apply_once_and_in_order_under_kills_and_moves() {
         let found = survivor.clone().get(get.clone()).await;
         found.is_ok_and(|found| found.into_inner().value == expected)
     };
-    eventually(&is_current).await;
+    eventually("the current configuration", &is_current).await;
     groups[0].kill(1);
     groups[0].kill(2);
     assert!(is_current().await);

@@ -1,8 +1,9 @@
 //! Lost groups, missing masters, failed moves, interrupted restores and restarts.
 
 use super::nodes::registered;
-use super::{Plane, call, eventually};
+use super::{Plane, call};
 use crate::support::server::{Program, Server, free_port};
+use crate::support::wait::eventually;
 use serde_json::{Value, json};
 use std::fs;
 use std::process::{Command, Stdio};
@@ -73,7 +74,7 @@ async fn group_without_its_data_is_unhealthy_and_its_error_is_the_fix() {
     let node = setup.start_node("a", node.port());
     let fix = format!("`kvtool shard join a {} --force`", node.endpoint());
     for server in [&gateway, &node] {
-        eventually(async || {
+        eventually("the recovery", async || {
             let group = &cluster(server).await["groups"][0];
             assert_eq!(group["healthy"], false);
             group["error"].as_str().unwrap().contains(&fix)
@@ -101,7 +102,7 @@ async fn nodes_and_gateways_start_without_the_master() {
     setup.plane.done(&["move", &id, "b"]);
     assert_eq!(call(&a, "PUT", KEY, "v").await.0, 204);
     // Only a configuration that the node has seen can outlast the master.
-    eventually(async || {
+    eventually("the recovery", async || {
         dump(&a, &["kvtool/shard/last-configuration"]).contains(r#"\"group\":\"b\""#)
     })
     .await;
@@ -117,15 +118,21 @@ async fn nodes_and_gateways_start_without_the_master() {
 
     // The node gives up its copy once the master has a later configuration.
     setup.master = setup.start("master", setup.master.port(), &[]);
-    eventually(async || call(&gateway, "GET", "/health", "").await.0 == 200).await;
+    eventually("a healthy gateway", async || {
+        call(&gateway, "GET", "/health", "").await.0 == 200
+    })
+    .await;
     setup.plane.done(&["move", "1", "b"]);
-    eventually(async || call(&a, "GET", KEY, "").await.0 == 421).await;
+    eventually("a redirect", async || {
+        call(&a, "GET", KEY, "").await.0 == 421
+    })
+    .await;
     assert_eq!(call(&gateway, "GET", KEY, "").await, (200, "vw".to_owned()));
 
     setup.master.kill();
     setup.erase("master");
     setup.master = setup.start("master", setup.master.port(), &[]);
-    eventually(async || {
+    eventually("the recovery", async || {
         let (status, text) = call(&gateway, "GET", "/health", "").await;
         status == 503 && text.contains("has lost the configuration")
     })
@@ -207,7 +214,10 @@ async fn interrupted_restore_is_listed_until_it_is_finished_or_canceled() {
         let mut restore = Command::new(env!("CARGO_BIN_EXE_kvtool"));
         restore.args(["shard", "restore", file, "--endpoints", &plane.0]);
         let mut restore = restore.stderr(Stdio::null()).spawn().unwrap();
-        eventually(async || cluster(&gateway).await["restores"][0]["file"] == file).await;
+        eventually("the restore", async || {
+            cluster(&gateway).await["restores"][0]["file"] == file
+        })
+        .await;
         restore.kill().unwrap();
         restore.wait().unwrap();
         group = setup.start("a", port, &[]);

@@ -1,10 +1,11 @@
 //! A client of the proxy has its own rights, and never those of the standby.
 
 use super::site::{EtcdCluster, connect};
-use super::{Node, eventually, put, put_of};
+use super::{Node, put, put_of};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::server::Program;
+use crate::support::wait::eventually;
 use kvtool::pb::authpb::Permission;
 use kvtool::pb::authpb::permission::Type;
 use kvtool::pb::etcdserverpb::*;

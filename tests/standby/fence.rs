@@ -1,10 +1,11 @@
 //! The fence does no harm, and two sides are never writable by accident.
 
 use super::site::{EtcdCluster, connect};
-use super::{Node, command, eventually, fails, grant, is_fenced, put, put_of, report};
+use super::{Node, command, fails, grant, is_fenced, put, put_of, report};
 use crate::support::client::Client;
 use crate::support::keyspace::revision;
 use crate::support::server::{Etcd, Program, Server, free_port};
+use crate::support::wait::{TIMEOUT, eventually};
 use crate::support::{needs, repeat_on, skip};
 use futures_util::FutureExt;
 use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
@@ -263,7 +264,7 @@ async fn ends_quorum(standby: &Node, mut renewals: Streaming<LeaseKeepAliveRespo
             && renewal.ttl > 0
         {}
     };
-    timeout(Duration::from_secs(60), ended)
+    timeout(TIMEOUT, ended)
         .await
         .expect("the lease is still renewed");
 }

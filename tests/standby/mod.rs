@@ -13,14 +13,14 @@ pub mod site;
 mod source;
 
 use crate::support::client::{Client, get};
-use crate::support::keyspace::everything;
+use crate::support::keyspace::{everything, leased_put};
 use crate::support::server::{Etcd, Program, Server};
+use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::*;
 use relay::Relay;
 use serde_json::Value;
 use site::EtcdCluster;
 use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use tonic::{Code, Status};
 
@@ -186,12 +186,7 @@ fn report(output: Output) -> Value {
 }
 
 fn put_of(key: &str, lease: i64) -> PutRequest {
-    PutRequest {
-        key: key.to_owned().into(),
-        value: "value".into(),
-        lease,
-        ..PutRequest::default()
-    }
+    leased_put(key, "value", lease)
 }
 
 /// Writes a key and returns its revision.
@@ -217,12 +212,4 @@ pub async fn ttl(client: &Client, id: i64) -> i64 {
     let request = LeaseTimeToLiveRequest { id, keys: false };
     let response = client.lease.clone().lease_time_to_live(request).await;
     response.unwrap().get_ref().granted_ttl
-}
-
-async fn eventually(what: &str, is_true: impl AsyncFn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    while !is_true().await {
-        assert!(Instant::now() < deadline, "timed out waiting for {what}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
 }

@@ -1,11 +1,12 @@
 //! The outcomes of `kvtool promote`, and the way back.
 
-use super::{Node, command, eventually, grant, put, report, ttl};
+use super::{Node, command, grant, put, report, ttl};
 use crate::migrate::listing::{ApiServer, objects};
 use crate::snapshots::text;
 use crate::support::client::Client;
 use crate::support::keyspace::{everything, revision, watch};
 use crate::support::server::{Etcd, Program, Server};
+use crate::support::wait::eventually;
 use crate::support::{kine, needs, repeat_on, skip};
 use kvtool::pb::etcdserverpb::WatchCreateRequest;
 use std::process::Command;

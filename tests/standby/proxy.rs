@@ -1,8 +1,9 @@
 //! The health of a proxy is that of the whole path to its source.
 
-use super::{Node, eventually, put, put_of};
+use super::{Node, put, put_of};
 use crate::support::client::get;
 use crate::support::server::{Etcd, Program};
+use crate::support::wait::{TIMEOUT, eventually};
 use futures_util::{StreamExt, stream};
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
@@ -47,9 +48,7 @@ async fn watch_ends_when_the_proxy_is_cut_off() {
     for relay in [&relay, &other_relay] {
         relay.delay.send_replace(None);
     }
-    let end = timeout(Duration::from_secs(60), ended.message())
-        .await
-        .unwrap();
+    let end = timeout(TIMEOUT, ended.message()).await.unwrap();
     assert_eq!(end.unwrap_err().message(), "etcdserver: no leader");
     other_relay.delay.send_replace(Some(Duration::ZERO));
     put(&source.client, "a", 0).await.unwrap();

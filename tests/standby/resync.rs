@@ -1,10 +1,11 @@
 //! A new copy takes the place of a keyspace, by itself or on `kvtool resync`.
 
 use super::site::{Site, connect};
-use super::{Node, command, compact, eventually, fails, grant, is_fenced, put, report, ttl};
+use super::{Node, command, compact, fails, grant, is_fenced, put, report, ttl};
 use crate::support::keyspace::{everything, revision};
 use crate::support::repeat_on;
 use crate::support::server::{Etcd, Program, test_store};
+use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::*;
 use std::time::Duration;
 

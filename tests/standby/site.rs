@@ -1,7 +1,7 @@
 //! Three etcd members with TLS, a proxy of three kvtool servers, and a switch with a fault.
 
 use super::relay::Relay;
-use super::{command, eventually, put, report};
+use super::{command, put, report};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
@@ -10,6 +10,7 @@ use crate::support::keyspace::revision;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Server, free_port, test_store};
+use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::StatusRequest;
 use std::fs::read;
 use std::process::Command;

@@ -1,7 +1,7 @@
 //! A standby, a backup and a migration notice that their source is no longer the same.
 
 use super::site::{EtcdCluster, connect};
-use super::{Node, command, compact, eventually, fails, grant, put, put_of, report, ttl};
+use super::{Node, command, compact, fails, grant, put, put_of, report, ttl};
 use crate::backup::Archive;
 use crate::migrate::follow::follow;
 use crate::snapshots::text;
@@ -10,6 +10,7 @@ use crate::support::client::Client;
 use crate::support::keyspace::revision;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
+use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::*;
 use std::process::Command;
 

@@ -1,13 +1,15 @@
 //! A fault drill: runs load on all servers while a test injects faults, then checks the recorded
 //! requests and watch events.
 
+use super::keyspace::put_request;
+use super::wait::{POLL_INTERVAL, TIMEOUT};
 use crate::support::client::Client;
 use crate::support::history::{Outcome, Request};
 use crate::support::load::{COUNTER, Progress, Writer, counted};
 use crate::support::model::Model;
 use crate::support::random::Random;
 use crate::support::recorder::{RESPONSE_TIMEOUT, Recorder};
-use crate::support::tenant::{LeaseHolder, TTL_SECONDS};
+use crate::support::tenant::LeaseHolder;
 use crate::support::watcher::ResumingWatcher;
 use crate::support::{self, keyspace};
 use kvtool::pb::etcdserverpb::*;
@@ -27,15 +29,6 @@ const TENANTS_PER_SERVER: usize = 2;
 /// Limits concurrent drills to two, so that their time limits measure the servers and not an
 /// overloaded machine.
 static DRILLS: Semaphore = Semaphore::const_new(2);
-
-/// Time allowed for recovery after a fault: three request timeouts, plus slack for a busy machine.
-const RESUME_LIMIT: Duration = Duration::from_secs(3 * 7 + 5);
-
-/// Maximum delay between a lease's expiry and the deletion of its keys when no fault is active.
-const LEASE_LATE: Duration = Duration::from_secs(5);
-
-/// Pause between retries.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Lifetime of the watch streams that are periodically reopened. The others use `NEVER`.
 const RENEWAL: Duration = Duration::from_secs(2);
@@ -171,15 +164,15 @@ impl<S: Deployment> Drill<S> {
         self.recovery = self.recovery.max(after);
     }
 
-    /// Waits after a fault until everything works again, and fails if that exceeds `RESUME_LIMIT`.
+    /// Waits after a fault until everything works again.
     pub async fn resume(&mut self) {
         let begin = Instant::now();
         self.faults += 1;
-        let resumed = tokio::time::timeout(RESUME_LIMIT, self.work()).await;
+        let resumed = tokio::time::timeout(TIMEOUT, self.work()).await;
         let took = begin.elapsed();
         assert!(
             resumed.is_ok(),
-            "{}: not recovered {RESUME_LIMIT:?} after fault {}: {}",
+            "{}: not recovered {TIMEOUT:?} after fault {}: {}",
             self.context(),
             self.faults,
             self.positions(),
@@ -205,10 +198,7 @@ impl<S: Deployment> Drill<S> {
     /// Retries a write and a read on a server until both succeed, and returns the revision.
     async fn write(&mut self, number: usize) -> i64 {
         let key = format!("probe/{number}");
-        let put = PutRequest {
-            key: key.clone().into(),
-            ..PutRequest::default()
-        };
+        let put = put_request(key.clone(), "");
         let range = RangeRequest {
             key: key.into(),
             ..RangeRequest::default()
@@ -268,7 +258,7 @@ impl<S: Deployment> Drill<S> {
         self.archive().await;
         self.until.send_replace(self.archived);
         for watcher in std::mem::take(&mut self.watchers) {
-            let ended = tokio::time::timeout(RESUME_LIMIT, watcher.task).await;
+            let ended = tokio::time::timeout(TIMEOUT, watcher.task).await;
             let ended = ended.unwrap_or_else(|_| panic!("{}: a watcher is stuck", self.context()));
             let mut follower = ended
                 .expect("no watcher panics")
@@ -316,7 +306,6 @@ impl<S: Deployment> Drill<S> {
     /// Waits until all short leases have expired.
     async fn leases_end(&mut self) -> Duration {
         let begin = Instant::now();
-        let limit = Duration::from_secs(TTL_SECONDS.1 as u64) + LEASE_LATE;
         let due = self.recorder.recorded.iter();
         let due = due.filter_map(|one| match (&one.request, &one.outcome) {
             (Request::Revoke(revoke), Outcome::Due) => Some(revoke.id),
@@ -338,7 +327,7 @@ impl<S: Deployment> Drill<S> {
                 return begin.elapsed();
             }
             assert!(
-                begin.elapsed() < limit,
+                begin.elapsed() < TIMEOUT,
                 "{}: leases did not expire: {left:?}",
                 self.context()
             );

@@ -1,16 +1,38 @@
-//! Helpers that read a server's revision, keys and event history.
+//! Helpers that write a key, and that read a server's revision, keys and event history.
 
 use super::client::Client;
 use super::history::mod_revision;
+use super::wait::TIMEOUT;
+use bytes::Bytes;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::{Event, KeyValue};
-use std::time::Duration;
 use tokio::sync::mpsc::Sender;
 use tonic::Streaming;
 
-/// Timeout for each response while reading the history.
-const TIMEOUT: Duration = Duration::from_secs(60);
+/// Returns a request to write a key.
+pub fn put_request(key: impl AsRef<[u8]>, value: impl Into<Bytes>) -> PutRequest {
+    PutRequest {
+        key: Bytes::copy_from_slice(key.as_ref()),
+        value: value.into(),
+        ..PutRequest::default()
+    }
+}
+
+/// Returns a request to write a key with a lease.
+pub fn leased_put(key: impl AsRef<[u8]>, value: impl Into<Bytes>, lease: i64) -> PutRequest {
+    PutRequest {
+        lease,
+        ..put_request(key, value)
+    }
+}
+
+/// Writes a key, and returns the revision.
+pub async fn put(client: &Client, key: impl AsRef<[u8]>, value: impl Into<Bytes>) -> i64 {
+    let response = client.kv.clone().put(put_request(key, value)).await;
+    let header = response.expect("puts").into_inner().header;
+    header.expect("a header").revision
+}
 
 /// Returns the current revision, using a linearizable read.
 pub async fn revision(client: &Client) -> i64 {

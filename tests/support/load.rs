@@ -2,6 +2,7 @@
 
 use super::client::Client;
 use super::history::{Request, Response};
+use super::keyspace::put_request;
 use super::random::Random;
 use super::recorder::{RESPONSE_TIMEOUT, Recorder, lost, refused};
 use bytes::Bytes;
@@ -153,11 +154,10 @@ impl Writer {
     async fn count(&mut self, client: &mut Client) -> bool {
         let (seen, number) = self.counter;
         self.written += 1;
-        let put = PutRequest {
-            key: COUNTER.into(),
-            value: format!("{} {}/{}", number + 1, self.name, self.written).into(),
-            ..PutRequest::default()
-        };
+        let put = put_request(
+            COUNTER,
+            format!("{} {}/{}", number + 1, self.name, self.written),
+        );
         let range = RangeRequest {
             key: COUNTER.into(),
             ..RangeRequest::default()

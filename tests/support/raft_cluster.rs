@@ -2,19 +2,14 @@
 
 use super::client::Client;
 use super::server::{Server, free_port};
+use super::wait::{POLL_INTERVAL, TIMEOUT};
 use kvtool::pb::etcdserverpb::{
     MemberAddRequest, MemberListRequest, MemberRemoveRequest, StatusRequest,
 };
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 use tempfile::TempDir;
-
-/// Upper bound for an election, including failed rounds.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between retries and between polls for the leader.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The network location of a member.
 pub struct Host {

@@ -3,6 +3,7 @@
 use super::cluster::Cluster;
 pub use super::port::free_port;
 use super::three_members::Trio;
+use super::wait::TIMEOUT;
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -13,9 +14,6 @@ use std::time::{Duration, Instant};
 
 /// Number of log lines kept to be printed when a test fails.
 const LOG_LINES: usize = 4000;
-
-/// How long a server may take to become ready, or to stop.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A refused connection is retried after this interval, or at the next log line.
 const CONNECT_RETRY_INTERVAL: Duration = Duration::from_millis(20);

@@ -1,5 +1,6 @@
 //! Clients that grant short leases, attach keys, keep them alive for a while and let them expire.
 
+use super::keyspace::leased_put;
 use crate::support::client::Client;
 use crate::support::history::{Outcome, Recorded, Request};
 use crate::support::random::Random;
@@ -60,12 +61,11 @@ impl LeaseHolder {
         let grant = client.lease.lease_grant(LeaseGrantRequest { ttl, id });
         let granted = self.recorder.within("a grant", grant).await.is_ok();
         for number in 0..self.random.between(1, MAX_KEYS) {
-            let request = PutRequest {
-                key: format!("leased/{id}/{number}").into(),
-                value: format!("{id}/{number}").into(),
-                lease: id,
-                ..PutRequest::default()
-            };
+            let request = leased_put(
+                format!("leased/{id}/{number}"),
+                format!("{id}/{number}"),
+                id,
+            );
             let put = self.recorder.execute(client, Request::Put(request));
             if !put.await.is_known() {
                 break;

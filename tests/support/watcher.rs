@@ -2,6 +2,7 @@
 
 use super::client::Client;
 use super::history::{covers, mod_revision};
+use super::wait::TIMEOUT;
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
@@ -13,9 +14,6 @@ use tonic::Streaming;
 
 /// Interval at which a dropped progress request is resent.
 const PROGRESS_RETRY_INTERVAL: Duration = Duration::from_millis(100);
-
-/// How long watchers may take to catch up after a restart.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A busy watcher requests progress after this many messages.
 const PROGRESS_MESSAGES: u64 = 20;

@@ -2,12 +2,14 @@
 
 use super::*;
 use crate::compression::compression;
+use crate::support::keyspace::put_request;
+use crate::support::wait::eventually;
 
 /// Writes a tenant's values, and returns what `status` reports for it afterwards.
 async fn write(site: &TenantServer, tenant: &str) -> (bool, u64) {
     let mut client = site.client(tenant).await;
     for _ in 0..10 {
-        let request = put("key", vec![7; VALUE_BYTES]);
+        let request = put_request("key", vec![7; VALUE_BYTES]);
         // The first request can still reach an instance that was replaced.
         eventually("a put", async || {
             client.kv.put(request.clone()).await.is_ok()

@@ -3,6 +3,7 @@
 
 use super::operators::methods;
 use super::*;
+use crate::support::keyspace::put_request;
 
 /// These name the instances that they leave out, and end with this exit code.
 const NAMING: [(&str, i32); 10] = [
@@ -91,7 +92,7 @@ async fn commands_name_the_tenants_that_they_leave_out() {
     site.client("one")
         .await
         .kv
-        .put(put("a", "1".into()))
+        .put(put_request("a", "1"))
         .await
         .unwrap();
     let (dump, errors) = site.operate(&["dump", "--tenant", &name], 0);

@@ -1,7 +1,9 @@
 //! Replays the requests with which Kamaji's controller adds, moves and removes a control plane.
 
 use super::*;
+use crate::support::keyspace::put_request;
 use crate::support::server::{Etcd, Program};
+use crate::support::wait::eventually;
 use kvtool::pb::authpb::{Permission, UserAddOptions, permission};
 
 /// Kamaji names the user, the role and the prefix after the control plane.
@@ -109,8 +111,11 @@ async fn replay(program: &Program) -> (Option<Code>, Result<i64, Code>) {
         .status(StatusRequest {})
         .await
         .unwrap();
-    api_server.kv.put(put(KEY, value())).await.unwrap();
-    let outside = api_server.kv.put(put("/default_planet/a", value())).await;
+    api_server.kv.put(put_request(KEY, value())).await.unwrap();
+    let outside = api_server
+        .kv
+        .put(put_request("/default_planet/a", value()))
+        .await;
 
     root.auth
         .role_delete(AuthRoleDeleteRequest { role: PLANE.into() })
@@ -243,7 +248,7 @@ async fn control_plane_is_created_moved_and_deleted_with_its_instance() {
     old.client("user")
         .await
         .kv
-        .put(put(&key, value()))
+        .put(put_request(&key, value()))
         .await
         .unwrap();
     assert_eq!(old.listed("schema")["revision"], 2);
@@ -269,11 +274,7 @@ async fn control_plane_is_created_moved_and_deleted_with_its_instance() {
         .into_inner()
         .kvs
     {
-        let copy = PutRequest {
-            key: kv.key,
-            value: kv.value,
-            ..PutRequest::default()
-        };
+        let copy = put_request(kv.key, kv.value);
         target.kv.put(copy).await.unwrap();
     }
     set_up(&mut target, &user, &schema).await.unwrap();
@@ -307,7 +308,7 @@ async fn control_plane_is_created_moved_and_deleted_with_its_instance() {
     old.client("user")
         .await
         .kv
-        .put(put("outside", value()))
+        .put(put_request("outside", value()))
         .await
         .unwrap();
     for (site, root, deleted, stays) in

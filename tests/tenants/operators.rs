@@ -1,7 +1,9 @@
 //! What operators can do with tenants, and tenants cannot.
 
 use super::*;
+use crate::support::keyspace::put_request;
 use crate::support::server::Program;
+use crate::support::wait::eventually;
 use tonic::codegen::http;
 use tower::ServiceExt;
 
@@ -54,7 +56,7 @@ async fn no_request_of_a_tenant_selects_another_instance() {
     site.client("two")
         .await
         .kv
-        .put(put("a", value()))
+        .put(put_request("a", value()))
         .await
         .unwrap();
     let methods = methods(&Path::new(env!("CARGO_MANIFEST_DIR")).join("proto"));
@@ -102,8 +104,8 @@ async fn no_request_of_a_tenant_selects_another_instance() {
 async fn operator_uses_any_instance_and_learns_what_is_left_out() {
     for (site, fdb) in TenantServer::apart("an operator on FoundationDB", &[]) {
         let (name, mut one) = (site.name("one"), site.client("one").await);
-        one.kv.put(put("a", "1".into())).await.unwrap();
-        one.kv.put(put("a", SECRET.into())).await.unwrap();
+        one.kv.put(put_request("a", "1")).await.unwrap();
+        one.kv.put(put_request("a", SECRET)).await.unwrap();
         one.enable_auth().await;
         assert!(
             site.operate(&["dump", "--tenant", &name], 0)
@@ -182,7 +184,7 @@ async fn suspended_and_deleted_tenants_are_refused() {
         };
         assert_eq!(refusal(&mut one).await.unwrap(), "keyspace not found");
         site.operate(&["instance", "create", &name], 0);
-        one.kv.put(put("a", SECRET.into())).await.unwrap();
+        one.kv.put(put_request("a", SECRET)).await.unwrap();
 
         site.operate(&["instance", "suspend", &name], 0);
         let suspended = Some("the keyspace is suspended".to_owned());
@@ -278,7 +280,10 @@ async fn instance_that_an_operator_has_created_uses_the_disk_cache() {
     site.server = None;
     site.start();
     let mut one = site.client("one").await;
-    one.kv.put(put("a", vec![1; VALUE_BYTES])).await.unwrap();
+    one.kv
+        .put(put_request("a", vec![1; VALUE_BYTES]))
+        .await
+        .unwrap();
     eventually("the value is cached", async || {
         !get(site.watched, "/metrics")
             .await
@@ -327,7 +332,7 @@ async fn alarm_ends_when_the_operator_raises_the_limit_that_caused_it() {
             one = site.client("one").await;
         }
         eventually("a write", async || {
-            one.kv.put(put("a", value())).await.is_ok()
+            one.kv.put(put_request("a", value())).await.is_ok()
         })
         .await;
         assert!(!has_alarm(&site));
@@ -341,7 +346,11 @@ async fn stalled_snapshots_of_tenants_do_not_hold_up_the_operator() {
     for tenant in ["one", "two", "three", "four"] {
         let mut client = site.client(tenant).await;
         for key in ["a", "b", "c", "d", "e", "f"] {
-            client.kv.put(put(key, vec![1; 1 << 20])).await.unwrap();
+            client
+                .kv
+                .put(put_request(key, vec![1; 1 << 20]))
+                .await
+                .unwrap();
         }
         for _ in 0..2 {
             let mut client = site.client(tenant).await;
@@ -382,7 +391,7 @@ async fn second_ca_of_a_name_is_logged_once() {
         (&site.authority, 1),
     ] {
         let mut client = Client::over(site.channel_as(&name, issuer).await);
-        client.kv.put(put("a", value())).await.unwrap();
+        client.kv.put(put_request("a", value())).await.unwrap();
         assert!(lines == 0 || server.wait_for_log("two CAs"));
         assert_eq!(server.logged("two CAs"), lines);
     }

@@ -1,6 +1,8 @@
 //! Backs up tenants, and restores one of them or all.
 
 use super::*;
+use crate::support::keyspace::put_request;
+use crate::support::wait::eventually;
 use futures_util::{StreamExt, stream};
 use std::time::SystemTime;
 
@@ -38,7 +40,7 @@ async fn wait_for_archived(site: &TenantServer, tenant: &str, value: &str) {
 async fn one_tenant_goes_back_in_time_while_another_keeps_working() {
     for (site, _fdb) in TenantServer::apart("a tenant's restore on FoundationDB", &[]) {
         let (name, mut one) = (site.name("one"), site.client("one").await);
-        one.kv.put(put("a", "good".into())).await.unwrap();
+        one.kv.put(put_request("a", "good")).await.unwrap();
         site.operate(&["instance", "quota", &name, "--requests=9000"], 0);
         let mut backup = start_backup(&site);
         wait_for_archived(&site, "one", "good").await;
@@ -46,16 +48,16 @@ async fn one_tenant_goes_back_in_time_while_another_keeps_working() {
         let line = format!("{name}: backing up");
         eventually("a second start", async || {
             tokio::time::sleep(Duration::from_secs(2)).await;
-            one.kv.put(put("a", "good".into())).await.unwrap();
+            one.kv.put(put_request("a", "good")).await.unwrap();
             backup.logged(&line) > 1
         })
         .await;
         let at = format!("--at={}", now());
         tokio::time::sleep(Duration::from_millis(10)).await;
-        let written = one.kv.put(put("a", "mistake".into())).await.unwrap();
+        let written = one.kv.put(put_request("a", "mistake")).await.unwrap();
         let last = written.into_inner().header.unwrap().revision;
         let mut two = site.client("two").await;
-        two.kv.put(put("a", "new tenant".into())).await.unwrap();
+        two.kv.put(put_request("a", "new tenant")).await.unwrap();
         wait_for_archived(&site, "one", "mistake").await;
         wait_for_archived(&site, "two", "new tenant").await;
 
@@ -97,9 +99,9 @@ async fn one_tenant_goes_back_in_time_while_another_keeps_working() {
         assert_eq!(value_in(&mut two).await, "new tenant");
 
         // The backup follows the restore, and stores the last changes when it stops.
-        one.kv.put(put("a", "afterwards".into())).await.unwrap();
+        one.kv.put(put_request("a", "afterwards")).await.unwrap();
         wait_for_archived(&site, "one", "afterwards").await;
-        two.kv.put(put("a", "at the end".into())).await.unwrap();
+        two.kv.put(put_request("a", "at the end")).await.unwrap();
         assert!(backup.terminate().success(), "{}", backup.log());
         wait_for_archived(&site, "two", "at the end").await;
     }
@@ -112,7 +114,7 @@ async fn lost_cluster_is_rebuilt_with_its_tenants_and_their_limits() {
             old.client(tenant)
                 .await
                 .kv
-                .put(put("a", tenant.into()))
+                .put(put_request("a", tenant))
                 .await
                 .unwrap();
         }
@@ -208,7 +210,7 @@ async fn snapshot_moves_in_with_its_revisions_and_manifest_format_1_is_read() {
     site.client("one")
         .await
         .kv
-        .put(put("a", value()))
+        .put(put_request("a", value()))
         .await
         .unwrap();
     let directory = site.directory.path().join("sample");
@@ -251,7 +253,7 @@ async fn snapshot_moves_in_with_its_revisions_and_manifest_format_1_is_read() {
 async fn mistakes_with_archives_lose_nothing() {
     let site = TenantServer::on(vec!["--store=raft".to_owned()]);
     let (name, mut one) = (site.name("one"), site.client("one").await);
-    one.kv.put(put("a", "archived".into())).await.unwrap();
+    one.kv.put(put_request("a", "archived")).await.unwrap();
     let mut backup = start_backup(&site);
     wait_for_archived(&site, "one", "archived").await;
     // The backup of this tenant stops after 60 intervals.
@@ -270,7 +272,7 @@ async fn mistakes_with_archives_lose_nothing() {
         &[&restore[..], &["copy", "--tenant", &name, &while_idle]].concat(),
         0,
     );
-    one.kv.put(put("a", "newer".into())).await.unwrap();
+    one.kv.put(put_request("a", "newer")).await.unwrap();
     site.operate(
         &[&restore[..], &["--all-tenants", "--replace", &now()]].concat(),
         4,
@@ -312,7 +314,7 @@ async fn restore_at_startup_takes_the_writes_from_after_tenants_were_turned_off(
     site.client("one")
         .await
         .kv
-        .put(put("a", "one".into()))
+        .put(put_request("a", "one"))
         .await
         .unwrap();
     let mut backup = start_backup(&site);
@@ -352,7 +354,7 @@ async fn restore_at_startup_takes_the_writes_from_after_tenants_were_turned_off(
     };
     let server = start("data");
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
-    client.kv.put(put("a", "later".into())).await.unwrap();
+    client.kv.put(put_request("a", "later")).await.unwrap();
     assert!(archive.run(&server, &[]).terminate().success());
     let restored = start("empty");
     assert_eq!(
@@ -365,7 +367,7 @@ async fn restore_at_startup_takes_the_writes_from_after_tenants_were_turned_off(
 async fn lost_base_of_an_idle_tenant_is_reported_and_replaced() {
     let site = TenantServer::on(vec!["--store=memory".to_owned()]);
     let mut one = site.client("one").await;
-    one.kv.put(put("a", "kept".into())).await.unwrap();
+    one.kv.put(put_request("a", "kept")).await.unwrap();
     let mut backup = start_backup(&site);
     let archive = site.directory.path().join("operator/archive");
     let is_idle = || std::fs::read_to_string(archive.join("idle.json"));
@@ -397,7 +399,7 @@ async fn idle_moment_outlasts_a_deletion_a_restore_and_a_damaged_neighbor() {
         site.client(tenant)
             .await
             .kv
-            .put(put("a", tenant.into()))
+            .put(put_request("a", tenant))
             .await
             .unwrap();
     }
@@ -436,7 +438,7 @@ async fn idle_moment_outlasts_a_deletion_a_restore_and_a_damaged_neighbor() {
     );
     for tenant in ["replaced", "later"] {
         let mut client = site.client(tenant).await;
-        client.kv.put(put("a", "newer".into())).await.unwrap();
+        client.kv.put(put_request("a", "newer")).await.unwrap();
         wait_for_archived(&site, tenant, "newer").await;
     }
     assert!(backup.terminate().success(), "{}", backup.log());
@@ -478,7 +480,7 @@ async fn rebuild_needs_the_list_of_tenants_and_their_rule() {
     site.client("one")
         .await
         .kv
-        .put(put("a", "kept".into()))
+        .put(put_request("a", "kept"))
         .await
         .unwrap();
     let mut backup = start_backup(&site);
@@ -512,14 +514,14 @@ async fn restore_on_foundationdb_wins_against_a_busy_tenant() {
     let file = format!("--fdb-cluster-file={}", cluster.file().display());
     let site = TenantServer::on(vec!["--store=fdb".to_owned(), file]);
     let (name, mut one) = (site.name("one"), site.client("one").await);
-    one.kv.put(put("a", "kept".into())).await.unwrap();
+    one.kv.put(put_request("a", "kept")).await.unwrap();
     site.operate(&["snapshot", "save", "one.db", "--tenant", &name], 0);
-    one.kv.put(put("a", "lost".into())).await.unwrap();
+    one.kv.put(put_request("a", "lost")).await.unwrap();
     let mut writers = tokio::task::JoinSet::new();
     for mut client in std::iter::repeat_n(one.clone(), 8) {
         writers.spawn(async move {
             loop {
-                if let Err(status) = client.kv.put(put("b", Vec::new())).await {
+                if let Err(status) = client.kv.put(put_request("b", Vec::new())).await {
                     assert!(!status.message().contains("has failed"), "{status}");
                 }
             }

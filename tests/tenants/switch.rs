@@ -3,6 +3,8 @@
 
 use super::*;
 use crate::support::cluster::Tls;
+use crate::support::keyspace::put_request;
+use crate::support::wait::eventually;
 
 const REFUSAL: &str = "so it serves no client";
 
@@ -55,7 +57,7 @@ async fn member_serves_only_while_it_agrees_on_tenants() {
     has(1, 0).await;
     let mut tenant = connect(&authority, ports[1], "tenant");
     eventually("a write", async || {
-        tenant.kv.put(put("a", value())).await.is_ok()
+        tenant.kv.put(put_request("a", value())).await.is_ok()
     })
     .await;
 
@@ -85,13 +87,13 @@ async fn member_serves_only_while_it_agrees_on_tenants() {
 async fn snapshot_and_standby_do_not_leave_the_tenants_out() {
     let site = TenantServer::on(vec!["--store=local".to_owned()]);
     let mut tenant = site.client("one").await;
-    tenant.kv.put(put("a", value())).await.unwrap();
+    tenant.kv.put(put_request("a", value())).await.unwrap();
     let mut operator = connect(&site.authority, site.port, "operator");
     let refusal = operator.maintenance.snapshot(SnapshotRequest {}).await;
     let refusal = refusal.unwrap_err();
     assert!(refusal.message().contains("--all-tenants"), "{refusal}");
 
-    operator.kv.put(put("own", value())).await.unwrap();
+    operator.kv.put(put_request("own", value())).await.unwrap();
     let snapshot = operator.maintenance.snapshot(SnapshotRequest {}).await;
     drop(snapshot.unwrap());
     let server = site.server.as_ref().unwrap();

@@ -5,7 +5,7 @@ use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
 use crate::support::drill::{Deployment, Drill};
-use crate::support::keyspace;
+use crate::support::keyspace::{self, put_request};
 use crate::support::server::{Server, free_port};
 use crate::support::three_members::Trio;
 use kvtool::pb::etcdserverpb::PutRequest;
@@ -129,11 +129,7 @@ impl Upgradable for Tenants {
             Some(IDLE_QUOTA_BYTES)
         );
         // A tenant that either version creates must be readable by the other one.
-        let put = PutRequest {
-            key: "key".into(),
-            value: self.idle_keys[0].value.clone(),
-            ..PutRequest::default()
-        };
+        let put = put_request("key", self.idle_keys[0].value.clone());
         let name = format!("created-by-{}", self.servers[number].pid());
         let mut created = self.connect(number, &name);
         created.kv.put(put).await.expect("written");
