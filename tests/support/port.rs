@@ -1,22 +1,39 @@
 //! Port allocation for test servers.
 
-use std::net::TcpListener;
-use std::sync::atomic::{AtomicU16, Ordering};
+use socket2::{Domain, Socket, Type};
+use std::cell::RefCell;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU32, Ordering};
 
-/// Returns an unused port. It is below the kernel's ephemeral range, so that no outgoing connection
-/// takes it before the server binds it.
+/// The ports are below the kernel's ephemeral range, so that no outgoing connection takes one, not
+/// even in another network namespace.
+const FIRST: u16 = 20_000;
+const PORTS: u32 = 12_000;
+
+thread_local! {
+    /// The sockets that reserve the ports of the test on this thread.
+    static RESERVED: RefCell<Vec<Socket>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Returns an unused port. On Linux, it stays reserved until the test ends, also while its server
+/// is down.
 pub fn free_port() -> u16 {
-    const FIRST: u16 = 20_000;
-    const PORTS: u16 = 12_000;
-    static NEXT: AtomicU16 = AtomicU16::new(0);
+    static NEXT: AtomicU32 = AtomicU32::new(0);
     // Concurrent test processes start at different offsets.
-    let start = (std::process::id().wrapping_mul(67) % u32::from(PORTS)) as u16;
-    for _ in 0..PORTS {
-        let step = NEXT.fetch_add(1, Ordering::Relaxed) % PORTS;
-        let port = FIRST + (start + step) % PORTS;
-        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
-            return port;
-        }
+    let start = std::process::id().wrapping_mul(67) % PORTS;
+    let next = |_| FIRST + ((start + NEXT.fetch_add(1, Ordering::Relaxed)) % PORTS) as u16;
+    let found = (0..PORTS).map(next).find(|port| reserve(*port).is_ok());
+    found.expect("a free port")
+}
+
+/// Binds a port without listening, so connections to it are refused. A server can bind it too,
+/// because it sets `SO_REUSEADDR` first, but another reservation cannot.
+fn reserve(port: u16) -> std::io::Result<()> {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    socket.bind(&SocketAddr::from(([127, 0, 0, 1], port)).into())?;
+    socket.set_reuse_address(true)?;
+    if cfg!(target_os = "linux") {
+        RESERVED.with_borrow_mut(|all| all.push(socket));
     }
-    panic!("no free port");
+    Ok(())
 }
