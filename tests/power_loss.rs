@@ -9,13 +9,14 @@ use crate::support::image::Image;
 use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
-use crate::support::server::{Etcd, Program, Server, free_port};
+use crate::support::server::{Server, free_port};
 use crate::support::wait::TIMEOUT;
 use crate::support::{env_number, long, note, skip};
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::{CompactionRequest, DefragmentRequest, RangeRequest};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::io::Write;
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -315,44 +316,21 @@ async fn three_members_lose_nothing() {
     }
 }
 
-/// Shows that the method loses what is not synced.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn etcd_loses_writes_only_without_fsync() {
-    const TEST: &str = "power loss of etcd";
+/// Shows that the method loses what is not synced, and nothing else.
+#[test]
+fn only_synced_writes_survive() {
     need_disk();
-    let Some(etcd) = Etcd::find().filter(|etcd| etcd.version >= (3, 5)) else {
-        return skip(TEST, "no etcd of version 3.5 or later");
+    let Some(image) = Image::new("power loss of a file") else {
+        return;
     };
-    // What a power loss destroys is random.
-    const ATTEMPTS: usize = 4;
-    let mut missing = vec![false, true];
-    for attempt in 1.. {
-        let Some(&durable) = missing.last() else {
-            return;
-        };
-        let Some(image) = Image::new(TEST) else {
-            return;
-        };
-        let program = |durable| {
-            Program::Etcd(Etcd {
-                durable,
-                ..etcd.clone()
-            })
-        };
-        Server::start(&program(true), &image.data(), &[]).terminate();
-        let mut server = Server::start(&program(durable), &image.data(), &[]);
-        let (mut writes, mut client) = (Writes::default(), connect(&server).await);
-        let hosts = [(&image, server.pid())];
-        writes.run(&mut client, &hosts, Moment::Writes, 1).await;
-        server.kill();
-        image.restore_power();
-        // Without fsync, etcd may not even start again.
-        let server = Server::spawn(&program(true), &image.data(), free_port(), &[]);
-        let is_whole = server.wait_for_log("serving client traffic")
-            && writes.lost(&mut connect(&server).await).await.is_empty();
-        match is_whole == durable {
-            true => missing.truncate(missing.len() - 1),
-            false => assert!(attempt <= ATTEMPTS, "fsync: {durable}, whole: {is_whole}"),
-        }
-    }
+    let mut server = Command::new("sleep").arg("600").spawn().unwrap();
+    let mut file = fs::File::create(image.data()).unwrap();
+    file.write_all(b"synced").unwrap();
+    file.sync_all().unwrap();
+    file.write_all(b", and not synced").unwrap();
+    image.cut_power(server.id());
+    server.wait().unwrap();
+    drop(file);
+    image.restore_power();
+    assert_eq!(fs::read_to_string(image.data()).unwrap(), "synced");
 }
