@@ -6,6 +6,7 @@ use crate::support::keyspace::put_request;
 use crate::support::mount::Mount;
 use crate::support::random::Random;
 use crate::support::server::{Server, free_port};
+use crate::support::timers::Timers;
 use crate::support::wait::eventually;
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::*;
@@ -96,6 +97,7 @@ async fn quota_counts_only_what_is_retained() {
 
 #[tokio::test]
 async fn idle_server_gives_the_space_of_compacted_data_back() {
+    Timers::Real.choose();
     const KEPT: u64 = 8;
     for store in STORES {
         let directory = tempfile::tempdir().expect("a temporary directory");

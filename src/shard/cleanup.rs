@@ -12,13 +12,10 @@ use super::operator::Operator;
 use super::session::expired_range;
 use super::{Error, Result};
 use crate::pb::mvccpb::KeyValue;
+use crate::timers;
 use bytes::Bytes;
 use std::collections::HashMap;
-use std::time::Duration;
 use tokio::time::Instant;
-
-/// How often a group is cleaned while the configuration stays the same.
-const CLEAN_INTERVAL: Duration = Duration::from_secs(30);
 
 /// When each group was last cleaned, and under which configuration.
 #[derive(Default)]
@@ -45,9 +42,9 @@ impl<K: Keyspace> Operator<K> {
     pub(super) async fn clean_if_due(&self, cleaned: &mut Cleaned) {
         let stored = self.0.cached();
         let known = &stored.configuration;
-        cleaned
-            .0
-            .retain(|_, (number, at)| *number == known.number && at.elapsed() < CLEAN_INTERVAL);
+        cleaned.0.retain(|_, (number, at)| {
+            *number == known.number && at.elapsed() < timers::SHARD_CLEANUP_INTERVAL.get()
+        });
         for name in known.groups.keys() {
             if cleaned.0.contains_key(name) || self.0.home().is_some_and(|home| home != name) {
                 continue;

@@ -8,6 +8,7 @@ use crate::client::Client;
 use crate::mvcc::Instance;
 use crate::mvcc::keyspace::clock;
 use crate::pb::etcdserverpb::AlarmType;
+use crate::timers;
 use crate::upstream::continuity::{check_not_ahead, check_not_fenced};
 use crate::upstream::feed::Feed;
 use crate::upstream::{Result, SourceError, Upstream};
@@ -24,9 +25,6 @@ const POLL: Duration = Duration::from_millis(100);
 const SLOW_POLL: Duration = Duration::from_secs(1);
 /// Listing the alarms is a Raft proposal in etcd, so it is done less often.
 const POLLS_PER_CHECK: usize = 10;
-/// The time without any progress after which a proxy counts as cut off. It covers an election on
-/// each side.
-const STALL: Duration = Duration::from_secs(10);
 /// The number of polls that are kept until the copy reaches their revisions.
 const SAMPLES_MAX: usize = 4096;
 
@@ -121,7 +119,7 @@ pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallibl
         if std::mem::replace(&mut last, now) != now {
             advanced_at = Instant::now();
         }
-        let is_stalled = advanced_at.elapsed() > STALL;
+        let is_stalled = advanced_at.elapsed() > timers::STANDBY_STALLED_AFTER.get();
         link.is_stalled
             .send_if_modified(|it| std::mem::replace(it, is_stalled) != is_stalled);
     }

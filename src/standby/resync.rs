@@ -11,6 +11,7 @@ use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::snapshot::Mirror;
 use crate::pb::kvtool::admin::v1::{ResyncRequest, ResyncResponse};
+use crate::timers;
 use crate::upstream::continuity::{Mismatch, check_not_fenced};
 use crate::upstream::feed::Feed;
 use crate::upstream::replica::Replica;
@@ -22,8 +23,6 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
-/// The shortest pause after a new copy has failed. The source pays for each attempt.
-const FAILURE_PAUSE: Duration = Duration::from_secs(5);
 /// That pause is at least this many times as long as the attempt.
 const IDLE_FACTOR: u32 = 3;
 /// How often the free space is checked while a copy is made.
@@ -87,7 +86,12 @@ impl<'a> Replacer<'a> {
         };
         let error = error.context("the new copy has failed");
         Task::Revisions.report(self.standby, &error).await;
-        sleep(FAILURE_PAUSE.max(IDLE_FACTOR * begun.elapsed())).await;
+        sleep(
+            timers::RESYNC_PAUSE
+                .get()
+                .max(IDLE_FACTOR * begun.elapsed()),
+        )
+        .await;
         Err(error)
     }
 

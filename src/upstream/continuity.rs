@@ -7,12 +7,8 @@ use super::{Result, SourceError, Upstream, if_supported, logged_in, newest};
 use crate::mvcc::keyspace::AuthState;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmType, StatusRequest};
 use std::fmt;
-use std::time::Duration;
 
 pub(crate) use crate::mvcc::keyspace::standby::Mismatch;
-
-/// How often a backup or a migration calls [`Upstream::check_health`].
-pub(crate) const HEALTH_INTERVAL: Duration = Duration::from_secs(5);
 
 /// An index that the source's Raft log has reached, and a revision that the source had afterwards.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

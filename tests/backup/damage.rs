@@ -2,6 +2,7 @@
 
 use super::archive::catch_up;
 use super::*;
+use crate::support::timers::Timers;
 use crate::support::wait::block_until;
 
 /// Returns an archive with the revisions 2 to 4, each in a segment of its own.
@@ -99,6 +100,7 @@ async fn verification_finds_a_base_that_disagrees_with_the_log() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn running_backup_notices_deleted_objects() {
+    Timers::Real.choose();
     let (_source, archive, backup) = filled(&[]).await;
     fs::remove_file(&archive.files("bases")[0]).unwrap();
     assert!(backup.wait_for_log("of timeline 2"));

@@ -7,6 +7,7 @@ use crate::support::client::Client;
 use crate::support::keyspace::{self, leased_put};
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Program, Server, free_port, test_store};
+use crate::support::timers::shortened;
 use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::*;
 use std::time::{Duration, Instant};
@@ -70,8 +71,8 @@ async fn leases_keep_their_deadline_through_kill_9() {
     let granting = Instant::now();
     grant(&mut client, 1, LONG_SECONDS).await;
     // The deadline of a new lease is written once it has had no renewal for this long.
-    const IN_MEMORY_SECONDS: i64 = 10;
-    tokio::time::sleep(Duration::from_secs(IN_MEMORY_SECONDS as u64)).await;
+    let in_memory = shortened(10);
+    tokio::time::sleep(in_memory).await;
     let granted = Instant::now();
     grant(&mut client, 2, SHORT_SECONDS).await;
     let (_requests, mut responses) = watch(&client).await;
@@ -90,7 +91,7 @@ async fn leases_keep_their_deadline_through_kill_9() {
     let request = LeaseTimeToLiveRequest { id: 1, keys: true };
     let response = client.lease.lease_time_to_live(request).await;
     let response = response.expect("a response").into_inner();
-    let most = LONG_SECONDS - IN_MEMORY_SECONDS - SHORT_SECONDS;
+    let most = LONG_SECONDS - in_memory.as_secs() as i64 - SHORT_SECONDS;
     let least = LONG_SECONDS - granting.elapsed().as_secs() as i64 - 1;
     assert!(
         (least..=most).contains(&response.ttl),

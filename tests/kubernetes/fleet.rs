@@ -223,7 +223,9 @@ async fn tenants_survive_a_flood_a_restore_and_a_replaced_server() {
         })
         .await;
         fleet.replace_leader(&mut servers, &killed).await;
-        sleep(2 * ELECTION).await;
+        // The tenants go on beyond the time in which their requests may fail.
+        let end = killed.get().unwrap() + ELECTION;
+        sleep(end.saturating_duration_since(Instant::now()) + Duration::from_secs(3)).await;
         is_over.set(true);
     };
     let others = apis.iter().enumerate().skip(2);

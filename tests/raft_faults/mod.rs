@@ -10,6 +10,7 @@ mod testbed;
 
 use crate::support::drill::Drill;
 use crate::support::keyspace::put_request;
+use crate::support::timers::Timers;
 use crate::support::wait::TIMEOUT;
 use std::time::{Duration, Instant};
 use testbed::{SERVERS, Testbed};
@@ -36,6 +37,7 @@ async fn victim(drill: &mut Drill<Testbed>) -> usize {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_is_killed_and_comes_back() {
+    Timers::Real.choose();
     let drill = Drill::begin("raft kill", async { Some(Testbed::new()) }).await;
     let mut drill = drill.expect("it can always be made");
     let mut times = AWAY.iter().cycle();

@@ -5,6 +5,7 @@ use super::{Node, command, fails, grant, is_fenced, put, put_of, report};
 use crate::support::client::Client;
 use crate::support::keyspace::revision;
 use crate::support::server::{Etcd, Program, Server, free_port};
+use crate::support::timers::{Timers, shortened};
 use crate::support::wait::{TIMEOUT, eventually};
 use crate::support::{needs, repeat_on, skip};
 use futures_util::FutureExt;
@@ -129,12 +130,17 @@ async fn switch_is_not_resumed_once_it_has_expired() {
     switch.kill().unwrap();
     switch.wait().unwrap();
     relay.delay.send_replace(Some(Duration::ZERO));
-    sleep(Duration::from_secs(20)).await;
+    sleep(shortened(20)).await;
     disarm(source.client.clone()).await;
+    Timers::AllShort.choose();
     standby.restart().await;
     let has_ended = async || standby.status()["standby"]["switching"] != true;
     eventually("the end of the switch", has_ended).await;
     assert_eq!(standby.server.logged("fencing the source"), 0);
+    // The next switch gets its usual time.
+    Timers::ShortPauses.choose();
+    standby.server.terminate();
+    standby.restart().await;
     let last = put(&source.client, "a", 0).await.unwrap();
     assert_eq!(standby.promote(&[])["revision"], last);
 }

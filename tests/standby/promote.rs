@@ -6,6 +6,7 @@ use crate::snapshots::text;
 use crate::support::client::Client;
 use crate::support::keyspace::{everything, revision, watch};
 use crate::support::server::{Etcd, Program, Server};
+use crate::support::timers::Timers;
 use crate::support::wait::eventually;
 use crate::support::{kine, needs, repeat_on, skip};
 use kvtool::pb::etcdserverpb::WatchCreateRequest;
@@ -82,6 +83,7 @@ async fn abort_removes_the_fence_and_releases_writes_to_the_source() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn slow_switch_is_aborted_by_the_leader() {
+    Timers::Real.choose();
     undo_a_switch(false).await;
 }
 

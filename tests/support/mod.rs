@@ -24,6 +24,7 @@ pub mod report;
 pub mod server;
 pub mod tenant;
 pub mod three_members;
+pub mod timers;
 pub mod wait;
 pub mod watcher;
 

@@ -224,6 +224,7 @@ impl Server {
 
     /// Runs a server command without waiting for it.
     pub fn run(mut command: Command, address: SocketAddr) -> Self {
+        super::timers::apply_to(&mut command);
         command
             .stdin(Stdio::null())
             .stdout(Stdio::piped())

@@ -54,8 +54,6 @@ use tonic::Code;
 
 /// An idle backup writes a segment this often, to record that the source has not changed.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
-/// The pause after a snapshot has failed. The source pays for each attempt.
-const SNAPSHOT_PAUSE: Duration = Duration::from_secs(10);
 
 pub(crate) struct Backup {
     pub(crate) archive: Archive,

@@ -1,13 +1,13 @@
 //! Reads the source, and sends what it finds to the writer.
 
 use super::writer::{Link, Update};
-use super::{Backup, SNAPSHOT_PAUSE, unversioned};
+use super::{Backup, unversioned};
 use crate::backup::Time;
 use crate::backup::error::{BackupError, Kind, Result};
 use crate::backup::segment::Record;
 use crate::client::kine;
+use crate::timers;
 use crate::upstream::changes::Changes;
-use crate::upstream::continuity::HEALTH_INTERVAL;
 use crate::upstream::{Upstream, logged_in};
 use anyhow::anyhow;
 use std::collections::HashSet;
@@ -132,7 +132,7 @@ impl Reader<'_> {
                 Err(error) if is_last || matches!(error.kind, Kind::Break(_)) => Err(error)?,
                 Err(error) => {
                     self.backup.status.report(error);
-                    pause = SNAPSHOT_PAUSE;
+                    pause = timers::BACKUP_SNAPSHOT_PAUSE.get();
                 }
             }
             if is_last {
@@ -149,7 +149,7 @@ impl Reader<'_> {
         loop {
             let index = source.seen.raft_index;
             self.link.send(Update::RaftIndex(index)).await;
-            sleep(HEALTH_INTERVAL).await;
+            sleep(timers::SOURCE_CHECK_INTERVAL.get()).await;
             let revision = self.link.progress.borrow().revision;
             source.check_health(revision).await?;
         }

@@ -1,13 +1,14 @@
 //! Stores bases, keeps the archive small, and notices lost objects.
 
+use super::Backup;
 use super::decisions::{Tidied, base_delay};
 use super::writer::{Link, Progress, Update};
-use super::{Backup, SNAPSHOT_PAUSE};
 use crate::backup::catalog::Catalog;
 use crate::backup::error::{BackupError, Result};
 use crate::backup::segment::{Base, Cause, Header};
 use crate::backup::{Time, base, merge, prune};
 use crate::output::progress;
+use crate::timers;
 use anyhow::anyhow;
 use futures_util::TryStreamExt;
 use std::collections::HashMap;
@@ -64,7 +65,7 @@ impl Upkeep<'_> {
             let _ = timeout(left, self.link.wait_for(|it| delay(it).is_zero())).await;
             while let Err(error) = self.store_base(&take_base).await {
                 self.report("cannot store a base", error);
-                sleep(SNAPSHOT_PAUSE).await;
+                sleep(timers::BACKUP_SNAPSHOT_PAUSE.get()).await;
             }
         }
     }

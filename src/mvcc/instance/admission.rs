@@ -12,6 +12,7 @@ use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType};
 use crate::store::disk::spare_bytes;
 use crate::store::{StoreError, Usage};
+use crate::timers;
 use futures_util::FutureExt;
 use futures_util::future::Either;
 use rustix::fs::{StatVfs, statvfs};
@@ -23,8 +24,6 @@ use tokio::time::sleep;
 const LOG_ENVELOPE_BYTES: usize = 18;
 /// Interval between quota checks for writes that other members have replicated to this server.
 const QUOTA_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// Interval between checks whether a tenant with the NOSPACE alarm has space again.
-const DISARM_INTERVAL: Duration = Duration::from_secs(2);
 /// Interval at which a rate-limited new watcher tries again.
 const WATCH_PAUSE: Duration = Duration::from_millis(100);
 
@@ -293,7 +292,7 @@ impl Instance {
                     tracing::debug!(%error, "could not check whether the NOSPACE alarm can end");
                 }
                 // The pause keeps a busy tenant from waking this task with each write.
-                sleep(DISARM_INTERVAL).await;
+                sleep(timers::DISARM_INTERVAL.get()).await;
                 if states.wait_for(|it| it.no_space).await.is_err() {
                     return;
                 }

@@ -3,6 +3,7 @@
 use super::{Layout, State, clock};
 use crate::error::{Error, Result};
 use crate::store::View;
+use crate::timers;
 use bytes::Bytes;
 use prost::Message;
 use std::time::Duration;
@@ -15,8 +16,6 @@ pub(crate) const META: &str = "standby";
 pub(crate) const META_MEMBERS: &str = "source members";
 /// The name of the record that identifies the only new copy that may replace the keyspace.
 pub(crate) const META_NEW_COPY: &str = "new copy";
-/// The time after which an unfinished switch is aborted.
-pub(crate) const SWITCH_TIMEOUT: Duration = Duration::from_secs(20);
 /// The format of such a keyspace. An older server would accept writes, and expire the leases.
 pub(crate) const FORMAT: u32 = 5;
 /// The bits of a fence that count the aborted switches.
@@ -77,7 +76,8 @@ impl StandbyRecord {
     /// Returns whether the switch is too old to be completed. A clock that was set back must not
     /// prolong it, so the sign of its age is ignored.
     pub(crate) fn is_expired(&self) -> bool {
-        Duration::from_millis(clock::now_ms().abs_diff(self.switch_ms)) >= SWITCH_TIMEOUT
+        Duration::from_millis(clock::now_ms().abs_diff(self.switch_ms))
+            >= timers::SWITCH_TIMEOUT.get()
     }
 
     /// Takes a step in a keyspace that is at `revision` and has not been promoted.

@@ -29,6 +29,7 @@ use crate::mvcc::keyspace::{Due, LeaseRecord};
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
 };
+use crate::timers;
 use record::due;
 use std::time::Duration;
 
@@ -50,9 +51,6 @@ pub const LEADER_CHANGE_GRACE: Duration = Duration::from_secs(3);
 pub const LOST_LEADER_GRACE: Duration = Duration::from_secs(8);
 /// A new lease stays in memory for its whole TTL if that is at most this long, in seconds.
 const SHORT_TTL_SECONDS: i64 = 60;
-/// How long a longer one stays in memory without a renewal. Many leases are never renewed, and only
-/// a written deadline keeps the remaining time across a failover.
-const AFTER_GRANT: Duration = Duration::from_secs(10);
 
 /// Grants a lease.
 pub async fn grant(
@@ -70,7 +68,7 @@ pub async fn grant(
     let deadline_ms = deadline_ms(overlay, ttl_seconds);
     let stays = match ttl_seconds <= SHORT_TTL_SECONDS {
         true => Duration::MAX,
-        false => AFTER_GRANT,
+        false => timers::LEASE_IN_MEMORY.get(),
     };
     let lease = match primary::admit(overlay, id, ttl_seconds, stays).await? {
         true => primary::bounded(overlay, ttl_seconds),

@@ -2,6 +2,7 @@
 
 use super::{Fdb, Mode};
 use crate::pb::kvtool::admin::v1::FoundationDbStatus;
+use crate::timers;
 use foundationdb::options::TransactionOption;
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -9,8 +10,6 @@ use std::time::{Duration, Instant};
 use tokio::time::timeout;
 
 const STATUS_KEY: &[u8] = b"\xff\xff/status/json";
-/// How long a status is reused. The cluster controller asks every process for each one.
-const FRESH_FOR: Duration = Duration::from_secs(5);
 /// How long a caller waits, which is below the timeouts of commands and of Prometheus.
 const WAIT_MAX: Duration = Duration::from_secs(3);
 /// The timeout for reading a status, and how long the previous status is used while the next is
@@ -52,7 +51,7 @@ impl Fdb {
     /// Returns `None` if the status is fresh, is already being read, or cannot be read.
     async fn refresh_status(self) -> Option<()> {
         let last = &self.0.status;
-        let is_due = last.within(FRESH_FOR).is_none();
+        let is_due = last.within(timers::FDB_STATUS_INTERVAL.get()).is_none();
         let _asking = last.asking.try_lock().ok().filter(|_| is_due)?;
         let transaction = self.0.transaction(Mode::Buffered).ok()?;
         let limit = TransactionOption::Timeout(AGE_MAX.as_millis() as i32);

@@ -5,21 +5,17 @@ use super::Shared;
 use super::engine::Engine;
 use super::tree::{Measurement, entry_bytes};
 use crate::store::apply::ChangeSet;
+use crate::timers;
 use parking_lot::Mutex;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::sync::{Arc, OnceLock, Weak};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-/// How often the thread looks for work that was not announced.
-const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// Measurements that no write is waiting for take at most 1/N of the time, but one may begin this
 /// long after the last one has ended.
 const MEASUREMENT_SHARE: u32 = 20;
-const MEASUREMENT_PAUSE_MAX: Duration = Duration::from_secs(45);
-/// The minimum interval between two rounds of compactions, unless the disk is nearly full.
-const SHRINK_INTERVAL: Duration = Duration::from_secs(60);
 /// Unannounced deletions cause a measurement once there are this many, and once they are
 /// 1/[`TOMBSTONE_DIVISOR`] of the entries.
 const TOMBSTONES_MIN: u64 = 256;
@@ -152,8 +148,12 @@ impl Shared {
                 *last.lock() = Some((vec![all], written_before));
             }
         }
-        *next_measurement =
-            Some(Instant::now() + MEASUREMENT_PAUSE_MAX.min(begun.elapsed() * MEASUREMENT_SHARE));
+        *next_measurement = Some(
+            Instant::now()
+                + timers::MEASUREMENT_PAUSE_MAX
+                    .get()
+                    .min(begun.elapsed() * MEASUREMENT_SHARE),
+        );
     }
 
     /// Removes the dead data that the last measurement has found. Returns whether there was enough
@@ -198,13 +198,14 @@ impl Shared {
 /// [`Shared::shut_down`] waits for.
 fn run(shared: &Weak<Shared>, woken: &mpsc::Receiver<()>) {
     let mut shrunk_at = None::<Instant>;
-    while woken.recv_timeout(POLL_INTERVAL) != Err(RecvTimeoutError::Disconnected)
+    while woken.recv_timeout(timers::RECLAIM_INTERVAL.get()) != Err(RecvTimeoutError::Disconnected)
         && let Some(shared) = shared.upgrade()
     {
         let is_full = shared.is_nearly_full();
         shared.measure(false);
         shared.release_old_versions();
-        let may_shrink = is_full || shrunk_at.is_none_or(|at| at.elapsed() >= SHRINK_INTERVAL);
+        let may_shrink =
+            is_full || shrunk_at.is_none_or(|at| at.elapsed() >= timers::SHRINK_INTERVAL.get());
         if may_shrink && shared.reclaimer.is_shrink_due.swap(false, Relaxed) {
             let begun = Instant::now();
             // The log goes first, because it is freed without any free space.

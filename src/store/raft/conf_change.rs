@@ -11,10 +11,6 @@ use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// How long a member must be connected before it counts as healthy. Same as in etcd.
-pub(super) const HEALTH_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Optional restrictions that the leader applies to membership changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -148,7 +144,7 @@ impl Refused {
 pub(super) struct PeerHealth {
     /// Members that were recently active, including the leader.
     pub(super) active: BTreeSet<u64>,
-    /// Active members that have been connected for at least [`HEALTH_INTERVAL`].
+    /// Active members that have been connected for at least `timers::MEMBER_HEALTHY_AFTER`.
     pub(super) steady: BTreeSet<u64>,
     /// Members whose logs have nearly caught up with the leader's.
     pub(super) in_sync: BTreeSet<u64>,

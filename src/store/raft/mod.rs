@@ -109,6 +109,7 @@ use super::{
     ApplyError, Batch, Consistency, Leadership, Limits, Progress, StoreError, Usage, closed,
 };
 use crate::stats::{Distribution, Histogram};
+use crate::timers;
 use ::raft::eraftpb::Message;
 use driver::{DriverHandle, DriverRequest};
 use failure::Failure;
@@ -137,8 +138,6 @@ const BEGINNING: &str = "BEGINNING";
 const FIRST: u64 = 1;
 /// How long a read waits for a quorum.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a write to the log may take before the disk counts as hung.
-const HUNG_AFTER: Duration = Duration::from_secs(10);
 
 /// A handle to a cluster member. Clones are cheap and refer to the same member.
 #[derive(Clone)]
@@ -190,7 +189,7 @@ impl Raft {
     /// Returns whether a write to the log has been running for longer than any client waits.
     pub(crate) fn is_disk_hung(&self) -> bool {
         let since = *self.driver.status.writing_since.lock();
-        since.is_some_and(|since| since.elapsed() >= HUNG_AFTER)
+        since.is_some_and(|since| since.elapsed() >= timers::DISK_HUNG_AFTER.get())
     }
 
     /// Describes the corruption that this member has found in its state, if any.

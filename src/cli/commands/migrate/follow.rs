@@ -8,7 +8,8 @@ use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
 use crate::retry::Backoff;
 use crate::server::signals::{Signals, hangup};
-use crate::upstream::continuity::{HEALTH_INTERVAL, check_not_ahead};
+use crate::timers;
+use crate::upstream::continuity::check_not_ahead;
 use crate::upstream::feed::Feed;
 use crate::upstream::{Result, Upstream};
 use futures_util::future::OptionFuture;
@@ -121,7 +122,7 @@ async fn stay_caught_up(
     let (mut leases_at, mut users_at) = (Instant::now(), Instant::now());
     let mut checked_at = Instant::now();
     while !cut_over.is_signalled() {
-        if checked_at.elapsed() > HEALTH_INTERVAL {
+        if checked_at.elapsed() > timers::SOURCE_CHECK_INTERVAL.get() {
             source.check_health(mirror.revision()).await?;
             checked_at = Instant::now();
         }

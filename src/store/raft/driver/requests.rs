@@ -3,10 +3,11 @@
 use super::waiters::Waiter;
 use super::{BATCH_REQUESTS_MAX, CloseReply, Driver, DriverRequest};
 use crate::store::apply::ApplyResult;
-use crate::store::raft::conf_change::{Change, HEALTH_INTERVAL, NotChanged, Refused};
+use crate::store::raft::conf_change::{Change, NotChanged, Refused};
 use crate::store::raft::failure::{Failure, removed};
 use crate::store::raft::{Facts, NotProposed, Policy, Role, encode};
 use crate::store::{ApplyError, StoreError};
+use crate::timers;
 use bytes::Bytes;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
@@ -140,7 +141,8 @@ impl Driver {
             false => {
                 let mut health = self.node.peer_health();
                 let is_steady = |id: &u64| {
-                    *id == self.id || self.transport.connected_for(*id) >= HEALTH_INTERVAL
+                    *id == self.id
+                        || self.transport.connected_for(*id) >= timers::MEMBER_HEALTHY_AFTER.get()
                 };
                 let active = health.active.iter().copied();
                 health.steady = active.filter(is_steady).collect();
