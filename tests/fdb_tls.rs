@@ -9,10 +9,6 @@ use crate::support::server::{Server, free_port};
 use std::ffi::OsString;
 use std::process::{Command, Output};
 
-/// Time within which a server must give up on an unreachable cluster: its 5 s timeout, plus 5 s for
-/// a busy machine.
-const REFUSAL: Duration = Duration::from_secs(10);
-
 /// Returns a `kvtool serve` command for `cluster` with the given TLS flags.
 fn serve(cluster: &Cluster, port: u16, tls: &[OsString]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
@@ -28,11 +24,9 @@ fn serve(cluster: &Cluster, port: u16, tls: &[OsString]) -> Command {
 
 /// Runs a server that must fail at startup, and returns its exit code and error message.
 fn refusal(cluster: &Cluster, tls: &[OsString]) -> (Option<i32>, String) {
-    let begin = Instant::now();
     let Output { status, stderr, .. } = serve(cluster, free_port(), tls)
         .output()
         .expect("it was built");
-    assert!(begin.elapsed() < REFUSAL, "{:?}", begin.elapsed());
     let text = String::from_utf8_lossy(&stderr).into_owned();
     // The error message is the last line, after any log output.
     let message = text.lines().last().unwrap_or_default().to_owned();

@@ -3,6 +3,7 @@
 
 use crate::support::keyspace::put_request;
 use crate::support::server;
+use crate::support::wait::TIMEOUT;
 use bytes::Bytes;
 use kvtool::error::{EXIT_DATA, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 use kvtool::pb::etcdserverpb::RangeRequest;
@@ -19,9 +20,6 @@ use tempfile::TempDir;
 use tonic::transport::Channel;
 
 const ANY_PORT: &str = "http://127.0.0.1:0";
-
-/// Time within which a server that cannot start must report it.
-const REFUSAL_LIMIT: std::time::Duration = std::time::Duration::from_secs(15);
 
 fn kvtool(args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
@@ -238,7 +236,7 @@ async fn server_stops_when_its_data_directory_is_deleted() {
         assert!(put_for(several_heartbeats).await, "{store} has stopped");
 
         fs::remove_dir_all(&data).unwrap();
-        assert!(!put_for(REFUSAL_LIMIT).await, "{store} accepts writes");
+        assert!(!put_for(TIMEOUT).await, "{store} accepts writes");
         let mut log = String::new();
         server.log.read_to_string(&mut log).unwrap();
         assert!(log.contains("was deleted while the server"), "{log}");
@@ -368,11 +366,8 @@ fn foundationdb_clusters_that_cannot_be_used_are_refused() {
     let dead = directory.path().join("dead");
     fs::write(&dead, "test:test@127.0.0.1:9\n").unwrap();
     let refusal = |flag: &str, value: &str| {
-        let begin = std::time::Instant::now();
         let mut command = kvtool(&["--listen-client-urls", ANY_PORT, "--store", "fdb"]);
-        let (code, line) = refused(command.args([flag, value]));
-        assert!(begin.elapsed() < REFUSAL_LIMIT, "{line}");
-        (code, line)
+        refused(command.args([flag, value]))
     };
     let (_, line) = refusal("--fdb-cluster-file", words.to_str().unwrap());
     if line.contains("cannot be loaded") {

@@ -315,14 +315,15 @@ async fn alarm_ends_when_the_operator_raises_the_limit_that_caused_it() {
         .await;
         if flags.is_empty() {
             site.server = None;
+            site.store.push("--log-level=debug".to_owned());
             site.start();
             eventually("the metric", async || {
                 site.counted("kvtool_instance_alarm", "one").await == Some(1.0)
             })
             .await;
             one = site.client("one").await;
-            // The check for free space has run by now.
-            tokio::time::sleep(Duration::from_millis(2500)).await;
+            let server = site.server.as_ref().unwrap();
+            assert!(server.wait_for_log("checked whether the NOSPACE alarm can end"));
             assert!(has_alarm(&site));
             site.run_json(&["quota", &name, "--size=1GiB"]);
         } else {

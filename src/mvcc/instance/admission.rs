@@ -286,10 +286,9 @@ impl Instance {
         let disarming = async {
             let mut states = self.inner.hub.states();
             loop {
-                if states.borrow_and_update().no_space
-                    && let Err(error) = self.try_disarm().await
-                {
-                    tracing::debug!(%error, "could not check whether the NOSPACE alarm can end");
+                if states.borrow_and_update().no_space {
+                    let outcome = self.try_disarm().await;
+                    tracing::debug!(?outcome, "checked whether the NOSPACE alarm can end");
                 }
                 // The pause keeps a busy tenant from waking this task with each write.
                 sleep(timers::DISARM_INTERVAL.get()).await;

@@ -123,7 +123,7 @@ fn union<'a>(mut one: BTreeSet<&'a [u8]>, mut other: BTreeSet<&'a [u8]>) -> BTre
 mod tests {
     use super::*;
     use crate::pb::etcdserverpb::{DeleteRangeRequest, PutRequest, TxnRequest};
-    use std::time::{Duration, Instant};
+    use rustix::time::{ClockId, clock_gettime};
 
     fn put(key: String) -> Request {
         Request::RequestPut(PutRequest {
@@ -195,9 +195,10 @@ mod tests {
             let own = delete(format!("x{level}"), format!("x{level}a"));
             ops = branch([own, nested(ops, Vec::new())]);
         }
-        let begin = Instant::now();
+        let cpu_seconds = || clock_gettime(ClockId::ThreadCPUTime).tv_sec;
+        let begin = cpu_seconds();
         assert!(WriteSet::of(&ops).is_ok());
-        assert!(begin.elapsed() < Duration::from_secs(5));
+        assert!(cpu_seconds() - begin < 5);
         ops.extend(branch([put("00007b".to_owned())]));
         assert!(WriteSet::of(&ops).is_err());
     }

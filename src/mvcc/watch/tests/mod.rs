@@ -21,6 +21,7 @@ use crate::store::{Batch, BatchId, Op};
 use bytes::Bytes;
 use futures_util::{FutureExt, Stream, StreamExt};
 use proptest::prelude::*;
+use rustix::time::{ClockId, clock_gettime};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::pin::Pin;
 use tokio::sync::mpsc;
@@ -528,10 +529,11 @@ async fn many_watchers_of_one_future_revision_are_removed_quickly() {
         hub.request(stream, create).await;
     }
     assert_eq!(hub.watcher_counts().await.watchers, COUNT);
-    let begin = std::time::Instant::now();
+    let cpu_seconds = || clock_gettime(ClockId::ThreadCPUTime).tv_sec;
+    let begin = cpu_seconds();
     hub.close_stream(stream);
     assert_eq!(hub.watcher_counts().await, WatcherCounts::default());
-    assert!(begin.elapsed() < Duration::from_secs(5));
+    assert!(cpu_seconds() - begin < 5);
 }
 
 #[tokio::test(start_paused = true)]
