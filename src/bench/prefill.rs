@@ -3,16 +3,20 @@
 use super::plan::Data;
 use super::stop::Stop;
 use crate::client::Client;
-use crate::error::{Interrupted, UsageError};
+use crate::error::{Error, Interrupted, UsageError};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{PutRequest, RangeRequest, RequestOp, TxnRequest};
+use crate::retry::Backoff;
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
+use std::time::Duration;
 use tonic::Status;
 
+/// How long a transaction is repeated while those in flight take all of a small server's memory.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Transactions stay below etcd's default limits of 128 operations and 1.5 MiB.
 pub const TXN_PUTS: u64 = 64;
 const TXN_BYTES: u64 = 512 << 10;
@@ -93,7 +97,15 @@ pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>,
         ..TxnRequest::default()
     };
     let mut kv = client.kv.clone();
-    match kv.txn(txn).await {
+    let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
+    let is_full = |it: &Status| Error::relayed(it.code(), it.message()) == Error::MemoryLimit;
+    let response = loop {
+        match kv.txn(txn.clone()).await {
+            Err(status) if is_full(&status) && backoff.may_retry() => backoff.pause().await,
+            response => break response,
+        }
+    };
+    match response {
         // kine accepts only the transactions of an API server.
         Err(status) if status.message().contains("unsupported operations in txn") => {}
         response => {

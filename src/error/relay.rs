@@ -53,6 +53,7 @@ const NAMED: &[Error] = &[
     Error::NotStandby,
     Error::UnhealthyCluster,
     Error::MemberNotFound,
+    Error::MemoryLimit,
 ];
 
 impl Error {
