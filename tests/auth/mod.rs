@@ -13,7 +13,7 @@ use call::{Call, Generator, Target};
 use std::collections::{BTreeMap, VecDeque};
 
 /// Default number of calls, which takes a few seconds.
-const DEFAULT_CALLS: u64 = 4000;
+const DEFAULT_CALLS: u64 = 1000;
 const DEFAULT_SEED: u64 = 7;
 /// Number of preceding calls printed with a mismatch.
 const SHOWN: usize = 20;

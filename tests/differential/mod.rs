@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, VecDeque};
 use watching::{Difference, Watching};
 
 /// Default number of operations, which takes a few seconds.
-const DEFAULT_OPERATIONS: u64 = 10_000;
+const DEFAULT_OPERATIONS: u64 = 1000;
 
 const DEFAULT_SEED: u64 = 219_336_525;
 

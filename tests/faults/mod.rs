@@ -90,7 +90,8 @@ async fn the_client_library_injects_errors() {
     while drill.should_continue().await {
         drill.resume().await;
     }
-    assert!(drill.site.logged("the outcome of a batch is unknown") > 0);
+    let is_logged = async || drill.site.logged("the outcome of a batch is unknown") > 0;
+    eventually("an unknown outcome", is_logged).await;
     drill.end().await;
 }
 

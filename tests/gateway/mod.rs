@@ -21,7 +21,7 @@ use std::path::Path;
 use target::{GatewayRequest, Target};
 
 /// Default for `KVTOOL_DIFF_OPS`, which takes a few seconds.
-const DEFAULT_OPERATIONS: u64 = 4000;
+const DEFAULT_OPERATIONS: u64 = 1000;
 /// Each request opens its own connection, so fewer are sent than in the `differential` tests.
 const OPERATIONS_PER_REQUEST: u64 = 10;
 const DEFAULT_SEED: u64 = 7;

@@ -2,7 +2,7 @@
 //! or partitioned, no acknowledged write is lost or applied twice, no watcher misses an event, and
 //! service resumes without intervention.
 //!
-//! - `KVTOOL_FAULT_SECONDS`: how long each kind of fault is injected.
+//! - `KVTOOL_FAULT_SECONDS`: how long each kind of fault is injected. By default, it is done twice.
 //! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the choices but not their timing.
 
 pub mod network;
@@ -19,8 +19,8 @@ use tonic::Code;
 /// Downtimes used in rotation, from none to longer than an election.
 const AWAY: [Duration; 3] = [
     Duration::ZERO,
-    Duration::from_millis(500),
     Duration::from_secs(4),
+    Duration::from_millis(500),
 ];
 
 /// Alternating durations of a freeze or partition.

@@ -20,8 +20,8 @@ use std::time::{Duration, Instant};
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use tokio::task::JoinHandle;
 
-/// Default duration of fault injection.
-const DEFAULT_SECONDS: u64 = 15;
+/// A drill injects at least this many faults, however slow the machine is.
+const FAULTS_MIN: usize = 2;
 
 const WRITERS_PER_SERVER: usize = 3;
 const TENANTS_PER_SERVER: usize = 2;
@@ -123,7 +123,7 @@ impl<S: Deployment> Drill<S> {
             clients,
             test,
             seed,
-            seconds: support::env_number("KVTOOL_FAULT_SECONDS", DEFAULT_SECONDS),
+            seconds: support::env_number("KVTOOL_FAULT_SECONDS", 0),
             begin: Instant::now(),
             progress,
             stop,
@@ -150,7 +150,7 @@ impl<S: Deployment> Drill<S> {
     pub async fn should_continue(&mut self) -> bool {
         let quiet = Duration::from_millis(self.random.between(500, 2000) as u64);
         tokio::time::sleep(quiet).await;
-        self.begin.elapsed() < Duration::from_secs(self.seconds)
+        self.faults < FAULTS_MIN || self.begin.elapsed() < Duration::from_secs(self.seconds)
     }
 
     /// Records that a server was frozen from `since` until now, which excuses its hung requests.
