@@ -6,6 +6,7 @@ use super::offload::Threads;
 use crate::line_queue::LineQueue;
 use crate::memory::Memory;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The resources of a server. The default has no limit, no threads of its own and no audit log.
 #[derive(Debug, Clone)]
@@ -23,6 +24,8 @@ pub(crate) struct Resources {
     pub(crate) audit_log: Option<Arc<LineQueue>>,
     /// The value of `--compress-values`.
     pub(crate) compresses: bool,
+    /// The value of `--watch-extra-progress-interval`.
+    pub(crate) extra_progress_interval: Duration,
     /// The server's own instance, in the resources of a tenant.
     pub(crate) host: Option<Arc<Host>>,
 }
@@ -36,6 +39,7 @@ impl Default for Resources {
             disk: Threads::default(),
             audit_log: None,
             compresses: true,
+            extra_progress_interval: Duration::from_millis(5),
             host: None,
         }
     }

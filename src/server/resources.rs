@@ -28,6 +28,7 @@ impl OwnedResources {
             runtimes: Vec::new(),
         };
         owned.shared.compresses = extras.compresses;
+        owned.shared.extra_progress_interval = extras.extra_progress_interval;
         let cpus = Handle::current().metrics().num_workers();
         let nice = getpriority_process(None).unwrap_or(0) + LONG_NICENESS;
         let mut long = Builder::new_multi_thread();

@@ -5,8 +5,9 @@ use crate::server::settings::defaults::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 20] = [
+const KVTOOL_ONLY: [&str; 21] = [
     "compress-values",
+    "watch-extra-progress-interval",
     "cluster-size",
     "shutdown-wait",
     "root-password-file",

@@ -1,5 +1,7 @@
 //! The task that delivers commits to watchers and tracks each watcher's position.
 
+mod progress;
+
 use super::catchup::{CatchUpQueue, Outcome, Source, UnsyncedWatcher};
 use super::history::History;
 use super::hub::{Inbox, Limits, Message, Request, StreamId, WatcherCounts};
@@ -16,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use tokio::time::timeout_at;
 
 /// The watch ID of a response that applies to no watcher, or to the whole stream.
 pub(super) const NO_WATCHER: i64 = -1;
@@ -46,8 +49,7 @@ pub(super) struct Dispatcher {
     /// Those of them that get whole pages, and go first, although memory is tight.
     preferred: CatchUpQueue,
     catch_ups: usize,
-    /// The streams whose progress requests wait for a catch-up read to end.
-    awaiting_progress: BTreeSet<StreamId>,
+    progress: progress::Progress,
 }
 
 /// The watchers of one stream that have the same selector.
@@ -62,11 +64,13 @@ struct Stream {
     watchers: HashMap<i64, Watcher>,
     /// Unsynced watchers waiting for space in the outbox.
     parked: Vec<UnsyncedWatcher>,
+    requests: progress::Requests,
 }
 
 struct Watcher {
     selector: Arc<Selector>,
     start_revision: i64,
+    progress_notify: bool,
     phase: Phase,
 }
 
@@ -98,15 +102,19 @@ impl Dispatcher {
             behind: CatchUpQueue::default(),
             preferred: CatchUpQueue::default(),
             catch_ups: 0,
-            awaiting_progress: BTreeSet::new(),
+            progress: progress::Progress::default(),
         }
     }
 
     /// Processes messages until the hub is closed.
     pub async fn run(mut self) {
         let inbox = self.inbox.clone();
+        let mut progress_due = None;
         loop {
-            let mut messages = inbox.take().await;
+            let mut messages = match progress_due {
+                Some(due) => timeout_at(due, inbox.take()).await.unwrap_or_default(),
+                None => inbox.take().await,
+            };
             while let Some(message) = messages.pop_front() {
                 match message {
                     Message::Close(error) => return self.close(&error, messages),
@@ -149,6 +157,7 @@ impl Dispatcher {
                 }
             }
             self.catch_up();
+            progress_due = self.send_progress();
             // Yield so that a busy writer cannot starve the stream tasks on this worker thread.
             tokio::task::yield_now().await;
         }
@@ -318,6 +327,7 @@ impl Dispatcher {
                 history,
                 watchers: HashMap::new(),
                 parked: Vec::new(),
+                requests: progress::Requests::default(),
             },
         );
     }
@@ -332,7 +342,16 @@ impl Dispatcher {
                 watch_id,
                 selector,
                 start_revision,
-            } => self.create(stream, watch_id, selector, start_revision),
+                progress_notify,
+            } => {
+                let watcher = Watcher {
+                    selector,
+                    start_revision,
+                    progress_notify,
+                    phase: Phase::Future,
+                };
+                self.create(stream, watch_id, watcher);
+            }
             Request::Reject { reason } => entry.outbox.push_control(
                 revision,
                 WatchResponse {
@@ -344,7 +363,7 @@ impl Dispatcher {
                 },
             ),
             Request::Cancel { watch_id } => self.cancel(stream, watch_id),
-            Request::Progress => self.report_progress(stream),
+            Request::Progress => self.request_progress(stream),
             Request::ProgressOf(mut watch_ids) => {
                 watch_ids.retain(|watch_id| {
                     let watcher = entry.watchers.get(watch_id);
@@ -355,35 +374,8 @@ impl Dispatcher {
         }
     }
 
-    /// Responds to a progress request if all watchers of the stream are synced.
-    ///
-    /// A catch-up read delivers its events before the dispatcher learns of that, so a client may have
-    /// all events while its watcher still counts as unsynced. The request therefore waits while reads
-    /// are in progress. Otherwise the dispatcher ignores it, as etcd does.
-    fn report_progress(&mut self, stream: StreamId) {
-        let revision = self.state.revision;
-        let Some(entry) = self.streams.get(&stream) else {
-            return;
-        };
-        let unsynced = entry.watchers.values().find(|it| !it.is_at(revision));
-        match unsynced.map(|watcher| &watcher.phase) {
-            None if !entry.watchers.is_empty() => {
-                entry.outbox.push_progress(revision, vec![NO_WATCHER]);
-            }
-            Some(Phase::Behind(_)) if self.catch_ups > 0 => {
-                self.awaiting_progress.insert(stream);
-            }
-            _ => {}
-        }
-    }
-
-    fn create(
-        &mut self,
-        stream: StreamId,
-        watch_id: i64,
-        selector: Arc<Selector>,
-        start_revision: i64,
-    ) {
+    fn create(&mut self, stream: StreamId, watch_id: i64, watcher: Watcher) {
+        let start_revision = watcher.start_revision;
         let revision = self.state.revision;
         let Some(entry) = self.streams.get_mut(&stream) else {
             return;
@@ -396,11 +388,6 @@ impl Dispatcher {
                 ..WatchResponse::default()
             },
         );
-        let watcher = Watcher {
-            selector,
-            start_revision,
-            phase: Phase::Future,
-        };
         entry.watchers.insert(watch_id, watcher);
         if start_revision == 0 || start_revision == revision + 1 {
             self.attach(stream, watch_id);
@@ -419,6 +406,7 @@ impl Dispatcher {
         let Some(watcher) = entry.watchers.remove(&watch_id) else {
             return;
         };
+        self.progress.watchers_changed(stream, &entry.requests);
         let outbox = entry.outbox.clone();
         match watcher.phase {
             Phase::Live => self.detach(&watcher.selector, stream, watch_id),
@@ -441,6 +429,7 @@ impl Dispatcher {
             return;
         };
         entry.outbox.end(Error::WatchCanceled);
+        self.progress.forget(stream);
         for (watch_id, watcher) in entry.watchers {
             match watcher.phase {
                 Phase::Live => drop(self.detach_all(&watcher.selector, stream)),
@@ -469,6 +458,7 @@ impl Dispatcher {
             return;
         };
         watcher.phase = Phase::Live;
+        self.progress.watchers_changed(stream, &entry.requests);
         let members = self.live.members_of(&watcher.selector);
         let member = members.entry(stream).or_insert_with(|| Member {
             outbox: entry.outbox.clone(),
@@ -563,9 +553,6 @@ impl Dispatcher {
                     self.cancel_as_compacted(&unsynced, self.state.revision, HISTORY_CORRUPT);
                 }
             }
-        }
-        for stream in std::mem::take(&mut self.awaiting_progress) {
-            self.report_progress(stream);
         }
     }
 

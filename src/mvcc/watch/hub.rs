@@ -131,7 +131,7 @@ impl Hub {
         Self::start(state, limits, Resources::default())
     }
 
-    fn start(state: State, limits: Limits, resources: Resources) -> Self {
+    pub(super) fn start(state: State, limits: Limits, resources: Resources) -> Self {
         let inbox = Arc::new(Inbox::default());
         tokio::spawn(Dispatcher::new(inbox.clone(), state, limits, resources.clone()).run());
         Self {
@@ -306,6 +306,7 @@ pub(super) enum Request {
         selector: Arc<Selector>,
         /// The first revision to watch, or 0 for the next one.
         start_revision: i64,
+        progress_notify: bool,
     },
     /// An invalid create request. It passes through the inbox so that its response stays in order.
     Reject {

@@ -191,6 +191,9 @@ impl Outbox {
     /// Queues a progress notification for each watcher, or drops them if the queue is full. They
     /// share one entry because watchers can outnumber the queue's capacity.
     pub fn push_progress(&self, revision: i64, watch_ids: Vec<i64>) {
+        if watch_ids.is_empty() {
+            return;
+        }
         let item = Item::Events {
             watch_ids: Arc::new(watch_ids),
             delivery: Arc::new(Delivery::new(revision, Vec::new())),

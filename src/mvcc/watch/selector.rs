@@ -52,11 +52,16 @@ impl Selector {
         if put { self.puts } else { self.deletes }
     }
 
+    /// Returns whether the watcher receives `event`.
+    pub fn matches(&self, event: &Event) -> bool {
+        self.range.contains(key_of(event)) && self.wants(is_put(event))
+    }
+
     /// Returns the matching events, with `prev_kv` only if requested.
     pub fn pick(&self, events: &[Event]) -> Vec<Event> {
         events
             .iter()
-            .filter(|event| self.range.contains(key_of(event)) && self.wants(is_put(event)))
+            .filter(|event| self.matches(event))
             .map(|event| self.present(event))
             .collect()
     }

@@ -1,7 +1,6 @@
 //! One client's watch stream: reads its requests and produces its responses.
 
 use super::WatchContext;
-use super::dispatch::NO_WATCHER;
 use super::history::History;
 use super::hub::{Request, StreamId};
 use super::outbox::{Delivery, Item, Outbox, Popped};
@@ -175,16 +174,12 @@ impl Session {
                 return None;
             };
             *index += 1;
-            match self.watchers.get_mut(&watch_id) {
-                Some(watcher) => {
-                    watcher.quiet &= delivery.events.is_empty();
-                    break (watch_id, watcher.fragment);
-                }
-                None if watch_id == NO_WATCHER => break (watch_id, false),
-                // The watcher was canceled while its events were queued. Skip them: it is no longer
-                // known whether it accepts fragments, and an oversized response would end the
-                // client's whole stream.
-                None => {}
+            // Skip the events of a watcher that was canceled while they were queued. It is no longer
+            // known whether it accepts fragments, and an oversized response would end the client's
+            // whole stream.
+            if let Some(watcher) = self.watchers.get_mut(&watch_id) {
+                watcher.quiet &= delivery.events.is_empty();
+                break (watch_id, watcher.fragment);
             }
         };
         let delivery = delivery.clone();
@@ -266,6 +261,7 @@ impl Session {
             watch_id,
             selector: Arc::new(selector),
             start_revision: create.start_revision,
+            progress_notify: create.progress_notify,
         }
     }
 

@@ -117,6 +117,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("auto-compaction-mode", "periodic"),
     ("auto-compaction-retention", "0"),
     ("watch-progress-notify-interval", "10m"),
+    ("watch-extra-progress-interval", "5ms"),
     ("log-level", "info"),
     ("warning-unary-request-duration", "300ms"),
     ("log-format", "console"),

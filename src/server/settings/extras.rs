@@ -10,9 +10,11 @@ use crate::api::tenant::{Access, KAMAJI};
 use crate::error::UsageError;
 use crate::input::Input;
 use crate::store::disk_cache;
+use crate::units::duration;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The most that is read of a file with a password.
 const PASSWORD_FILE_BYTES_MAX: u64 = 4096;
@@ -26,6 +28,8 @@ pub(crate) struct Extras {
     pub(crate) may_repair: bool,
     /// Whether the server compresses the values that it writes.
     pub(crate) compresses: bool,
+    /// The least time between two extra progress notifications, or zero for none.
+    pub(crate) extra_progress_interval: Duration,
     /// How the memory limit is divided, if the server has one.
     pub(crate) memory: Option<MemoryPlan>,
     /// The file of the audit log, if the server has one.
@@ -64,8 +68,18 @@ impl Extras {
             root_password: root_password(layers, settings)?,
             membership: Membership::validate(layers, settings)?,
             compresses: parse(layers.get("compress-values"), str::parse)?,
+            extra_progress_interval: extra_progress_interval(layers)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
         })
+    }
+}
+
+fn extra_progress_interval(layers: &Layers) -> Result<Duration, UsageError> {
+    let setting = layers.get("watch-extra-progress-interval");
+    let interval = parse(setting, duration::parse)?;
+    match interval.is_zero() || (1..=100).contains(&interval.as_millis()) {
+        true => Ok(interval),
+        false => Err(setting.refuse("must be from 1ms to 100ms, or 0 for no extra notifications")),
     }
 }
 

@@ -3,6 +3,7 @@
 mod compacted;
 mod model;
 mod pages;
+mod progress;
 
 use super::history::{History, Page, Span};
 use super::hub::{Limits, Request};
@@ -525,6 +526,7 @@ async fn many_watchers_of_one_future_revision_are_removed_quickly() {
             watch_id,
             selector: selector.clone(),
             start_revision: 1000,
+            progress_notify: false,
         };
         hub.request(stream, create).await;
     }

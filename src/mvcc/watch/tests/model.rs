@@ -4,6 +4,8 @@
 //! - A watcher receives exactly the matching events from its start revision on, in whole revisions,
 //!   in order and without duplicates, however slow its client is.
 //! - After events or a progress notification, nothing up to the header's revision is missing.
+//! - Only a watcher with `progress_notify` gets a notification of its own, and none twice.
+//! - A progress request gets a response, unless a watcher is canceled, compacted or in the future.
 //! - A watcher ends only if it was canceled or the history it needs was compacted.
 
 use super::*;
@@ -15,6 +17,9 @@ struct Watched {
     puts: bool,
     deletes: bool,
     prev_kv: bool,
+    progress_notify: bool,
+    /// The revision of the last notification for this watcher alone.
+    notified: i64,
     /// The first revision not yet received.
     next: i64,
     start: i64,
@@ -45,6 +50,10 @@ struct Observer {
     watched: HashMap<i64, Watched>,
     /// Watchers ended by compaction that the client has not canceled.
     compacted: Vec<i64>,
+    /// Whether no response has come since the last progress request.
+    awaits_progress: bool,
+    /// Whether the stream has had a watcher for which a progress request may be ignored.
+    is_excused: bool,
 }
 
 impl Observer {
@@ -65,13 +74,20 @@ impl Observer {
             prop_assert!(watched.next < first_whole);
             prop_assert!(response.compact_revision <= world.state.compacted);
             self.compacted.push(id);
+            self.is_excused = true;
         } else if response.canceled {
             prop_assert!(self.cancels.contains(&id));
             self.cancels.retain(|other| *other != id);
             self.compacted.retain(|other| *other != id);
             self.watched.remove(&id);
+        } else if response.events.is_empty() && id != -1 {
+            let watched = self.watched.get_mut(&id).unwrap();
+            prop_assert!(watched.progress_notify && watched.notified < revision);
+            prop_assert!(watched.start <= revision);
+            prop_assert_eq!(watched.missing(&world.commits, revision), vec![]);
+            (watched.notified, watched.next) = (revision, revision + 1);
         } else if response.events.is_empty() {
-            prop_assert_eq!(id, -1);
+            self.awaits_progress = false;
             for (id, watched) in &mut self.watched {
                 if self.cancels.contains(id) {
                     // A canceled watcher's queued events may be dropped.
@@ -112,7 +128,7 @@ enum Action {
     Read(usize, usize),
     /// Compacts this percentage of the remaining history.
     Compact(i64),
-    /// Yields to other tasks this many times.
+    /// Yields to other tasks this many times, for a millisecond each.
     Run(usize),
 }
 
@@ -135,8 +151,8 @@ fn create() -> impl Strategy<Value = Box<WatchCreateRequest>> {
         ],
         0..2,
     );
-    (0u8..5, end, -30i64..8, filters, any::<bool>()).prop_map(
-        |(number, range_end, start_revision, filters, prev_kv)| {
+    (0u8..5, end, -30i64..8, filters, any::<[bool; 2]>()).prop_map(
+        |(number, range_end, start_revision, filters, [prev_kv, progress_notify])| {
             Box::new(WatchCreateRequest {
                 key: Bytes::from(key(number)),
                 range_end: range_end.unwrap_or_default(),
@@ -144,6 +160,7 @@ fn create() -> impl Strategy<Value = Box<WatchCreateRequest>> {
                 start_revision,
                 filters,
                 prev_kv,
+                progress_notify,
                 ..WatchCreateRequest::default()
             })
         },
@@ -157,7 +174,7 @@ fn action() -> impl Strategy<Value = Action> {
             .prop_map(|(changes, published)| Action::Commit(changes, published)),
         3 => (0..CLIENTS, create()).prop_map(|(client, request)| Action::Create(client, request)),
         1 => (0..CLIENTS, 0usize..8).prop_map(|(client, which)| Action::Cancel(client, which)),
-        1 => (0..CLIENTS).prop_map(Action::Progress),
+        3 => (0..CLIENTS).prop_map(Action::Progress),
         4 => (0..CLIENTS, 1usize..6).prop_map(|(client, count)| Action::Read(client, count)),
         1 => (0i64..100).prop_map(Action::Compact),
         3 => (1usize..20).prop_map(Action::Run),
@@ -177,6 +194,8 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
             cancels: Vec::new(),
             watched: HashMap::new(),
             compacted: Vec::new(),
+            awaits_progress: false,
+            is_excused: false,
         })
         .collect();
     for action in actions {
@@ -206,11 +225,14 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
                     offset => (world.state.revision + offset).max(1),
                 };
                 let start = request.start_revision;
+                observers[client].is_excused |= start > world.state.revision;
                 observers[client].asked.push_back(Watched {
                     range,
                     puts: !request.filters.contains(&(FilterType::Noput as i32)),
                     deletes: !request.filters.contains(&(FilterType::Nodelete as i32)),
                     prev_kv: request.prev_kv,
+                    progress_notify: request.progress_notify,
+                    notified: 0,
                     next: start,
                     start,
                 });
@@ -223,10 +245,15 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
                 ids.retain(|id| !observer.cancels.contains(id));
                 if let Some(id) = ids.get(which).copied().copied() {
                     observer.cancels.push(id);
+                    observer.is_excused = true;
                     observer.client.cancel(id);
                 }
             }
-            Action::Progress(client) => observers[client].client.ask_progress(),
+            Action::Progress(client) => {
+                let observer = &mut observers[client];
+                observer.awaits_progress = observer.watched.len() + observer.asked.len() > 0;
+                observer.client.ask_progress();
+            }
             Action::Read(client, count) => {
                 for _ in 0..count {
                     let next = observers[client].client.responses.next().now_or_never();
@@ -245,7 +272,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
             }
             Action::Run(yields) => {
                 for _ in 0..yields {
-                    tokio::task::yield_now().await;
+                    tokio::time::advance(Duration::from_millis(1)).await;
                 }
             }
         }
@@ -257,6 +284,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
         }
         prop_assert!(observer.asked.is_empty());
         prop_assert!(observer.cancels.is_empty());
+        prop_assert!(!observer.awaits_progress || observer.is_excused);
         for watched in observer.watched.values() {
             prop_assert_eq!(watched.missing(&world.commits, newest), vec![]);
         }

@@ -88,4 +88,11 @@ pub(super) struct HistoryFlags {
         help_heading = "History"
     )]
     watch_progress_notify_interval: Option<String>,
+    /// Least time between extra progress notifications [default: 5ms]
+    ///
+    /// For a moment after a client has requested progress, its watchers with progress_notify are
+    /// notified of new revisions without asking. The consistent reads of a Kubernetes API server
+    /// then need not wait for its timer. 0 turns the extra notifications off.
+    #[arg(long, value_name = "DURATION", help_heading = "History")]
+    watch_extra_progress_interval: Option<String>,
 }
