@@ -96,7 +96,7 @@ impl Deletion {
     async fn delete_key(&mut self, overlay: &mut Overlay, key: &Bytes) -> Result<()> {
         let before = overlay.get(key).await?;
         if let Some(before) = before.filter(|before| before.lease == self.lease) {
-            overlay.delete(key.clone(), &before).await?;
+            overlay.delete(key.clone(), &before);
             overlay.tally.add_deletes(1);
             self.has_deleted = true;
         }

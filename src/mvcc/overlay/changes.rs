@@ -1,12 +1,12 @@
 //! Puts and deletes keys, and ends transactions.
 
 use super::{MANY_CHANGES, Overlay};
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::mvcc::keyspace::{Change, Current, Revision};
 use crate::mvcc::tenant::usage::record_bytes;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
-use crate::store::{Op, StoreError};
+use crate::store::Op;
 use bytes::Bytes;
 
 impl Overlay {
@@ -34,7 +34,7 @@ impl Overlay {
             let event = Event {
                 r#type: EventType::Put.into(),
                 kv: Some(put.to_key_value(key.clone(), value)),
-                prev_kv: self.event_prev_kv(&key, before.as_ref()).await?,
+                prev_kv: before.as_ref().and_then(|it| self.event_prev_kv(&key, it)),
             };
             self.events.push(event);
         }
@@ -43,7 +43,7 @@ impl Overlay {
     }
 
     /// Deletes a live key.
-    pub async fn delete(&mut self, key: Bytes, before: &Current) -> Result<()> {
+    pub fn delete(&mut self, key: Bytes, before: &Current) {
         // Copy the key: the batch retains it, and a slice would keep the whole page it was read
         // from alive.
         let key = Bytes::copy_from_slice(&key);
@@ -56,15 +56,12 @@ impl Overlay {
                     mod_revision: revision.main,
                     ..Default::default()
                 }),
-                prev_kv: self.event_prev_kv(&key, Some(before)).await?,
+                prev_kv: self.event_prev_kv(&key, before),
             };
             self.events.push(event);
         }
-        // Make changes only after every read that can fail, so that a corrupt key is left
-        // untouched.
         self.leases.move_key(&key, before.lease, 0);
         self.record(revision, key, None, Some(before));
-        Ok(())
     }
 
     /// Ends the current transaction. The revision advances only if it changed something.
@@ -80,30 +77,10 @@ impl Overlay {
 
     /// Returns the `prev_kv` for a watch event. This is the version before the transaction, even if
     /// the transaction has already written the key.
-    async fn event_prev_kv(
-        &mut self,
-        key: &Bytes,
-        before: Option<&Current>,
-    ) -> Result<Option<KeyValue>> {
-        let Some(before) = before else {
-            return Ok(None);
-        };
-        if before.mod_revision > self.state.revision {
-            return Ok(self.events.first_prev_kv(key));
-        }
-        if let Some(blob) = before.value.unloaded() {
-            let prev_kv = before.to_key_value(key.clone(), Bytes::new());
-            self.events.add_missing(&prev_kv, blob);
-            return Ok(Some(prev_kv));
-        }
-        match self.key_value(key, before).await {
-            // The write does not need the corrupt value. Watchers read this batch from the store
-            // instead, which fails only for those that ask for the value.
-            Err(Error::Store(StoreError::Unreadable(_)) | Error::CorruptRecord { .. }) => {
-                self.events.stop();
-                Ok(None)
-            }
-            read => read.map(Some),
+    fn event_prev_kv(&mut self, key: &Bytes, before: &Current) -> Option<KeyValue> {
+        match before.mod_revision > self.state.revision {
+            true => self.events.first_prev_kv(key),
+            false => Some(self.events.prev_kv(key, before)),
         }
     }
 

@@ -1,7 +1,7 @@
 //! The watch events of a batch.
 
-use crate::mvcc::keyspace::BlobRef;
-use crate::mvcc::watch::{Commit, MissingValues, event_bytes};
+use crate::mvcc::keyspace::{Current, Value};
+use crate::mvcc::watch::{Commit, MissingValues, Previous, event_bytes};
 use crate::pb::mvccpb::{Event, KeyValue};
 use bytes::Bytes;
 use foldhash::HashMap;
@@ -9,9 +9,6 @@ use foldhash::HashMap;
 /// Limit on the events that a batch keeps in memory. Above it, watchers read the events from the
 /// store.
 pub const EVENTS_BYTES_MAX: usize = 32 << 20;
-
-/// Limit on the previous values that are read after the commit, while all watchers wait.
-const MISSING_BYTES_MAX: u64 = 8 << 20;
 
 /// Collects either all events of a batch or none.
 #[derive(Default)]
@@ -26,9 +23,8 @@ pub struct Events {
     first_events: HashMap<Bytes, usize>,
     /// Total size of the batch's events.
     bytes: usize,
-    /// The previous values that the events lack, and their total size.
+    /// The previous values that the events lack.
     missing: MissingValues,
-    missing_bytes: u64,
 }
 
 impl Events {
@@ -72,14 +68,12 @@ impl Events {
         self.current.push(event);
     }
 
-    /// Records that the value of `prev_kv` must be read from `blob` after the commit.
-    pub fn add_missing(&mut self, prev_kv: &KeyValue, blob: BlobRef) {
-        let version = (prev_kv.key.clone(), prev_kv.mod_revision);
-        self.missing.push((version, blob));
-        self.missing_bytes += blob.len_bytes;
-        if self.missing_bytes > MISSING_BYTES_MAX {
-            self.stop();
+    /// Returns the `prev_kv` for an event. A blob is read and expanded only after the commit.
+    pub fn prev_kv(&mut self, key: &Bytes, before: &Current) -> KeyValue {
+        if let Value::Fresh(fresh) = &before.value {
+            self.bytes += fresh.1.len();
         }
+        Previous::Known(before.clone()).into_prev_kv(key, &mut self.missing)
     }
 
     /// Returns the `prev_kv` of the current transaction's first event for `key`.

@@ -171,7 +171,7 @@ async fn prev_kv_lookup_is_fast_in_large_txn() {
     overlay.events = Events::new(true);
     let key = |number: u32| Bytes::from(number.to_be_bytes().to_vec());
     let before = overlay.get(&key(0)).await.unwrap().unwrap();
-    overlay.delete(key(0), &before).await.unwrap();
+    overlay.delete(key(0), &before);
     for number in 0..KEYS {
         overlay.put(key(number), Bytes::new(), 0).await.unwrap();
     }
@@ -193,7 +193,7 @@ async fn delete_does_not_retain_read_buffer() {
     let mut overlay = overlay_with_keys(0);
     let block = Bytes::from(b"key value".to_vec());
     let before = live(Value::Inline(Bytes::new()));
-    overlay.delete(block.slice(..3), &before).await.unwrap();
+    overlay.delete(block.slice(..3), &before);
     assert!(block.is_unique());
 }
 
@@ -221,7 +221,7 @@ async fn events_are_dropped_above_size_limit() {
     }
     // Reading this value would fail, so the delete must not build an event.
     let before = live(Value::Blob(blob::new_ref(&value)));
-    overlay.delete("f".into(), &before).await.unwrap();
+    overlay.delete("f".into(), &before);
     overlay.end_transaction();
     assert!(overlay.finish().commits.is_empty());
 }

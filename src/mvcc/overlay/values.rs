@@ -36,14 +36,10 @@ impl Overlay {
         }
     }
 
-    /// Returns whether a request would have to read the value of a loaded key from the store. One that
-    /// does not itself read values needs only a long blob, and only for a watch event.
-    pub fn lacks_value(&self, key: &Bytes, reads_values: bool) -> bool {
+    /// Returns whether the value of a loaded key is only in the store.
+    pub fn lacks_value(&self, key: &Bytes) -> bool {
         let found = self.keys.known.get(key).and_then(Option::as_ref);
-        found.is_some_and(|found| match found.value {
-            Value::Blob(blob) => reads_values || (self.events.is_collecting() && !blob.is_short()),
-            Value::Inline(_) | Value::Fresh(_) => false,
-        })
+        found.is_some_and(|found| found.value.held().is_none())
     }
 
     /// Loads the short blobs of those `keys` that are loaded without them.

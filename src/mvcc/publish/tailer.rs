@@ -7,9 +7,11 @@ use crate::mvcc::cache::Admission;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::commit::{Committed, NO_REVISION};
 use crate::mvcc::keyspace::background::{Job, pause_after};
-use crate::mvcc::keyspace::{Change, Current, Revision, State, changes, lookup, retention};
+use crate::mvcc::keyspace::{
+    BLOB_CHUNK_BYTES, Change, Current, Revision, State, changes, lookup, retention,
+};
 use crate::mvcc::tenant::usage::{CHANGE_BYTES, change_bytes};
-use crate::mvcc::watch::Commit;
+use crate::mvcc::watch::{Commit, MissingValues, Previous};
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::{Consistency, View};
@@ -344,11 +346,12 @@ impl Tailer {
             .map(|(_, it)| change_bytes(&it.key, it.put.as_ref()));
         let is_watched = self.publisher.is_watched();
         let commits = is_watched.then(|| self.commits(from, &changes));
+        let (commits, missing) = commits.flatten().unwrap_or_default();
         Committed {
             state,
             from,
-            commits: commits.flatten().unwrap_or_default(),
-            missing: Vec::new(),
+            commits,
+            missing,
             transitions: changes
                 .iter()
                 .filter_map(|(at, it)| it.transition(*at))
@@ -413,11 +416,15 @@ impl Tailer {
         Ok(Some(pulled))
     }
 
-    /// Builds the watch events for the changes after revision `from`. Returns `None` if a previous
-    /// version is not cached or a value is not in memory.
-    fn commits(&self, from: i64, changes: &[(Revision, Change)]) -> Option<Vec<Commit>> {
+    /// Builds the watch events for the changes after revision `from`. Returns `None` if a new value
+    /// is not in memory.
+    fn commits(
+        &self,
+        from: i64,
+        changes: &[(Revision, Change)],
+    ) -> Option<(Vec<Commit>, MissingValues)> {
         let mut before = HashMap::new();
-        let mut commits = Vec::new();
+        let (mut commits, mut missing) = (Vec::new(), Vec::new());
         for transaction in changes.chunk_by(|(one, _), (next, _)| one.main == next.main) {
             // Copy the changes: events wait for slow clients, and a slice could keep a whole log
             // entry alive.
@@ -425,30 +432,39 @@ impl Tailer {
             let transaction: Vec<_> = own.collect();
             let mut events = Vec::with_capacity(transaction.len());
             for (revision, change) in &transaction {
-                if !before.contains_key(&change.key) {
-                    let known = match change.replaced {
-                        None => None,
-                        Some(_) => self.publisher.cache.get(&change.key, from).ok()??,
-                    };
-                    before.insert(change.key.clone(), known);
-                }
+                let previous = before.entry(change.key.clone());
+                let previous = previous.or_insert_with(|| self.previous(change, from));
                 // A put after a delete in the same transaction replaces nothing.
-                let replaced = change.replaced.and(before[&change.key].as_ref());
-                events.push(event(*revision, change, replaced)?);
+                let replaced = change.replaced.and(previous.clone());
+                let prev_kv = replaced.map(|it| it.into_prev_kv(&change.key, &mut missing));
+                events.push(event(*revision, change, prev_kv)?);
             }
             // Every event of a transaction shows the version from before the transaction.
             let updated = transaction
                 .iter()
-                .map(|(_, it)| (it.key.clone(), it.put.clone()));
+                .map(|(_, it)| (it.key.clone(), it.put.clone().map(Previous::Known)));
             before.extend(updated);
             let revision = transaction[0].0.main;
             commits.push(Commit { revision, events });
         }
-        Some(commits)
+        Some((commits, missing))
+    }
+
+    /// Returns what is known of the version at revision `from` that `change` replaces.
+    fn previous(&self, change: &Change, from: i64) -> Option<Previous> {
+        let revision = change.replaced?.revision;
+        if let Ok(Some(Some(cached))) = self.publisher.cache.get(&change.key, from) {
+            return Some(Previous::Known(cached));
+        }
+        let new_bytes = change.put.as_ref().map(|it| it.value.len_bytes() as usize);
+        Some(Previous::Stored(
+            revision,
+            new_bytes.unwrap_or(BLOB_CHUNK_BYTES),
+        ))
     }
 }
 
-fn event(revision: Revision, change: &Change, before: Option<&Current>) -> Option<Event> {
+fn event(revision: Revision, change: &Change, prev_kv: Option<KeyValue>) -> Option<Event> {
     let visible = |current: &Current| {
         let value = current.value.expanded()?.ok()?;
         Some(current.to_key_value(change.key.clone(), value))
@@ -463,10 +479,6 @@ fn event(revision: Revision, change: &Change, before: Option<&Current>) -> Optio
             };
             (EventType::Delete, kv)
         }
-    };
-    let prev_kv = match before {
-        Some(before) => Some(visible(before)?),
-        None => None,
     };
     Some(Event {
         r#type: kind.into(),

@@ -480,7 +480,7 @@ async fn delete_key(
         let prev_kv = overlay.prev_kv(&key, before).await?;
         response.prev_kvs.push(prev_kv);
     }
-    overlay.delete(key, before).await?;
+    overlay.delete(key, before);
     response.deleted += 1;
     Ok(())
 }

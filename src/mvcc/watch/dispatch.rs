@@ -40,6 +40,8 @@ pub(super) struct Dispatcher {
     state: State,
     recent: VecDeque<Arc<Commit>>,
     recent_bytes: usize,
+    /// The commits up to this revision may lack previous versions that a new watcher wants.
+    partial_until: i64,
     live: Groups<HashMap<StreamId, Member>>,
     streams: HashMap<StreamId, Stream>,
     /// Watchers of future revisions, by start revision.
@@ -96,6 +98,7 @@ impl Dispatcher {
             state,
             recent: VecDeque::new(),
             recent_bytes: 0,
+            partial_until: 0,
             live: Groups::default(),
             streams: HashMap::new(),
             future: BTreeMap::new(),
@@ -120,7 +123,14 @@ impl Dispatcher {
                     Message::Close(error) => return self.close(&error, messages),
                     Message::Published { state, commits } => self.published(state, commits),
                     // After an error, the watchers read the commits from the store.
-                    Message::Completing { state, commits } => {
+                    Message::Completing {
+                        state,
+                        commits,
+                        is_partial,
+                    } => {
+                        if is_partial {
+                            self.partial_until = state.revision;
+                        }
                         self.published(state, commits.await.unwrap_or_default());
                     }
                     Message::Open {
@@ -211,8 +221,7 @@ impl Dispatcher {
         }
         let missed = self.state.revision + 1;
         self.state = *state;
-        self.recent.clear();
-        self.recent_bytes = 0;
+        self.forget_recent();
         let mut left = Vec::new();
         for (stream, entry) in &self.streams {
             for (watch_id, watcher) in &entry.watchers {
@@ -292,6 +301,12 @@ impl Dispatcher {
             };
             self.recent_bytes -= oldest.size_bytes();
         }
+    }
+
+    /// Makes unsynced watchers read from the store.
+    fn forget_recent(&mut self) {
+        self.recent.clear();
+        (self.recent_bytes, self.partial_until) = (0, 0);
     }
 
     /// Returns the commits from `cursor` on, if all of them are in memory.
@@ -376,6 +391,9 @@ impl Dispatcher {
 
     fn create(&mut self, stream: StreamId, watch_id: i64, watcher: Watcher) {
         let start_revision = watcher.start_revision;
+        if watcher.selector.prev_kv && (1..=self.partial_until).contains(&start_revision) {
+            self.forget_recent();
+        }
         let revision = self.state.revision;
         let Some(entry) = self.streams.get_mut(&stream) else {
             return;
@@ -407,6 +425,7 @@ impl Dispatcher {
             return;
         };
         self.progress.watchers_changed(stream, &entry.requests);
+        self.inbox.forget(&watcher.selector);
         let outbox = entry.outbox.clone();
         match watcher.phase {
             Phase::Live => self.detach(&watcher.selector, stream, watch_id),
@@ -431,6 +450,7 @@ impl Dispatcher {
         entry.outbox.end(Error::WatchCanceled);
         self.progress.forget(stream);
         for (watch_id, watcher) in entry.watchers {
+            self.inbox.forget(&watcher.selector);
             match watcher.phase {
                 Phase::Live => drop(self.detach_all(&watcher.selector, stream)),
                 Phase::Future => self.forget_future(watcher.start_revision, stream, watch_id),

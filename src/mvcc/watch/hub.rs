@@ -10,7 +10,7 @@ use super::catchup::{Outcome, UnsyncedWatcher};
 use super::dispatch::Dispatcher;
 use super::history::History;
 use super::outbox::Outbox;
-use super::previous::{self, Completing, MissingValues};
+use super::previous::{self, Completing, Demand, MissingValues};
 use super::selector::Selector;
 use crate::error::Error;
 use crate::mvcc::Resources;
@@ -170,13 +170,9 @@ impl Hub {
             match &self.history {
                 _ if is_complete && missing.is_empty() => self.inbox.push_published(state, commits),
                 Some(history) if is_complete => {
-                    let bytes = missing
-                        .iter()
-                        .map(|(_, blob)| blob.len_bytes as usize)
-                        .sum();
                     self.inbox
-                        .push_completing(state, commits, bytes, |commits| {
-                            previous::complete(history, &self.resources.disk, commits, missing)
+                        .push_completing(state, commits, missing, |commits, wanted| {
+                            previous::complete(history, &self.resources.disk, commits, wanted)
                         });
                 }
                 _ => self.inbox.push_published(state, Vec::new()),
@@ -332,6 +328,8 @@ pub(super) enum Message {
     Completing {
         state: State,
         commits: Completing,
+        /// Whether some stay incomplete, because no watcher has wanted them so far.
+        is_partial: bool,
     },
     Open {
         stream: StreamId,
@@ -373,6 +371,8 @@ struct Queue {
     messages: VecDeque<Message>,
     commits: usize,
     bytes: usize,
+    /// It includes each watcher from the moment at which its creation is queued.
+    demand: Demand,
     /// The error that closed the inbox.
     closed: Option<Error>,
 }
@@ -392,9 +392,19 @@ impl Inbox {
             }
             return;
         }
+        if let Message::Request { request, .. } = &message
+            && let Request::Create { selector, .. } = request
+        {
+            queue.demand.add(selector);
+        }
         queue.messages.push_back(message);
         drop(queue);
         self.ready.notify_one();
+    }
+
+    /// Records that a watcher with `selector` is gone.
+    pub fn forget(&self, selector: &Selector) {
+        self.queue.lock().demand.remove(selector);
     }
 
     /// Queues a published state without waking the dispatcher.
@@ -425,14 +435,14 @@ impl Inbox {
         }
     }
 
-    /// Like [`push_published`](Self::push_published), for commits to which `complete` adds
-    /// `missing_bytes`. It is not called if the queue is full.
+    /// Like [`push_published`](Self::push_published), for commits to which `complete` adds those
+    /// `missing` versions that a watcher wants. It is not called if the queue is full.
     fn push_completing(
         &self,
         state: State,
         commits: Vec<Commit>,
-        missing_bytes: usize,
-        complete: impl FnOnce(Vec<Commit>) -> Completing,
+        mut missing: MissingValues,
+        complete: impl FnOnce(Vec<Commit>, MissingValues) -> Completing,
     ) {
         let bytes: usize = commits.iter().map(Commit::size_bytes).sum();
         let mut queue = self.queue.lock();
@@ -441,11 +451,15 @@ impl Inbox {
             return self.push_published(state, Vec::new());
         }
         queue.commits += commits.len();
-        queue.bytes += bytes + missing_bytes;
-        let commits = complete(commits);
-        queue
-            .messages
-            .push_back(Message::Completing { state, commits });
+        let unwanted = missing.extract_if(.., |(key, _)| !queue.demand.covers(key));
+        let is_partial = unwanted.count() > 0;
+        queue.bytes += bytes + missing.iter().map(|(_, it)| it.bytes()).sum::<usize>();
+        let commits = complete(commits, missing);
+        queue.messages.push_back(Message::Completing {
+            state,
+            commits,
+            is_partial,
+        });
     }
 
     /// Waits for at least one message, then takes all queued messages.

@@ -2,7 +2,7 @@
 //!
 //! - `hub` accepts commits and client requests through a single queue.
 //! - `dispatch` drains that queue and tracks every watcher's position.
-//! - `previous` reads the previous values that a commit's events lack.
+//! - `previous` completes the previous versions in the events, if a watcher wants them.
 //! - `selector` and `interval` find the watchers of a key.
 //! - `outbox` is a stream's bounded response queue, and `reader_speed` rates its client.
 //! - `catchup` and `history` serve unsynced watchers.
@@ -30,7 +30,7 @@ mod stream;
 mod tests;
 
 pub use hub::{Hub, WatcherCounts};
-pub(crate) use previous::MissingValues;
+pub(crate) use previous::{MissingValues, Previous};
 pub use response::WatchOutput;
 pub use stream::serve;
 pub(crate) use stream::serve_within;

@@ -1,38 +1,109 @@
-//! Adds the previous values that the writer did not have in memory to the events of a batch.
+//! Completes the previous versions in the events of a batch, as far as a watcher wants them.
 //!
-//! Only watchers need those values. Reading them after the commit keeps the reads out of the
-//! sequencer, where every write would wait for them, and lets the reads of several batches overlap.
+//! Reading and expanding them after the commit keeps that work out of the sequencer, where every
+//! write would wait for it, and lets the reads of several batches overlap.
 
 use super::Commit;
 use super::history::History;
+use super::selector::{Groups, Selector};
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{BlobRef, Value, blob};
+use crate::mvcc::keyspace::{Change, Current, Layout, Revision, Value, blob, lookup};
 use crate::mvcc::offload::Threads;
-use crate::store::Consistency;
+use crate::pb::mvccpb::KeyValue;
+use crate::store::{Consistency, View};
 use bytes::Bytes;
+use foldhash::HashMap;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, maybe_done};
-use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long all watchers may wait for the values. They then read the batch from the history.
+/// How long all watchers may wait for the versions. They then read the batch from the history.
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
+/// The same applies if the previous values of one batch are larger than this.
+const BYTES_MAX: usize = 32 << 20;
 
-/// The blobs of the previous versions that are missing from events, by key and mod revision.
-pub type MissingValues = Vec<((Bytes, i64), BlobRef)>;
+/// What the publisher of an event knows about the version that the event replaces.
+#[derive(Debug, Clone)]
+pub enum Previous {
+    /// The version, whose value may be compressed or only in the store.
+    Known(Current),
+    /// The position of the version in the history, and an estimate of its size.
+    Stored(Revision, usize),
+}
 
-/// The events of a batch, whose previous values are being read.
+/// The previous versions that events lack, with their keys.
+pub type MissingValues = Vec<(Bytes, Previous)>;
+
+/// The events of a batch, whose previous versions are being completed.
 pub(super) type Completing = BoxFuture<'static, Result<Vec<Commit>>>;
 
-/// Starts reading the `missing` values of `commits` on `threads`.
+impl Previous {
+    /// Returns the `prev_kv` for an event. Unless that is complete, the version is added to `missing`.
+    pub(crate) fn into_prev_kv(self, key: &Bytes, missing: &mut MissingValues) -> KeyValue {
+        let mod_revision = match &self {
+            Self::Known(version) => match &version.value {
+                Value::Inline(value) => return version.to_key_value(key.clone(), value.clone()),
+                _ => version.mod_revision,
+            },
+            Self::Stored(revision, _) => revision.main,
+        };
+        missing.push((key.clone(), self));
+        KeyValue {
+            key: key.clone(),
+            mod_revision,
+            ..KeyValue::default()
+        }
+    }
+
+    /// Returns the size of the expanded value.
+    pub(super) fn bytes(&self) -> usize {
+        match self {
+            Self::Known(version) => version.value.len_bytes() as usize,
+            Self::Stored(_, bytes) => *bytes,
+        }
+    }
+}
+
+/// The number of watchers with each selector that has `prev_kv`, whether they are synced or not.
+#[derive(Default)]
+pub(super) struct Demand(Groups<usize>);
+
+impl Demand {
+    pub(super) fn add(&mut self, selector: &Selector) {
+        if selector.prev_kv {
+            *self.0.members_of(selector) += 1;
+        }
+    }
+
+    pub(super) fn remove(&mut self, selector: &Selector) {
+        if selector.prev_kv {
+            match self.0.members_of(selector) {
+                0 | 1 => self.0.remove(selector),
+                count => *count -= 1,
+            }
+        }
+    }
+
+    /// Returns whether a watcher may want a previous version of `key`.
+    pub(super) fn covers(&self, key: &[u8]) -> bool {
+        self.0.wanted(key, true).is_some() || self.0.wanted(key, false).is_some()
+    }
+}
+
+/// Completes `commits`. Reads from the store start at once, on `threads`.
 pub(super) fn complete(
     history: &History,
     threads: &Threads,
-    mut commits: Vec<Commit>,
+    commits: Vec<Commit>,
     missing: MissingValues,
 ) -> Completing {
-    let History { store, layout } = history.clone();
+    let is_held = |it: &Previous| matches!(it, Previous::Known(it) if it.value.held().is_some());
+    let layout = history.layout.clone();
+    if missing.iter().all(|(_, it)| is_held(it)) {
+        return fill(None, layout, commits, missing).boxed();
+    }
+    let store = history.store.clone();
     let opening = async move { store.view(Consistency::Serializable).await };
     let mut view = Box::pin(maybe_done(opening));
     // A local store opens the view at once, before a compaction can delete the values. Servers that
@@ -41,19 +112,54 @@ pub(super) fn complete(
     let read = async move {
         view.as_mut().await;
         let view = view.as_mut().take_output().ok_or(Error::Stopped)??;
-        let (versions, blobs): (Vec<_>, Vec<_>) = missing.into_iter().unzip();
-        let mut values = Vec::from_iter(blobs.into_iter().map(Value::Blob));
-        let values = blob::read_all(&view, &layout, &mut values).await?;
-        let values: HashMap<_, _> = versions.into_iter().zip(values).collect();
-        let events = commits.iter_mut().flat_map(|commit| &mut commit.events);
-        let previous = events.filter_map(|event| event.prev_kv.as_mut());
-        for previous in previous.filter(|it| it.value.is_empty()) {
-            if let Some(value) = values.get(&(previous.key.clone(), previous.mod_revision)) {
-                previous.value = value.clone();
-            }
-        }
-        Ok(commits)
+        fill(Some(view), layout, commits, missing).await
     };
     let read = async { (timeout(READ_TIMEOUT, read).await).unwrap_or(Err(Error::Timeout)) };
     threads.run(read).boxed()
+}
+
+/// Puts the `missing` versions into their events. Without a `view`, they must all be in memory.
+async fn fill(
+    view: Option<View>,
+    layout: Layout,
+    mut commits: Vec<Commit>,
+    missing: MissingValues,
+) -> Result<Vec<Commit>> {
+    let (mut versions, mut stored) = (Vec::new(), Vec::new());
+    for (key, previous) in missing {
+        match previous {
+            Previous::Known(version) => versions.push((key, version)),
+            Previous::Stored(revision, _) => stored.push((key, revision)),
+        }
+    }
+    if let Some(view) = view.as_ref().filter(|_| !stored.is_empty()) {
+        let keys = Vec::from_iter(stored.iter().map(|(_, at)| layout.history(*at)));
+        for ((key, at), record) in stored.into_iter().zip(view.get_many(&keys).await?) {
+            let change = Change::decode(at, record.ok_or(Error::Compacted)?)?.detached();
+            versions.push((key, change.put.ok_or_else(lookup::missing_change)?));
+        }
+    }
+    let mut values = Vec::from_iter(versions.iter().map(|(_, it)| it.value.clone()));
+    if values.iter().map(Value::len_bytes).sum::<u64>() > BYTES_MAX as u64 {
+        return Err(Error::MemoryLimit);
+    }
+    let values = match &view {
+        Some(view) => blob::read_all(view, &layout, &mut values).await?,
+        None => values
+            .iter()
+            .filter_map(Value::expanded)
+            .collect::<Result<_>>()?,
+    };
+    let mut complete = HashMap::default();
+    for ((key, version), value) in versions.into_iter().zip(values) {
+        let whole = version.to_key_value(key.clone(), value);
+        complete.insert((key, version.mod_revision), whole);
+    }
+    let events = commits.iter_mut().flat_map(|commit| &mut commit.events);
+    for previous in events.filter_map(|event| event.prev_kv.as_mut()) {
+        if let Some(whole) = complete.get(&(previous.key.clone(), previous.mod_revision)) {
+            previous.clone_from(whole);
+        }
+    }
+    Ok(commits)
 }

@@ -272,9 +272,7 @@ impl<'a> Speculation<'a> {
     /// Returns whether evaluating `request` would have to read the value of one of its `keys`.
     fn lacks_values(&self, request: &Request, keys: &[Bytes]) -> bool {
         let overlay = &self.evaluation.overlay;
-        let reads_values = request.reads_values();
-        keys.iter()
-            .any(|key| overlay.lacks_value(key, reads_values))
+        request.reads_values() && keys.iter().any(|key| overlay.lacks_value(key))
     }
 
     /// Returns the evaluation, unless it is empty or invalid. It may be used only if the commit

@@ -168,7 +168,7 @@ async fn events_do_not_retain_read_buffers() {
         (revision, Change::decode(revision, record.clone()).unwrap())
     };
     let changes: Vec<_> = (2..).zip(&records).map(read).collect();
-    let commits = tailer.commits(1, &changes).unwrap();
+    let (commits, _) = tailer.commits(1, &changes).unwrap();
     drop(changes);
     assert!(records.iter().all(Bytes::is_unique));
     let prev_kv = commits[1].events[0].prev_kv.as_ref();
@@ -184,4 +184,22 @@ async fn batch_based_on_stale_state_is_not_published() {
     assert!(tailer.publisher.publish_after(&known, following(state(2))));
     assert!(!tailer.publisher.publish_after(&known, following(state(3))));
     assert_eq!(tailer.publisher.state(), state(2));
+}
+
+/// Without events, all watchers of this server would have to catch up from the store.
+#[tokio::test]
+async fn change_of_a_key_that_is_not_cached_has_an_event() {
+    let revision = Revision::first_of(1);
+    let change = Change {
+        key: "k".into(),
+        put: None,
+        replaced: Some(Replaced {
+            revision,
+            is_blob: true,
+        }),
+    };
+    let changes = [(Revision::first_of(2), change)];
+    let (commits, missing) = behind(1).await.commits(1, &changes).unwrap();
+    assert_eq!(commits[0].events.len(), 1);
+    assert!(matches!(missing[..], [(_, Previous::Stored(at, _))] if at == revision));
 }

@@ -178,3 +178,45 @@ async fn long_inline_value_is_read_replaced_and_compacted() {
     assert_eq!(stored_bytes(&memory).await / VALUE_BYTES, 1);
     server.instance.close().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn previous_value_is_read_only_while_a_watcher_wants_it() {
+    let server = without_cache(&Memory::new()).await;
+    let views_for_an_update = async || {
+        let before = server.store.views();
+        write(&server.instance, 1, 0).await;
+        sleep(Duration::from_millis(1)).await;
+        server.store.views() - before
+    };
+    views_for_an_update().await;
+    let unwatched = views_for_an_update().await;
+    let _plain = server.watch_with(0, false).await;
+    assert_eq!(views_for_an_update().await, unwatched);
+    let wanting = server.watch().await;
+    assert_eq!(views_for_an_update().await, unwatched + 1);
+    drop(wanting);
+    sleep(Duration::from_millis(1)).await;
+    assert_eq!(views_for_an_update().await, unwatched);
+}
+
+/// The late watcher starts at events that were published without their previous values.
+#[tokio::test(start_paused = true)]
+async fn watchers_get_previous_values_on_any_server_with_any_cache() {
+    for cache_bytes in [0, 1 << 20] {
+        let memory = Memory::shared();
+        let leader = Server::open(&memory, "one", LEADS).await;
+        let store = Store::Memory(memory.clone());
+        let follower = Server::open_with(store, Some(FOLLOWS), with_cache(cache_bytes)).await;
+        for server in [&leader, &follower] {
+            let mut plain = server.watch_with(0, false).await;
+            plain.until(write(&leader.instance, 1, 0).await).await;
+            let revision = write(&leader.instance, 1, 1).await;
+            plain.until(revision).await;
+            let mut late = server.watch_from(revision).await;
+            let past = late.until(revision).await.remove(0);
+            assert!(past.prev_kv.unwrap().value == value(0));
+            let live = late.until(write(&leader.instance, 1, 2).await).await;
+            assert!(live[0].prev_kv == past.kv);
+        }
+    }
+}

@@ -154,11 +154,15 @@ impl Server {
     }
 
     async fn watch_from(&self, start_revision: i64) -> Watch {
+        self.watch_with(start_revision, true).await
+    }
+
+    async fn watch_with(&self, start_revision: i64, prev_kv: bool) -> Watch {
         let request = WatchRequest {
             request_union: Some(RequestUnion::CreateRequest(WatchCreateRequest {
                 key: Bytes::from_static(b"\0"),
                 range_end: Bytes::from_static(b"\0"),
-                prev_kv: true,
+                prev_kv,
                 start_revision,
                 ..Default::default()
             })),

@@ -222,7 +222,7 @@ async fn prefetch(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()> {
 async fn copy_change(overlay: &mut Overlay, kv: &KeyValue) -> Result<()> {
     if kv.version == 0 {
         if let Some(before) = overlay.get(&kv.key).await? {
-            overlay.delete(kv.key.clone(), &before).await?;
+            overlay.delete(kv.key.clone(), &before);
             overlay.tally.add_deletes(1);
         }
         return Ok(());
