@@ -192,6 +192,8 @@ impl Inner {
         let (state, timeout) = (publisher.state(), options.request_timeout);
         let (sequencer, queue) = queue::open(&job, state, linked, timeout, stats.clone());
         let sequencer = sequencer.limited_to(loaded.resources.memory.pool_bytes() / 6);
+        let sequencer =
+            sequencer.compressing(loaded.resources.compresses.then(|| publisher.clone()));
         let (renewer, keep_alives) = Renewer::open(publisher.clone());
         let channels = TaskChannels {
             queue,

@@ -12,6 +12,7 @@ use bytes::Bytes;
 impl Overlay {
     /// Writes a key and returns its previous version.
     pub async fn put(&mut self, key: Bytes, value: Bytes, lease: i64) -> Result<Option<Current>> {
+        let compressed = self.compressed.take(&value);
         let (key, value) = self.detached(key, value);
         let before = self.get(&key).await?;
         let revision = self.next_revision();
@@ -23,7 +24,7 @@ impl Overlay {
             sub: revision.sub,
             version: before.as_ref().map_or(1, |before| before.version + 1),
             lease,
-            value: self.store_value(&value),
+            value: self.store_value(&value, compressed),
         };
         self.leases.move_key(
             &key,

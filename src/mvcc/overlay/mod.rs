@@ -26,7 +26,7 @@ pub(crate) mod steps;
 mod values;
 
 pub use leases::attached_keys;
-pub use values::Staged;
+pub use values::{Compressed, Staged};
 
 use crate::error::{Error, Result};
 use crate::memory::Reservation;
@@ -94,6 +94,8 @@ pub struct Overlay {
     rules: Option<Arc<Rules>>,
     /// Staged values, and whether a put has used each.
     staged: Vec<(Staged, bool)>,
+    /// The compressed values of the current request.
+    pub(crate) compressed: Compressed,
     /// The last blob that the batch has created.
     last_blob: Option<BlobRef>,
     /// Commits the changes of a transaction that does not fit in one batch.
@@ -139,6 +141,7 @@ impl Overlay {
             ops: Ops::default(),
             rules: None,
             staged: Vec::new(),
+            compressed: Compressed::default(),
             last_blob: None,
             steps: None,
         }

@@ -3,8 +3,8 @@
 use super::Overlay;
 use crate::error::Result;
 use crate::mvcc::keyspace::{
-    BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, BlobRef, COMPRESSED_FORMAT, Value, blob, identity,
-    lookup,
+    BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, BlobRef, COMPRESSED_FORMAT, Value, blob, compression,
+    identity, lookup,
 };
 use crate::store::Op;
 use bytes::Bytes;
@@ -16,6 +16,31 @@ pub struct Staged {
     pub value: Bytes,
     /// The location of the chunks.
     pub blob: BlobRef,
+}
+
+/// The stored chunks of a request's values, which were compressed before it was queued.
+#[derive(Debug, Clone, Default)]
+pub struct Compressed(Vec<(Bytes, Vec<Bytes>)>);
+
+impl Compressed {
+    /// Compresses those of `values` that become blobs.
+    pub fn new<'a>(values: impl Iterator<Item = &'a Bytes>) -> Self {
+        let blobs = values.filter(|value| value.len() > BLOB_THRESHOLD_BYTES);
+        let with_chunks = |value: &Bytes| {
+            let chunks = value.chunks(BLOB_CHUNK_BYTES).map(|it| value.slice_ref(it));
+            (value.clone(), chunks.map(compression::compress).collect())
+        };
+        Self(blobs.map(with_chunks).collect())
+    }
+
+    /// Takes the chunks of a value, which its address identifies.
+    pub(super) fn take(&mut self, value: &Bytes) -> Vec<Bytes> {
+        let found = self
+            .0
+            .iter_mut()
+            .find(|(it, _)| std::ptr::eq(&it[..], &value[..]));
+        found.map_or_else(Vec::new, |(_, chunks)| std::mem::take(chunks))
+    }
 }
 
 impl Overlay {
@@ -78,8 +103,8 @@ impl Overlay {
     }
 
     /// Returns the form in which a new value is stored, and writes its blob if it needs one. The
-    /// growth of the instance includes the blob from then on.
-    pub(super) fn store_value(&mut self, value: &Bytes) -> Value {
+    /// growth of the instance includes the blob from then on. `compressed` may have its chunks.
+    pub(super) fn store_value(&mut self, value: &Bytes, compressed: Vec<Bytes>) -> Value {
         if value.len() <= BLOB_THRESHOLD_BYTES {
             return Value::Inline(value.clone());
         }
@@ -101,8 +126,13 @@ impl Overlay {
         let compresses = self.options.compresses && self.state.compresses();
         let mut held = value.clone();
         self.ops.saved_bytes += value.len();
-        for op in blob::stored_chunks(&layout, &blob, value, compresses) {
-            if let Op::Set(_, chunk) = &op {
+        let mut compressed = compressed.into_iter();
+        for mut op in blob::chunks(&layout, &blob, value) {
+            if let Op::Set(_, chunk) = &mut op {
+                if compresses {
+                    let compress = || compression::compress(chunk.clone());
+                    *chunk = compressed.next().unwrap_or_else(compress);
+                }
                 self.ops.saved_bytes -= chunk.len();
                 self.ops.added_bytes += chunk.len() as u64;
                 if blob.is_short() {

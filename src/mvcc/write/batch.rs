@@ -85,6 +85,7 @@ impl Evaluation {
             started.get_or_insert(now);
             self.overlay.options.deadline = Some(now + MAX_READ_TIME);
             self.overlay.add_staged(pending.staged.iter().cloned());
+            self.overlay.compressed.clone_from(&pending.compressed);
             self.overlay.options.expires_in_parts = pending.mode == Mode::Parts;
             let request = &pending.call.request;
             // Skip a cancelled request that reads more than single keys. It could be slow and would
@@ -240,6 +241,7 @@ impl<'a> Speculation<'a> {
                 overlay, responses, ..
             } = &mut self.evaluation;
             overlay.add_staged(pending.staged.iter().cloned());
+            overlay.compressed.clone_from(&pending.compressed);
             // All of the request's keys are loaded, so the future should complete immediately.
             match pending.call.evaluate(overlay).now_or_never() {
                 Some(Err(error)) if aborts_evaluation(&error) => self.is_invalid = true,

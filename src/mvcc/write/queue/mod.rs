@@ -3,7 +3,7 @@
 //!
 //! - `pending`: a queued request.
 //! - `capacity`: the limits on the number and the size of requests.
-//! - `staging`: writes large values to the store before their request is queued.
+//! - `staging`: compresses values, and writes large ones to the store, before their request is queued.
 //! - `outgoing`, `incoming`: the requests that this server forwards, and those that it is sent.
 
 mod capacity;
@@ -26,8 +26,8 @@ use super::request::{Call, Response};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::overlay::Staged;
-use crate::mvcc::publish::LastStep;
+use crate::mvcc::overlay::{Compressed, Staged};
+use crate::mvcc::publish::{LastStep, Publisher};
 use crate::mvcc::stats::Stats;
 use capacity::{MAX_BACKLOG_BYTES, MAX_QUEUED_BYTES, waits_for_capacity};
 use futures_util::future::Either;
@@ -75,6 +75,8 @@ pub struct Handle {
     timeout: Duration,
     /// Each step of a large transaction restarts that time.
     last_step: LastStep,
+    /// Shows whether the keyspace has compressed values, if this server may write such values.
+    compressing: Option<Arc<Publisher>>,
     stats: Arc<Stats>,
 }
 
@@ -104,6 +106,7 @@ pub fn open(
         job: job.clone(),
         timeout,
         last_step: LastStep::default(),
+        compressing: None,
         stats,
     };
     (handle, receiver)
@@ -172,6 +175,7 @@ impl Handle {
         let queued = self.queue.try_send(Pending {
             call: Call::no_op(),
             staged: Vec::new(),
+            compressed: Compressed::default(),
             mode: Mode::OneBatch,
             internal: Some(Box::new(write)),
             reply,
@@ -271,6 +275,7 @@ impl Handle {
     ) -> Result<oneshot::Receiver<Outcome>> {
         let (reply, outcome) = oneshot::channel();
         let queued = self.queue.try_send(Pending {
+            compressed: self.compress(&call),
             call,
             staged,
             mode: Mode::OneBatch,

@@ -1,7 +1,7 @@
 //! A queued request, and the sequencer's reply to it.
 
 use crate::error::Result;
-use crate::mvcc::overlay::Staged;
+use crate::mvcc::overlay::{Compressed, Staged};
 use crate::mvcc::write::internal::Internal;
 use crate::mvcc::write::request::{Call, Response};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
@@ -12,6 +12,8 @@ pub struct Pending {
     pub call: Call,
     /// The request's large values, which have already been written to the store.
     pub staged: Vec<Staged>,
+    /// The stored form of its other values.
+    pub compressed: Compressed,
     /// How the request's changes are committed.
     pub mode: Mode,
     /// A write that is executed in place of the call.

@@ -1,13 +1,37 @@
-//! Writes the large values of a request to the store before the request is queued.
+//! Prepares the values of a request before it is queued, so that the sequencer need not: compresses
+//! them, or writes them to the store if they are large.
 
 use super::Handle;
 use crate::error::Result;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::{blob, clock};
-use crate::mvcc::overlay::Staged;
+use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, blob, clock};
+use crate::mvcc::overlay::{Compressed, Staged};
+use crate::mvcc::publish::Publisher;
 use crate::mvcc::write::request::{Call, Request};
+use std::sync::Arc;
 
 impl Handle {
+    /// Compresses values while the state of the publisher allows that.
+    pub fn compressing(self, compressing: Option<Arc<Publisher>>) -> Self {
+        Self {
+            compressing,
+            ..self
+        }
+    }
+
+    /// Compresses the request's values that are not staged.
+    pub(super) fn compress(&self, call: &Call) -> Compressed {
+        let mut values = Vec::new();
+        if call.size_bytes > BLOB_THRESHOLD_BYTES
+            && let Some(publisher) = &self.compressing
+            && publisher.state().compresses()
+        {
+            call.request.values(&mut values);
+        }
+        values.retain(|value| value.len() <= self.staging_threshold());
+        Compressed::new(values.into_iter())
+    }
+
     /// Returns the size above which a value is staged, that is, written to the store before its
     /// request is queued.
     pub(super) fn staging_threshold(&self) -> usize {
