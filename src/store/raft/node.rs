@@ -226,8 +226,16 @@ impl<L: Log> Node<L> {
         {
             self.send_for_repair(message.from);
         }
+        let is_empty_append =
+            message.get_msg_type() == MessageType::MsgAppend && message.entries.is_empty();
+        let (committed, queued) = (self.committed_index(), self.raw.raft.msgs.len());
         // raft-rs rejects responses from removed members, which is expected.
         let _ = self.raw.step(message);
+        if is_empty_append && self.committed_index() > committed {
+            // The leader has only announced a commit, and needs no response. If it has missed an
+            // acknowledgement, it repeats the append after the next heartbeat, and then gets one.
+            self.raw.raft.msgs.truncate(queued);
+        }
         self.override_timeout();
         Ok(())
     }
@@ -325,6 +333,20 @@ impl<L: Log> Node<L> {
             ready: Some(ready),
             late,
         })
+    }
+
+    /// Takes the committed entries that need not wait for the sync of `batch`, since they are
+    /// already durable. A change of membership waits, because its commit must be written first.
+    pub(super) fn committed_before(&mut self, batch: &mut ReadyBatch) -> Vec<Committed> {
+        let is_normal = |entry: &Entry| entry.get_entry_type() == EntryType::EntryNormal;
+        let would_wait = batch.write.must_sync && batch.write.install.is_none();
+        match &mut batch.ready {
+            Some(ready) if would_wait && ready.committed_entries().iter().all(is_normal) => {
+                let entries = ready.take_committed_entries().into_iter();
+                entries.map(|entry| self.committed(entry)).collect()
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// Finishes a `Ready` whose write is complete. Returns the messages to send and the entries to

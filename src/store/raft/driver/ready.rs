@@ -18,6 +18,11 @@ impl Driver {
             return Ok(false);
         };
         let mut unreached = self.send(std::mem::take(&mut ready.send))?;
+        let committed = self.node.committed_before(&mut ready);
+        if !committed.is_empty() {
+            self.take_committed(committed)?;
+            self.respond_to_reads();
+        }
         if let Some(snapshot) = &ready.write.install {
             self.install(&Point::of(snapshot))?;
         }

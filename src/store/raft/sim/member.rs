@@ -341,6 +341,11 @@ impl Scene<'_> {
     fn begin(&mut self, id: u64, mut turn: ReadyBatch) -> Result<(), Died> {
         self.send(id, std::mem::take(&mut turn.send));
         self.boundary()?;
+        let committed = self.process(id).core.committed_before(&mut turn);
+        if !committed.is_empty() {
+            self.take_committed(id, committed)?;
+            self.respond_to_reads(id);
+        }
         let member = self.members.get_mut(&id).expect("a member of the scene");
         let process = member.process.as_mut().expect("it is up");
         if let Some(snapshot) = &turn.write.install {
@@ -387,20 +392,25 @@ impl Scene<'_> {
         let process = self.process(id);
         let turn = process.turn.take().expect("it was writing");
         let Effects { send, committed } = process.core.end(turn);
-        let is_change = |entry: &Committed| matches!(entry.payload, Payload::Members(..));
-        let is_urgent = committed.iter().any(is_change);
-        process.unapplied.extend(committed);
         self.send(id, send);
         self.boundary()?;
+        self.take_committed(id, committed)?;
+        self.respond_to_lost(id);
+        self.respond_to_reads(id);
+        self.check_leader(id);
+        Ok(())
+    }
+
+    fn take_committed(&mut self, id: u64, committed: Vec<Committed>) -> Result<(), Died> {
+        let is_change = |entry: &Committed| matches!(entry.payload, Payload::Members(..));
+        let is_urgent = committed.iter().any(is_change);
         let has_room = self.random.below(1000) >= self.odds.stall;
         let unapplied = &mut self.process(id).unapplied;
+        unapplied.extend(committed);
         if (has_room || is_urgent) && !unapplied.is_empty() {
             let committed = std::mem::take(unapplied);
             self.apply(id, committed)?;
         }
-        self.respond_to_lost(id);
-        self.respond_to_reads(id);
-        self.check_leader(id);
         Ok(())
     }
 

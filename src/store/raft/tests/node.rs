@@ -364,3 +364,41 @@ fn snapshot_report_from_earlier_term_is_ignored() {
     member.core.snapshot_sent(2, 2, false);
     assert_eq!(member.core.spare_index(), 0);
 }
+
+/// Returns an append after `index`, with or without one entry.
+fn append_after(index: u64, commit: u64, has_entry: bool) -> Message {
+    let entry = raft::eraftpb::Entry {
+        index: index + 1,
+        term: 1,
+        data: data(),
+        ..Default::default()
+    };
+    message(MessageType::MsgAppend, |it| {
+        (it.index, it.log_term, it.commit) = (index, 1, commit);
+        it.set_entries(has_entry.then_some(entry).into_iter().collect());
+    })
+}
+
+#[test]
+fn announced_commit_gets_a_response_only_if_it_is_repeated() {
+    let mut member = member(&[1, 2, 3], 1);
+    for (index, has_entry, responses) in [(1, true, 1), (2, false, 0), (2, false, 1)] {
+        member
+            .core
+            .step(append_after(index, index, has_entry))
+            .unwrap();
+        assert_eq!(member.settle().len(), responses);
+        assert_eq!(member.core.point().index, index);
+    }
+}
+
+#[test]
+fn only_durable_entries_are_applied_before_a_sync() {
+    let mut member = member(&[1, 2, 3], 1);
+    member.core.step(append_after(1, 1, true)).unwrap();
+    member.settle();
+    member.core.step(append_after(2, 3, true)).unwrap();
+    let mut batch = member.core.begin().unwrap();
+    let committed = member.core.committed_before(&mut batch);
+    assert!(committed.iter().map(|entry| entry.index).eq([2]));
+}
