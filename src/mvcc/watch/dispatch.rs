@@ -169,7 +169,9 @@ impl Dispatcher {
             self.catch_up();
             progress_due = self.send_progress();
             // Yield so that a busy writer cannot starve the stream tasks on this worker thread.
-            tokio::task::yield_now().await;
+            if !inbox.is_empty() {
+                tokio::task::yield_now().await;
+            }
         }
     }
 

@@ -462,6 +462,10 @@ impl Inbox {
         });
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.queue.lock().messages.is_empty()
+    }
+
     /// Waits for at least one message, then takes all queued messages.
     pub async fn take(&self) -> VecDeque<Message> {
         loop {
