@@ -107,6 +107,7 @@ pub(crate) struct Renewals(Mutex<Inner>);
 struct Inner {
     id: u64,
     leases: HashMap<i64, Renewal>,
+    is_closed: bool,
 }
 
 impl Inner {
@@ -114,6 +115,7 @@ impl Inner {
         Self {
             id: rand::random::<u64>().max(1),
             leases: HashMap::default(),
+            is_closed: false,
         }
     }
 
@@ -136,7 +138,11 @@ impl Renewals {
 
     /// Forgets all leases and draws a new ID, because another server may have renewed them.
     pub(crate) fn reset(&self) {
-        *self.0.lock() = Inner::new();
+        let mut inner = self.0.lock();
+        *inner = Inner {
+            is_closed: inner.is_closed,
+            ..Inner::new()
+        };
     }
 
     pub(crate) fn contains(&self, lease: i64) -> bool {
@@ -152,11 +158,12 @@ impl Renewals {
         Some(self.0.lock().get(primary, lease)?.left_ms(now_ms))
     }
 
-    /// Adds or replaces a lease. Returns `false` if this server is not `primary`, or has no room.
+    /// Adds or replaces a lease. Returns `false` if this server is not `primary`, has no room or is
+    /// shutting down.
     pub(crate) fn insert(&self, primary: u64, lease: i64, renewal: Renewal) -> bool {
         let mut inner = self.0.lock();
         let has_room = inner.leases.len() < LEASES_MAX || inner.leases.contains_key(&lease);
-        let is_taken = inner.id == primary && has_room;
+        let is_taken = inner.id == primary && has_room && !inner.is_closed;
         if is_taken {
             inner.leases.insert(lease, renewal);
         }
@@ -174,7 +181,8 @@ impl Renewals {
     /// Renews a lease that a view at batch `sequence` shows as in memory. Returns whether it did.
     pub(crate) fn renew(&self, primary: u64, lease: i64, sequence: u64, now_ms: i64) -> bool {
         let mut inner = self.0.lock();
-        let found = inner.get(primary, lease);
+        let is_open = !inner.is_closed;
+        let found = inner.get(primary, lease).filter(|_| is_open);
         let Some(known) = found.filter(|it| it.min_sequence <= sequence) else {
             return false;
         };
@@ -207,9 +215,12 @@ impl Renewals {
         (due, next_ms)
     }
 
-    /// Makes every lease due.
-    pub(crate) fn make_all_due(&self) {
-        for known in self.0.lock().leases.values_mut() {
+    /// Makes every lease due. The grants and renewals that are still queued are then written, since
+    /// nothing would take them out of memory again.
+    pub(crate) fn close(&self) {
+        let mut inner = self.0.lock();
+        inner.is_closed = true;
+        for known in inner.leases.values_mut() {
             known.stays_ms = 0;
         }
     }

@@ -83,6 +83,30 @@ async fn lease_keeps_its_remaining_time_across_a_restart() {
     }
 }
 
+/// An older release does not take over leases in memory, and would wait for their bounds.
+#[tokio::test(start_paused = true)]
+async fn grant_that_is_queued_at_a_shutdown_gets_its_real_deadline() {
+    let memory = Memory::shared();
+    let server = Server::open(&memory, "one", LEADS).await;
+    server.grant(5).await;
+    let grant = Request::LeaseGrant(LeaseGrantRequest { ttl: 5, id: 1 });
+    let granted = server
+        .instance
+        .inner
+        .sequencer
+        .submit(Call::internal(grant));
+    server.instance.close().await;
+    granted.await.unwrap();
+    let now_ms = server.instance.inner.publisher.lease_clock.now_ms();
+    let layout = servers::layout(&memory).await;
+    let entries = servers::keys(&memory, b'd').await;
+    assert_eq!(entries.len(), 2);
+    for entry in entries {
+        let left_ms = layout.due_entry(&entry).unwrap().due_ms - now_ms;
+        assert!(left_ms < 6000, "{left_ms}");
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn outages_and_stalls_do_not_count() {
     for memory in [Memory::new(), Memory::shared()] {

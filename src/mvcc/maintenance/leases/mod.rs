@@ -60,7 +60,7 @@ pub(crate) async fn expire_forever(
 /// Writes the deadlines of all leases in memory, so that they keep their remaining time after this
 /// server has closed the instance.
 pub(crate) async fn write_deadlines(job: &Job, publisher: &Publisher, sequencer: &Handle) {
-    publisher.renewals.make_all_due();
+    publisher.renewals.close();
     let mut writer = Writer::new(job, publisher, sequencer, None);
     while primary::write_due(&mut writer).await.is_zero() {}
 }
