@@ -2147,7 +2147,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__kubernetes)
-            opts="-w -o -h -V --nodes --pods-per-node --api-servers --watches --tenants --duration --compact-interval --event-ttl --max-p99 --precision --max-nodes --prefix --cleanup --max-error-rate --output --name --compare --pid --watch-pid --data-dir --settle --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --nodes --pods-per-node --api-servers --watches --tenants --duration --compact-interval --event-ttl --max-p99 --precision --max-nodes --prefix --reuse --cleanup --max-error-rate --output --kubernetes-version --only --rate --clients --list-interval --whole-lists --name --compare --pid --watch-pid --data-dir --settle --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2215,6 +2215,30 @@ _kvtool() {
                     ;;
                 -w)
                     COMPREPLY=($(compgen -W "table json yaml" -- "${cur}"))
+                    return 0
+                    ;;
+                --kubernetes-version)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --only)
+                    COMPREPLY=($(compgen -W "lease-renewal node-status pod-update pod-get pod-list event pod-replace" -- "${cur}"))
+                    return 0
+                    ;;
+                --rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --clients)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --list-interval)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --whole-lists)
+                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --name)

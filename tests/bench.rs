@@ -2,6 +2,8 @@
 //! Performance is not asserted.
 #![allow(clippy::unwrap_used)]
 
+mod traffic;
+
 use crate::support::{
     client::Client,
     cluster::Cluster,
@@ -871,6 +873,23 @@ fn invalid_flags_print_an_error_and_exit_with_2() {
             "--list-keys must be less",
         ),
         ("all --only put-1 --data-dir b=.", "no server in this run"),
+        ("kubernetes --nodes 1 --rate 0", "--rate must be from 1"),
+        ("kubernetes --nodes 1 --clients 10001", "from 1 to 10000"),
+        ("kubernetes --nodes 1 --whole-lists 0", "from 1 to 1000"),
+        ("kubernetes --nodes 1 --list-interval 25h", "at most 24h"),
+        ("kubernetes --nodes 1 --only pods", "pod-update"),
+        (
+            "kubernetes --nodes 1 --kubernetes-version 1.39",
+            "from 1.30 to 1.38",
+        ),
+        (
+            "kubernetes --nodes 1 --rate 1 --clients 1",
+            "cannot be used with",
+        ),
+        (
+            "kubernetes --nodes 1 --whole-lists 1 --duration 1s",
+            "cannot be used with",
+        ),
         ("kubernetes --nodes 0", "--nodes must be from 1"),
         ("kubernetes --nodes 1 --max-p99 0", "--max-p99 must be more"),
         ("kubernetes --nodes 1 --compare noop", "built-in baseline"),

@@ -27,10 +27,11 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::{
-    sync::{Semaphore, oneshot},
+    sync::{Semaphore, mpsc},
     task::spawn_local,
     time::timeout,
 };
+use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::{
     Status, Streaming,
     body::Body,
@@ -252,17 +253,21 @@ pub fn create_request(key: Bytes, range_end: Bytes, prev_kv: bool) -> WatchReque
 /// A watch stream that stays open until it is dropped.
 pub struct WatchStream {
     responses: Streaming<WatchResponse>,
-    _open: oneshot::Sender<()>,
+    /// Sends further requests. A clone also keeps the stream open.
+    pub(crate) requests: mpsc::UnboundedSender<WatchRequest>,
 }
 
 /// Returns a request stream that sends `creates` and stays open until the sender is dropped.
 /// Without that end, the call would continue forever even after its responses are dropped.
 pub fn held_open(
     creates: Vec<WatchRequest>,
-) -> (oneshot::Sender<()>, impl Stream<Item = WatchRequest>) {
-    let (open, closed) = oneshot::channel();
-    let requests = stream::iter(creates).chain(stream::pending());
-    (open, requests.take_until(closed))
+) -> (
+    mpsc::UnboundedSender<WatchRequest>,
+    impl Stream<Item = WatchRequest>,
+) {
+    let (open, later) = mpsc::unbounded_channel();
+    let later = UnboundedReceiverStream::new(later);
+    (open, stream::iter(creates).chain(later))
 }
 
 /// Opens a stream and waits until the server has created all its watches.
@@ -291,7 +296,7 @@ where
         }
         Ok(WatchStream {
             responses,
-            _open: open,
+            requests: open,
         })
     };
     match timeout(CREATE_TIMEOUT, created).await {

@@ -98,8 +98,9 @@ impl Clusters {
         self.0.last().map_or(0, |it| it.objects.nodes())
     }
 
-    /// Writes the objects that clusters of `size` still lack.
-    pub async fn grow(&self, size: Size, stop: &Stop) -> Result<()> {
+    /// Writes the objects that clusters of `size` still lack. With `reuse`, those of an earlier run
+    /// count too.
+    pub async fn grow(&self, size: Size, reuse: bool, stop: &Stop) -> Result<()> {
         let bar = progress::counted("writing", "objects");
         let nodes = size.nodes.saturating_sub(self.nodes());
         let added = Resource::WATCHED.map(|it| Size { nodes, ..size }.objects(it));
@@ -110,6 +111,9 @@ impl Clusters {
         };
         let grow = async |cluster: &Rc<Cluster>| {
             let client = cluster.dialer.connect().await?;
+            if reuse {
+                cluster.objects.reuse(&client, size, advance).await?;
+            }
             cluster.objects.grow(&client, size, stop, advance).await
         };
         let clusters = self.0.iter().take_while(|_| !stop.is_set());

@@ -9,6 +9,10 @@ pub const PODS_PER_NODE: u64 = 30;
 pub const NAMESPACE_PODS: u64 = 1000;
 /// The page size of client-go and kubectl.
 pub const PAGE_KEYS: i64 = 500;
+/// The page size with which an API server lists a whole resource.
+pub(crate) const WHOLE_PAGE_KEYS: i64 = 10_000;
+/// The updates after a pod's creation, which stand for its binding and three changes of its status.
+pub(crate) const STARTUP_UPDATES: u64 = 4;
 
 /// What a request does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +25,7 @@ pub enum Verb {
     Replace,
     /// Reads one object.
     Get,
-    /// Reads one namespace in pages.
+    /// Reads one namespace.
     List,
 }
 
@@ -147,9 +151,12 @@ pub fn help() -> String {
         "Load per 1000 nodes with {PODS_PER_NODE} pods each:\n{}\n\
          These are {:.0} requests per second on {} of values, not counting events. Updates are \
          compare-and-put transactions. A replacement creates a pod and then deletes its \
-         predecessor. Each node creates events, which share leases. A list reads \
-         a namespace of {NAMESPACE_PODS} pods in pages of {PAGE_KEYS}. Each API server watches \
-         leases, nodes and pods with prev_kv. The values are objects that a real API server has \
+         predecessor. {STARTUP_UPDATES} more updates of the new pod follow, which are reported as \
+         pod-startup. Each node creates events, which share leases. Each API server watches leases, \
+         nodes and pods. A get or list from its watch cache reads the current revision and waits \
+         until the watch has reached it. A list from the server reads a namespace of \
+         {NAMESPACE_PODS} pods in pages of {PAGE_KEYS}. \
+         The values are objects that a real API server has \
          stored, and the table has their average sizes.",
         lines.collect::<String>(),
         size.total_rate(),

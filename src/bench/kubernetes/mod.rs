@@ -2,15 +2,23 @@
 //!
 //! - `mix` defines the objects and rates per node, and `objects` writes the objects.
 //! - `cluster` prepares the keyspace of each simulated cluster.
+//! - `traffic` selects the kinds of request, their rate and the Kubernetes version.
+//! - An `api_server` has a `client` and a `cache` for each resource, which `operations` uses.
 //! - `load` runs one step at a fixed size, and `search` chooses the size of the next.
-//! - `report` summarizes the steps.
+//! - `report` summarizes the steps, and `members` the watch events of each member.
 
+mod api_server;
+mod cache;
+mod client;
 mod cluster;
 mod load;
+mod members;
 mod mix;
 mod objects;
+mod operations;
 mod report;
 mod search;
+mod traffic;
 
 use super::args::{ServerArgs, percentage};
 use super::plan::bounded;
@@ -22,14 +30,16 @@ use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::output::{OutputArgs, progress};
 use crate::units::duration;
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use cluster::Clusters;
+use members::MemberReport;
 use mix::{Resource, Size};
 use report::{KubernetesReport, ServerReport, StepReport};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::{LocalSet, spawn_blocking};
+use traffic::TrafficArgs;
 
 /// At these limits, the generator's table of revisions takes 2 GB.
 const NODES_MAX: u64 = 1_000_000;
@@ -48,6 +58,9 @@ pub struct KubernetesArgs {
     #[arg(long, value_name = "N", default_value_t = mix::PODS_PER_NODE)]
     pods_per_node: u64,
     /// Number of API servers, which each receive all watch events
+    ///
+    /// Each has a client for each resource, which sends its requests to the endpoints in turn. With
+    /// as many API servers as endpoints, every endpoint has one watcher of each resource.
     #[arg(long, value_name = "N", default_value_t = 1)]
     api_servers: u64,
     /// Number of watch streams per API server, of which three receive events
@@ -75,9 +88,9 @@ pub struct KubernetesArgs {
     /// Search for the largest number of nodes that holds this p99
     ///
     /// A step holds if every request and watch event arrives without an error and the 99th
-    /// percentile of each kind is within this limit. Lists may take five times as long. The cluster
-    /// grows by half until a step misses, and then the search bisects. Objects are written once and
-    /// stay on the server during smaller steps.
+    /// percentile of each kind is within this limit. Lists may take five times as long, and whole
+    /// lists have no limit. The cluster grows by half until a step misses, and then the search
+    /// bisects. Objects are written once and stay on the server during smaller steps.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     max_p99: Option<Duration>,
     /// End the search when its bounds are this close
@@ -94,6 +107,11 @@ pub struct KubernetesArgs {
     /// Prefix of all keys, to which kubernetes/ is added
     #[arg(long, value_name = "TEXT", default_value = "bench/")]
     prefix: String,
+    /// Use the objects of an earlier run instead of writing them again
+    ///
+    /// Writing starts at the first object that is missing, such as a pod that was replaced.
+    #[arg(long)]
+    reuse: bool,
     /// Delete all keys under PREFIXkubernetes/, and the instances that this run created, afterwards
     #[arg(long)]
     cleanup: bool,
@@ -104,6 +122,8 @@ pub struct KubernetesArgs {
     max_error_rate: f64,
     #[command(flatten)]
     output: OutputArgs,
+    #[command(flatten)]
+    traffic: TrafficArgs,
     #[command(flatten)]
     servers: KubernetesServerArgs,
     #[command(flatten)]
@@ -143,12 +163,19 @@ Examples:
       --name kvtool --compare 127.0.0.1:12379,etcd
   kvtool bench kubernetes --nodes 100 --compact-interval 0 --cleanup
   kvtool bench kubernetes --tenants 100 --nodes 6 --pods-per-node 210 --watches 60 --cleanup
+  kvtool bench kubernetes --nodes 100 --only pod-update --rate 200 --api-servers 3 \\
+      --endpoints a:2379,b:2379,c:2379
+  kvtool bench kubernetes --nodes 100 --only pod-update --clients 64 --kubernetes-version 1.37
+  kvtool bench kubernetes --nodes 5000 --only pod-update --whole-lists 3 --reuse
 
 Fields of -o json and yaml:
-  machine, interrupted, pods_per_node, api_servers, watches, duration_seconds, max_p99_us, servers
-  (server, largest_held, smallest_missed, steps with clusters, nodes, stored_nodes, live_bytes,
-  requests_per_second, held, unfinished, compactions, kinds, errors, process, others, and storage as
-  in bench all)";
+  machine, interrupted, kubernetes_version, pods_per_node, api_servers, watches, duration_seconds,
+  max_p99_us, servers (server, largest_held, smallest_missed, steps)
+
+Fields of a step:
+  clusters, nodes, stored_nodes, live_bytes, seconds, requests_per_second, held, unfinished,
+  compactions, progress_requests, kinds, members (endpoint, role, watch; empty with --tenants),
+  errors, process, cpu_ms_per_request, others, storage (as in bench all)";
     format!("{}\n\n{examples}", mix::help())
 }
 
@@ -218,7 +245,7 @@ async fn measure(
             clusters: args.tenants.unwrap_or(1),
         };
         if nodes > clusters.nodes() {
-            clusters.grow(size, stop).await?;
+            clusters.grow(size, args.reuse, stop).await?;
         }
         check_interrupted(stop)?;
         let connected = load::connect_all(args, clusters).await?;
@@ -229,6 +256,10 @@ async fn measure(
         let after = meter.read(stop).await?;
         let readings = (&before, &after);
         let mut step = StepReport::new(&report.server, size, clusters.nodes(), &outcome, readings);
+        if args.tenants.is_none() {
+            let dialer = &clusters.0[0].dialer;
+            step.members = MemberReport::all(dialer, &outcome.record, outcome.seconds).await;
+        }
         let mut checked = Ok(());
         match args.max_p99 {
             _ if !is_complete => {}
@@ -246,6 +277,9 @@ async fn measure(
             }
         }
         report.steps.push(step);
+        if let Some(error) = outcome.list_error {
+            bail!("cannot list all pods on {}: {error}", report.server);
+        }
         checked?;
     }
     Ok(())
@@ -258,6 +292,7 @@ impl KubernetesArgs {
 
     /// Validates the flags and returns the servers.
     fn check(&self) -> Result<BenchServers, UsageError> {
+        self.traffic.check()?;
         bounded("--max-nodes", self.max_nodes, NODES_MAX)?;
         bounded("--nodes", self.nodes, self.max_nodes)?;
         bounded("--pods-per-node", self.pods_per_node, PODS_PER_NODE_MAX)?;

@@ -1,9 +1,11 @@
 //! The keys, values and revisions of a simulated cluster's objects.
 
-use super::mix::{NAMESPACE_PODS, Resource, Size};
+use super::client::list_request;
+use super::mix::{NAMESPACE_PODS, Resource, Size, WHOLE_PAGE_KEYS};
 use crate::bench::prefill;
 use crate::bench::stop::Stop;
 use crate::client::Client;
+use crate::mvcc::keyspace::successor;
 use anyhow::{Context, Result};
 use bytes::{BufMut, Bytes};
 use futures_util::{StreamExt, stream};
@@ -42,7 +44,8 @@ impl Objects {
         self.count(Resource::Node)
     }
 
-    fn count(&self, resource: Resource) -> u64 {
+    /// Returns the number of objects of a resource that have been written.
+    pub(crate) fn count(&self, resource: Resource) -> u64 {
         self.revisions.borrow()[resource as usize].len() as u64
     }
 
@@ -128,6 +131,38 @@ impl Objects {
         {
             *known = revision;
         }
+    }
+
+    /// Adopts the objects of `size` that an earlier run has left, up to the first missing one of each
+    /// resource. `advance` gets their numbers.
+    pub(crate) async fn reuse(
+        &self,
+        client: &Client,
+        size: Size,
+        advance: impl Fn(u64),
+    ) -> Result<()> {
+        for resource in Resource::WATCHED {
+            let mut request = list_request(&self.directory(resource), 0, WHOLE_PAGE_KEYS);
+            request.keys_only = true;
+            let (mut kv, mut stored) = (client.kv.clone(), HashMap::new());
+            loop {
+                let page = kv.range(client.request(request.clone())).await;
+                let page = page
+                    .context("cannot read the keys for --reuse")?
+                    .into_inner();
+                stored.extend(page.kvs.iter().map(|kv| (kv.key.clone(), kv.mod_revision)));
+                match page.kvs.last() {
+                    Some(last) if page.more => request.key = successor(&last.key),
+                    _ => break,
+                }
+            }
+            let indexes = self.count(resource)..size.objects(resource);
+            let found =
+                Vec::from_iter(indexes.map_while(|it| stored.remove(&self.key(resource, it))));
+            advance(found.len() as u64);
+            self.revisions.borrow_mut()[resource as usize].extend(found);
+        }
+        Ok(())
     }
 
     /// Writes the objects that a cluster of `size` has beyond those already written. A stop leaves

@@ -1,11 +1,14 @@
 //! The results of `bench kubernetes`, as structured data and as text.
 
 use super::KubernetesArgs;
-use super::load::{Outcome, WATCH};
+use super::load::Outcome;
+use super::members::MemberReport;
 use super::mix::{MIX, Size, Verb};
+use super::operations::{POD_STARTUP, WATCH, WHOLE_LIST};
 use super::search::Search;
 use crate::bench::machine::Machine;
 use crate::bench::report::{ErrorCount, Kind, Other, Process, latency_table, time};
+use crate::bench::stats::ratio;
 use crate::bench::storage::{Reading, Storage};
 use crate::output::{bytes, or_dash, round, table};
 use anyhow::{Result, ensure};
@@ -21,10 +24,12 @@ pub struct KubernetesReport {
     machine: Machine,
     /// Whether a signal ended the run early.
     pub interrupted: bool,
+    kubernetes_version: String,
     pods_per_node: u64,
     api_servers: u64,
     watches: u64,
-    duration_seconds: f64,
+    /// `None` with `--whole-lists`, which ends the run instead.
+    duration_seconds: Option<f64>,
     max_p99_us: Option<f64>,
     /// The servers that completed at least one step.
     pub servers: Vec<ServerReport>,
@@ -50,15 +55,21 @@ pub struct StepReport {
     /// The nodes on the server, which exceed `nodes` after a larger step.
     stored_nodes: u64,
     live_bytes: u64,
+    seconds: f64,
     requests_per_second: f64,
     /// Whether the step held `--max-p99`, if that was given.
     pub held: Option<bool>,
     unfinished: u64,
     compactions: u64,
+    progress_requests: u64,
     kinds: Vec<Kind>,
+    /// The endpoints, unless the step has tenants.
+    pub(crate) members: Vec<MemberReport>,
     errors: Vec<ErrorCount>,
     storage: Storage,
     process: Option<Process>,
+    /// The CPU time of all `--pid` processes for each completed operation other than a watch event.
+    cpu_ms_per_request: Option<f64>,
     others: Vec<Other>,
 }
 
@@ -68,10 +79,15 @@ impl KubernetesReport {
         Self {
             machine: Machine::current(),
             interrupted: false,
+            kubernetes_version: args.traffic.kubernetes_version.to_string(),
             pods_per_node: args.pods_per_node,
             api_servers: args.api_servers,
             watches: args.watches,
-            duration_seconds: args.duration.as_secs_f64(),
+            duration_seconds: args
+                .traffic
+                .whole_lists
+                .is_none()
+                .then_some(args.duration.as_secs_f64()),
             max_p99_us: args.max_p99.map(microseconds),
             servers: Vec::new(),
         }
@@ -138,19 +154,27 @@ impl StepReport {
         let record = &outcome.record;
         let kind = |(index, name)| Kind::of(name, record.kind(index), outcome.seconds);
         let usage = before.server.zip(after.server);
+        let process = usage.map(|(before, after)| Process::of(before, after));
+        let requests = reported_kinds().filter(|(index, _)| *index != WATCH);
+        let requests: u64 = requests.map(|(index, _)| record.kind(index).len()).sum();
+        let cpu_ms = process.and_then(|it| ratio(1000.0 * it.cpu_seconds, requests as f64));
         Self {
             clusters: size.clusters,
             nodes: size.nodes,
             stored_nodes,
             live_bytes: size.live_bytes(),
-            requests_per_second: round(size.total_rate(), 1),
+            seconds: round(outcome.seconds, 3),
+            requests_per_second: round(outcome.rate, 1),
             held: None,
             unfinished: record.unfinished(),
             compactions: outcome.compactions,
+            progress_requests: outcome.progress_requests,
             kinds: reported_kinds().map(kind).collect(),
+            members: Vec::new(),
             errors: ErrorCount::all(record),
             storage: after.since(before, server, outcome.value_bytes),
-            process: usage.map(|(before, after)| Process::of(before, after)),
+            process,
+            cpu_ms_per_request: cpu_ms.map(|it| round(it, 4)),
             others: after.others_since(before).iter().map(Other::of).collect(),
         }
     }
@@ -158,8 +182,10 @@ impl StepReport {
     /// Returns whether everything succeeded and the 99th percentile of each kind is within `limit`.
     pub fn holds(&self, limit: Duration) -> bool {
         let is_fast = |((index, _), kind): ((usize, &str), &Kind)| {
-            let is_list = index != WATCH && MIX[index].verb == Verb::List;
-            kind.latency.p99_us <= microseconds(limit) * if is_list { LIST_FACTOR } else { 1.0 }
+            let is_list = MIX.get(index).is_some_and(|it| it.verb == Verb::List);
+            let factor = if is_list { LIST_FACTOR } else { 1.0 };
+            // No user waits for a whole list.
+            index == WHOLE_LIST || kind.latency.p99_us <= microseconds(limit) * factor
         };
         self.errors.is_empty()
             && self.unfinished == 0
@@ -176,7 +202,10 @@ impl StepReport {
             "{failed} of {all} operations failed or did not finish on {}, which exceeds \
              --max-error-rate {max_error_rate}: {}",
             self.storage.server,
-            error.map_or("--nodes is too high for the server", |error| &error.text)
+            error.map_or(
+                "--nodes, --rate or --clients is too high for the server",
+                |error| &error.text
+            )
         );
         Ok(())
     }
@@ -202,6 +231,11 @@ impl StepReport {
             self.unfinished,
             latency_table(self.kinds.iter().filter(|kind| kind.operations > 0)),
         );
+        text.extend(self.members.iter().filter_map(MemberReport::text));
+        text += &format!("progress requests: {}\n", self.progress_requests);
+        if let Some(cpu_ms) = self.cpu_ms_per_request {
+            text += &format!("server CPU time per request: {}\n", time(1000.0 * cpu_ms));
+        }
         let storage = Storage::COLUMNS.iter().zip(self.storage.cells());
         text.extend(storage.map(|(title, cell)| format!("{title}: {cell}\n")));
         text.extend(self.process.map(|process| process.text("server") + "\n"));
@@ -221,6 +255,7 @@ fn reported_kinds() -> impl Iterator<Item = (usize, &'static str)> {
     const WATCH_POSITION: usize = 6;
     let mut kinds = Vec::from_iter(MIX.iter().map(|kind| kind.name).enumerate());
     kinds.insert(WATCH_POSITION, (WATCH, "watch"));
+    kinds.extend([(POD_STARTUP, "pod-startup"), (WHOLE_LIST, "whole-list")]);
     kinds.into_iter()
 }
 

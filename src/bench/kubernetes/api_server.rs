@@ -1,0 +1,130 @@
+//! The clients, watches and event lease of one simulated API server.
+
+use super::KubernetesArgs;
+use super::cache::WatchCache;
+use super::client::ResourceClient;
+use super::cluster::Cluster;
+use super::mix::Resource;
+use super::traffic::Version;
+use crate::bench::h2_client::Connection;
+use crate::bench::watch::{self, WatchStream};
+use crate::client::scan::KeyRange;
+use crate::pb::etcdserverpb::watch_request::RequestUnion;
+use crate::pb::etcdserverpb::{WatchCreateRequest, WatchRequest};
+use anyhow::Result;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+use tokio::sync::Mutex;
+use tonic::Status;
+
+/// kube-apiserver shares a lease among this many events, for at most this long and for at most this
+/// part of the TTL.
+const LEASE_EVENTS: u64 = 1000;
+const LEASE_REUSE: Duration = Duration::from_secs(60);
+const LEASE_REUSE_PART: u32 = 20;
+
+/// One API server of a cluster.
+pub(crate) struct ApiServer {
+    pub(crate) cluster: Rc<Cluster>,
+    clients: Vec<ResourceClient>,
+    caches: Vec<Rc<WatchCache>>,
+    lease: Mutex<Option<SharedLease>>,
+}
+
+/// An open watch, whose reader must advance the cache.
+pub(crate) struct Watcher {
+    pub(crate) stream: WatchStream,
+    pub(crate) cache: Rc<WatchCache>,
+    /// The position of its member among the cluster's endpoints.
+    pub(crate) member: usize,
+}
+
+/// A lease that events share.
+struct SharedLease {
+    id: i64,
+    granted: Instant,
+    events: u64,
+}
+
+impl ApiServer {
+    /// Opens the connections and watches. API servers with consecutive `number`s watch a resource on
+    /// consecutive members.
+    pub(crate) async fn connect(
+        args: &KubernetesArgs,
+        cluster: Rc<Cluster>,
+        number: usize,
+    ) -> Result<(Self, Vec<Watcher>)> {
+        let (version, endpoints) = (args.traffic.kubernetes_version, cluster.dialer.endpoints());
+        let numbers = 0..(Resource::COUNT * endpoints.len()) as u64;
+        let connections = Connection::open_many(&cluster.dialer, endpoints, numbers).await?;
+        let clients = connections.chunks(endpoints.len()).zip(number..);
+        let clients =
+            Vec::from_iter(clients.map(|(it, first)| ResourceClient::new(version, it, first)));
+        let mut watchers = Vec::new();
+        for index in 0..args.watches as usize {
+            let (resource, directory) = match Resource::WATCHED.get(index) {
+                Some(&resource) => (resource, cluster.objects.directory(resource)),
+                // With a client for each idle watch, a few hundred tenants would use up the
+                // generator's ports. These watches share the one client that never reads.
+                None => (
+                    Resource::Event,
+                    format!("{}resource-{index}/", args.prefix()),
+                ),
+            };
+            let range = KeyRange::prefix(directory.as_bytes());
+            let request_union = Some(RequestUnion::CreateRequest(WatchCreateRequest {
+                key: range.start,
+                range_end: range.end,
+                prev_kv: version < Version::OMITS_PREV_KV,
+                progress_notify: true,
+                ..WatchCreateRequest::default()
+            }));
+            let (member, connection) = clients[resource as usize].next_member();
+            let stream =
+                watch::open(&connection.watch, vec![WatchRequest { request_union }]).await?;
+            let cache = Rc::new(WatchCache::new(stream.requests.clone()));
+            watchers.push(Watcher {
+                stream,
+                cache,
+                member,
+            });
+        }
+        let server = Self {
+            cluster,
+            clients,
+            caches: watchers.iter().map(|it| it.cache.clone()).collect(),
+            lease: Mutex::new(None),
+        };
+        Ok((server, watchers))
+    }
+
+    /// Returns the client of a resource.
+    pub(crate) fn client(&self, resource: Resource) -> &ResourceClient {
+        &self.clients[resource as usize]
+    }
+
+    /// Returns the watch cache of one of [`Resource::WATCHED`].
+    pub(crate) fn cache(&self, resource: Resource) -> &WatchCache {
+        &self.caches[resource as usize]
+    }
+
+    /// Returns the lease for the next event, and grants a new one if the current one is used up.
+    pub(crate) async fn lease(&self, ttl: i64) -> Result<i64, Status> {
+        let reuse = LEASE_REUSE.min(Duration::from_secs(ttl as u64) / LEASE_REUSE_PART);
+        let mut current = self.lease.lock().await;
+        if let Some(lease) = current.as_mut()
+            && lease.events < LEASE_EVENTS
+            && lease.granted.elapsed() < reuse
+        {
+            lease.events += 1;
+            return Ok(lease.id);
+        }
+        let id = self.client(Resource::Event).grant(ttl).await?;
+        *current = Some(SharedLease {
+            id,
+            granted: Instant::now(),
+            events: 1,
+        });
+        Ok(id)
+    }
+}
