@@ -4,10 +4,12 @@
 //! The records in `c` and `h` keep the length of the value, so they are the same either way.
 
 use crate::error::{Error, Result};
-use bytes::{BufMut, Bytes};
+use bytes::{BufMut, Bytes, BytesMut};
 use std::cell::RefCell;
 use std::sync::LazyLock;
-use zstd::zstd_safe::{CCtx, CParameter, DCtx, DDict, ResetDirective, get_frame_content_size};
+use zstd::zstd_safe::{
+    CCtx, CParameter, DCtx, DDict, ResetDirective, WriteBuf, get_frame_content_size,
+};
 
 /// What Kubernetes' objects have in common. It is part of format 6, so it must never change.
 const DICTIONARY: &[u8] = include_bytes!("dictionary.zstd");
@@ -99,12 +101,28 @@ pub(crate) fn expand(stored: Bytes, len_bytes: usize) -> Result<Bytes> {
     if stored.len() == len_bytes {
         return Ok(stored);
     }
-    if is_form_of(&stored, len_bytes) {
-        let mut chunk = Vec::with_capacity(len_bytes);
-        let written = EXPANDER
-            .with_borrow_mut(|it| it.decompress_using_ddict(&mut chunk, &stored, &FOR_EXPANSION));
+    let mut chunk = Vec::with_capacity(len_bytes);
+    expand_frame(&stored, len_bytes, &mut chunk)?;
+    Ok(chunk.into())
+}
+
+/// Like [`expand`], but appends the chunk to `out`. After an error, the end of `out` is undefined.
+pub(crate) fn expand_into(stored: &[u8], len_bytes: usize, out: &mut BytesMut) -> Result<()> {
+    if stored.len() == len_bytes {
+        out.put_slice(stored);
+        return Ok(());
+    }
+    let start = out.len();
+    out.put_bytes(0, len_bytes);
+    expand_frame(stored, len_bytes, &mut out[start..])
+}
+
+fn expand_frame(frame: &[u8], len_bytes: usize, out: &mut (impl WriteBuf + ?Sized)) -> Result<()> {
+    if is_form_of(frame, len_bytes) {
+        let written =
+            EXPANDER.with_borrow_mut(|it| it.decompress_using_ddict(out, frame, &FOR_EXPANSION));
         if written == Ok(len_bytes) {
-            return Ok(chunk.into());
+            return Ok(());
         }
     }
     Err(Error::CorruptRecord {
@@ -125,6 +143,9 @@ mod tests {
     fn stored_bytes(chunk: &Bytes) -> usize {
         let stored = compress(chunk.clone());
         assert_eq!(expand(stored.clone(), chunk.len()).as_ref(), Ok(chunk));
+        let mut out = BytesMut::from("head");
+        expand_into(&stored, chunk.len(), &mut out).unwrap();
+        assert!(out == [b"head", &chunk[..]].concat());
         stored.len()
     }
 

@@ -2,18 +2,17 @@
 
 use super::Selection;
 use super::deferred::{self, DeferredBlobs};
+use super::encoding::{encode_item, item_len};
 use crate::error::{Error, Result};
 use crate::memory::Reservation;
 use crate::mvcc::cache::{Part, Snapshot};
-use crate::mvcc::keyspace::Current;
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::offload::Threads;
 use crate::mvcc::read;
 use crate::pb::etcdserverpb::range_request::SortTarget;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::BytesMut;
 use prost::Message;
-use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, int64, key_len};
 use std::collections::VecDeque;
 use std::hint::black_box;
 use std::sync::Arc;
@@ -23,14 +22,6 @@ use std::task::{Context, Poll, ready};
 pub const CHUNK_BYTES: usize = 64 * 1024;
 /// The largest response whose length every gRPC implementation can represent.
 pub const RESPONSE_BYTES_MAX: usize = i32::MAX as usize;
-/// Protobuf field numbers of `RangeResponse.kvs` and of the `KeyValue` fields.
-const KVS: u32 = 2;
-const KEY: u32 = 1;
-const CREATE_REVISION: u32 = 2;
-const MOD_REVISION: u32 = 3;
-const VERSION: u32 = 4;
-const VALUE: u32 = 5;
-const LEASE: u32 = 6;
 
 /// How many items are prefetched into the CPU cache at a time, and how many bytes of each.
 const PREFETCH_ITEMS: usize = 16;
@@ -206,7 +197,7 @@ impl EncodedRange {
             begin.encode_raw(chunk);
         }
         while let Some(part) = self.parts.front_mut() {
-            while let Some((key, current)) = part.items().first() {
+            while let Some(item) = part.items().first() {
                 if chunk.len() >= CHUNK_BYTES {
                     return Ok(true);
                 }
@@ -214,7 +205,7 @@ impl EncodedRange {
                     prefetch(part.items());
                 }
                 let read;
-                let value = match (current.value.bytes(), &mut self.deferred) {
+                let value = match (item.1.value.bytes(), &mut self.deferred) {
                     (Some(value), _) => value,
                     (None, Some(blobs)) => {
                         let Some(value) = blobs.take()? else {
@@ -223,15 +214,9 @@ impl EncodedRange {
                         read = value;
                         &read
                     }
-                    (None, None) => {
-                        let expanded = current.value.expanded();
-                        read = expanded.expect("a value is either in memory or deferred")?;
-                        &read
-                    }
+                    (None, None) => item.1.value.held().expect("a value is in memory"),
                 };
-                encode_key(KVS, WireType::LengthDelimited, chunk);
-                encode_varint(key_value_len(key, current) as u64, chunk);
-                encode_key_value(key, current, value, chunk);
+                encode_item(item, value, chunk)?;
                 part.from += 1;
             }
             self.parts.pop_front();
@@ -252,62 +237,13 @@ fn prefetch(items: &[Item]) {
     black_box(lines.fold(0, |sum, line| sum ^ line[0]));
 }
 
-/// Returns the encoded length of an item as a field of the response.
-fn item_len((key, current): &Item) -> usize {
-    field_len(KVS, key_value_len(key, current))
-}
-
-fn field_len(tag: u32, length: usize) -> usize {
-    key_len(tag) + encoded_len_varint(length as u64) + length
-}
-
-/// Returns the encoded length of a `KeyValue`. Empty and zero fields are omitted.
-fn key_value_len(key: &Bytes, current: &Current) -> usize {
-    let of_bytes = |tag, length| match length {
-        0 => 0,
-        length => field_len(tag, length),
-    };
-    let of_number = |tag, field: i64| match field {
-        0 => 0,
-        field => int64::encoded_len(tag, &field),
-    };
-    of_bytes(KEY, key.len())
-        + of_number(CREATE_REVISION, current.create_revision)
-        + of_number(MOD_REVISION, current.mod_revision)
-        + of_number(VERSION, current.version)
-        + of_bytes(VALUE, current.value.len_bytes() as usize)
-        + of_number(LEASE, current.lease)
-}
-
-fn encode_key_value(key: &Bytes, current: &Current, value: &Bytes, out: &mut BytesMut) {
-    let put_bytes = |tag, field: &Bytes, out: &mut BytesMut| {
-        // prost's encoder would update the `Bytes` reference count, which is usually a CPU cache
-        // miss.
-        if !field.is_empty() {
-            encode_key(tag, WireType::LengthDelimited, out);
-            encode_varint(field.len() as u64, out);
-            out.put_slice(field);
-        }
-    };
-    let put_number = |tag, field: i64, out: &mut BytesMut| {
-        if field != 0 {
-            int64::encode(tag, &field, out);
-        }
-    };
-    put_bytes(KEY, key, out);
-    put_number(CREATE_REVISION, current.create_revision, out);
-    put_number(MOD_REVISION, current.mod_revision, out);
-    put_number(VERSION, current.version, out);
-    put_bytes(VALUE, value, out);
-    put_number(LEASE, current.lease, out);
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::mvcc::keyspace::{BlobRef, Value};
+    use crate::mvcc::keyspace::{BlobRef, Current, Value};
     use crate::pb::etcdserverpb::range_request::SortOrder;
+    use bytes::Bytes;
 
     impl RangeOutput {
         /// Returns the message as a client would decode it.

@@ -5,6 +5,7 @@ pub(crate) mod count_loader;
 mod cursor;
 pub(crate) mod deferred;
 pub(crate) mod encoded_range;
+mod encoding;
 pub(crate) mod pinned;
 pub(crate) mod range_stream;
 pub(crate) mod read_index;

@@ -1,0 +1,71 @@
+//! Encodes items as the field `kvs` of a `RangeResponse`, without building a `KeyValue` for each.
+
+use crate::error::Result;
+use crate::mvcc::keyspace::lookup::Item;
+use crate::mvcc::keyspace::{Current, compression};
+use bytes::{BufMut, Bytes, BytesMut};
+use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, int64, key_len};
+
+/// Protobuf field numbers of `RangeResponse.kvs` and of the `KeyValue` fields.
+const KVS: u32 = 2;
+const KEY: u32 = 1;
+const CREATE_REVISION: u32 = 2;
+const MOD_REVISION: u32 = 3;
+const VERSION: u32 = 4;
+const VALUE: u32 = 5;
+const LEASE: u32 = 6;
+
+/// Returns the encoded length of an item as a field of the response.
+pub(super) fn item_len((key, current): &Item) -> usize {
+    field_len(KVS, key_value_len(key, current))
+}
+
+fn field_len(tag: u32, length: usize) -> usize {
+    key_len(tag) + encoded_len_varint(length as u64) + length
+}
+
+/// Returns the encoded length of a `KeyValue`. Empty and zero fields are omitted.
+fn key_value_len(key: &Bytes, current: &Current) -> usize {
+    let of_bytes = |tag, length| match length {
+        0 => 0,
+        length => field_len(tag, length),
+    };
+    let of_number = |tag, field: i64| match field {
+        0 => 0,
+        field => int64::encoded_len(tag, &field),
+    };
+    of_bytes(KEY, key.len())
+        + of_number(CREATE_REVISION, current.create_revision)
+        + of_number(MOD_REVISION, current.mod_revision)
+        + of_number(VERSION, current.version)
+        + of_bytes(VALUE, current.value.len_bytes() as usize)
+        + of_number(LEASE, current.lease)
+}
+
+/// Appends an item whose value is `stored`. A compressed value is expanded directly into `out`.
+pub(super) fn encode_item((key, current): &Item, stored: &[u8], out: &mut BytesMut) -> Result<()> {
+    // prost's encoder would update the `Bytes` reference count, which is usually a CPU cache miss.
+    let put_length = |tag, length: usize, out: &mut BytesMut| {
+        if length > 0 {
+            encode_key(tag, WireType::LengthDelimited, out);
+            encode_varint(length as u64, out);
+        }
+    };
+    let put_number = |tag, field: i64, out: &mut BytesMut| {
+        if field != 0 {
+            int64::encode(tag, &field, out);
+        }
+    };
+    let value_bytes = current.value.len_bytes() as usize;
+    encode_key(KVS, WireType::LengthDelimited, out);
+    encode_varint(key_value_len(key, current) as u64, out);
+    put_length(KEY, key.len(), out);
+    out.put_slice(key);
+    put_number(CREATE_REVISION, current.create_revision, out);
+    put_number(MOD_REVISION, current.mod_revision, out);
+    put_number(VERSION, current.version, out);
+    put_length(VALUE, value_bytes, out);
+    compression::expand_into(stored, value_bytes, out)?;
+    put_number(LEASE, current.lease, out);
+    Ok(())
+}
