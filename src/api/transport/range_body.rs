@@ -75,6 +75,11 @@ impl http_body::Body for RangeBody {
         if let Self::Begin(range) | Self::Rest(range) = &mut *self {
             ready!(range.poll_ready(context));
         }
+        if let Self::Rest(range) = &mut *self
+            && let Some(chunk) = range.take_encoded()
+        {
+            return Poll::Ready(Some(Ok(Frame::data(chunk))));
+        }
         let (mut range, is_first) = match std::mem::replace(&mut *self, Self::Over) {
             Self::Begin(range) => (range, true),
             Self::Rest(range) => (range, false),

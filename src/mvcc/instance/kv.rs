@@ -170,12 +170,12 @@ impl Instance {
             memory.add(bytes)?;
             let (revision, view) = (cursor.revision(), cursor.view_of_blobs().await?);
             let source = deferred::Source::new(store.clone(), layout.clone(), revision, view);
-            let source = Some((source, resources.long.clone()));
-            return EncodedRange::of(selection, source).map(RangeOutput::Listing);
+            let encoded = EncodedRange::of(selection)?.deferring(Some(source), &resources.long);
+            return Ok(RangeOutput::Listing(encoded));
         }
         read::load_values(&cursor, &mut selection.items, memory).await?;
         match memory.is_large() {
-            true => EncodedRange::of(selection, None).map(RangeOutput::Listing),
+            true => EncodedRange::of(selection).map(RangeOutput::Listing),
             false => Ok(RangeOutput::Whole(selection.into_response())),
         }
     }

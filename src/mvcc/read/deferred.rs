@@ -1,14 +1,18 @@
-//! Reads and expands the blobs of a large range response while it is sent, so that the response is
-//! never in memory as a whole.
+//! Reads, expands and encodes the values of a large range response while it is sent, so that the
+//! response is never in memory as a whole. Several batches are prepared at once, on other threads
+//! than the connection's.
 
+use super::encoding::{encode, item_len};
 use crate::error::{Error, Result};
+use crate::mvcc::cache::Part;
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Layout, Value, blob, lookup};
 use crate::mvcc::offload::Threads;
+use crate::pb::etcdserverpb::RangeResponse;
 use crate::store::{Consistency, Store, StoreError, View};
 use bytes::Bytes;
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, Shared};
+use futures_util::future::{BoxFuture, Shared, try_join_all};
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,8 +22,10 @@ use std::time::Duration;
 /// A response with more bytes of unread blobs than this is worth deferring. A smaller one is read at
 /// once, which also caches its blobs. The limit is small in unit tests so that they reach it.
 const DEFERRED_BYTES_MIN: usize = if cfg!(test) { 8 << 10 } else { 16 << 20 };
-/// A batch of blobs ends with the one that brings it to this size.
-const BATCH_BYTES: usize = if cfg!(test) { 4 << 10 } else { 1 << 20 };
+/// A batch ends with the item that brings its encoded size to this.
+const BATCH_BYTES: usize = if cfg!(test) { 4 << 10 } else { 256 << 10 };
+/// No further batch is started while those in progress have this size.
+const AHEAD_BYTES: usize = 6 * BATCH_BYTES;
 /// How long a response keeps its view, which stops a local store from freeing disk space. Afterwards,
 /// the response fails if a compaction deletes a value that it has not sent yet.
 const VIEW_AGE_MAX: Duration = Duration::from_secs(60);
@@ -37,23 +43,30 @@ pub fn unread_sizes(items: &[Item]) -> impl Iterator<Item = usize> {
 /// `None` if they should be read at once. They may take `bytes_max` at once.
 pub fn memory_if_worthwhile(items: &[Item], bytes_max: usize) -> Option<usize> {
     let bytes: usize = unread_sizes(items).sum();
-    // One batch is sent while the next is read.
-    let deferred = 2 * (BATCH_BYTES + unread_sizes(items).max()?);
+    let deferred = batches_bytes(unread_sizes(items).max()?);
     (bytes > DEFERRED_BYTES_MIN.min(bytes_max)).then_some(deferred)
 }
 
-/// The values of one response that are not in memory, in order.
+/// Returns the memory of the batches of a response: those in progress, and the one that is sent.
+fn batches_bytes(longest_value_bytes: usize) -> usize {
+    AHEAD_BYTES + 2 * (BATCH_BYTES + longest_value_bytes)
+}
+
+/// The result of the task that encodes a batch.
+type Encoding = Shared<BoxFuture<'static, Result<Bytes>>>;
+
+/// The encoded items of one response, in order.
 #[derive(Clone)]
-pub struct DeferredBlobs {
-    source: Arc<Source>,
+pub(super) struct Batches {
+    /// The source of the values that are not in memory, if there are any.
+    source: Option<Arc<Source>>,
     threads: Threads,
-    items: Arc<Vec<Item>>,
-    /// The index of the first item that belongs to no batch yet.
-    next: usize,
-    /// The rest of the current batch.
-    loaded: VecDeque<Bytes>,
-    /// The read of the next batch.
-    loading: Option<Shared<BoxFuture<'static, Result<Vec<Bytes>>>>>,
+    /// The items that belong to no batch yet.
+    parts: VecDeque<Part>,
+    /// The batches in progress, with their encoded sizes.
+    started: VecDeque<(usize, Encoding)>,
+    /// The batch to send next.
+    pub(super) ready: Option<Bytes>,
 }
 
 /// Where the blobs of a range at one revision are read.
@@ -105,10 +118,14 @@ impl Source {
         Ok((view, state.compacted))
     }
 
-    async fn read(self: Arc<Self>, mut values: Vec<Value>) -> Result<Vec<Bytes>> {
+    /// Loads the values of `items` that are not in memory.
+    async fn load(&self, items: &mut [Item]) -> Result<()> {
+        if items.iter().all(|(_, it)| it.value.held().is_some()) {
+            return Ok(());
+        }
         for _ in 0..VIEWS_MAX {
             let (view, compacted) = self.view().await?;
-            match blob::read_all(&view, &self.layout, &mut values).await {
+            match self.load_in(&view, items).await {
                 Err(Error::Store(StoreError::ViewExpired)) => {
                     (*self.first.lock(), *self.later.lock()) = (None, None);
                 }
@@ -120,64 +137,108 @@ impl Source {
         }
         Err(StoreError::ViewExpired.into())
     }
+
+    async fn load_in(&self, view: &View, items: &mut [Item]) -> Result<()> {
+        let loading = blob::load(
+            view,
+            &self.layout,
+            items.iter_mut().map(|(_, it)| &mut it.value),
+        );
+        loading.await?;
+        // The remaining blobs are long or missing.
+        let mut reads = Vec::new();
+        for (_, current) in items {
+            if let Value::Blob(unread) = current.value {
+                reads.push(async move {
+                    let read = blob::read(view, &self.layout, &unread).await;
+                    read.map(|bytes| current.value = Value::Inline(bytes))
+                });
+            }
+        }
+        try_join_all(reads).await.map(drop)
+    }
 }
 
-impl DeferredBlobs {
-    /// Prepares to read the blobs of `items` on `threads`.
-    pub fn new(source: Arc<Source>, threads: Threads, items: Arc<Vec<Item>>) -> Self {
+impl Batches {
+    /// Prepares to encode the items of `parts` on `threads`.
+    pub(super) fn new(
+        source: Option<Arc<Source>>,
+        threads: Threads,
+        parts: VecDeque<Part>,
+    ) -> Self {
         Self {
             source,
             threads,
-            items,
-            next: 0,
-            loaded: VecDeque::new(),
-            loading: None,
+            parts,
+            started: VecDeque::new(),
+            ready: None,
         }
     }
 
-    fn next_batch(&mut self) -> Vec<Value> {
-        let (mut values, mut bytes) = (Vec::new(), 0);
-        while bytes < BATCH_BYTES
-            && let Some((_, current)) = self.items.get(self.next)
+    /// Takes items until their encoded size reaches `target_bytes`. Returns that size and the work
+    /// of encoding them, or `None` if no item is left.
+    fn next(&mut self, target_bytes: usize) -> Option<(usize, BoxFuture<'static, Result<Bytes>>)> {
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        while bytes < target_bytes
+            && let Some(part) = self.parts.front_mut()
         {
-            self.next += 1;
-            if current.value.bytes().is_none() {
-                bytes += current.value.len_bytes() as usize;
-                values.push(current.value.clone());
+            let mut taken = part.clone();
+            while bytes < target_bytes
+                && let Some(item) = part.items().first()
+            {
+                bytes += item_len(item);
+                part.from += 1;
+            }
+            taken.to = part.from;
+            batch.push(taken);
+            if part.items().is_empty() {
+                self.parts.pop_front();
             }
         }
-        values
+        let source = self.source.clone();
+        let work = async move {
+            let mut items = Vec::from_iter(batch.iter().flat_map(Part::items).cloned());
+            if let Some(source) = source {
+                source.load(&mut items).await?;
+            }
+            encode(&items, RangeResponse::default())
+        };
+        (bytes > 0).then(|| (bytes, work.boxed()))
     }
 
-    /// Starts reading the next batch, unless that is under way or none is left.
-    fn read_ahead(&mut self) {
-        if self.loading.is_none() && self.next < self.items.len() {
-            let read = self.source.clone().read(self.next_batch());
-            self.loading = Some(self.threads.run(read).boxed().shared());
+    fn start_more(&mut self) {
+        while self.started.iter().map(|(bytes, _)| bytes).sum::<usize>() < AHEAD_BYTES
+            && let Some((bytes, work)) = self.next(BATCH_BYTES)
+        {
+            let encoding = self.threads.run(work).boxed().shared();
+            self.started.push_back((bytes, encoding));
         }
     }
 
-    /// Waits until [`take`](Self::take) has a value, or none is left.
-    pub fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<()>> {
-        self.read_ahead();
-        while self.loaded.is_empty()
-            && let Some(loading) = &mut self.loading
+    /// Waits until a batch is ready, or none is left.
+    pub(super) fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<()>> {
+        self.start_more();
+        if self.ready.is_none()
+            && let Some((_, encoding)) = self.started.front_mut()
         {
-            let batch = ready!(loading.poll_unpin(context));
-            self.loading = None;
-            self.loaded = batch?.into();
-            self.read_ahead();
+            let batch = ready!(encoding.poll_unpin(context));
+            self.started.pop_front();
+            self.ready = Some(batch?);
+            self.start_more();
         }
         Poll::Ready(Ok(()))
     }
 
-    /// Returns the next value, or `None` if its batch is being read. A caller that never calls
-    /// [`poll_ready`](Self::poll_ready) gets every value, if the store's reads never suspend.
-    pub fn take(&mut self) -> Result<Option<Bytes>> {
-        if self.loaded.is_empty() && self.loading.is_none() {
-            let read = self.source.clone().read(self.next_batch());
-            self.loaded = read.now_or_never().unwrap_or(Err(Error::Stopped))?.into();
+    /// Returns the next batch, no bytes while it is in progress, or `None` at the end. A caller that
+    /// never calls [`poll_ready`](Self::poll_ready) gets batches of `target_bytes`, which are encoded
+    /// on its own thread. The store's reads must then never suspend.
+    pub(super) fn take(&mut self, target_bytes: usize) -> Result<Option<Bytes>> {
+        if self.ready.is_some() || !self.started.is_empty() {
+            return Ok(Some(self.ready.take().unwrap_or_default()));
         }
-        Ok(self.loaded.pop_front())
+        let Some((_, work)) = self.next(target_bytes) else {
+            return Ok(None);
+        };
+        work.now_or_never().ok_or(Error::Stopped)?.map(Some)
     }
 }

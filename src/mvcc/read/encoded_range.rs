@@ -1,7 +1,7 @@
 //! Encodes a range into a `RangeResponse` chunk by chunk, as it is sent.
 
 use super::Selection;
-use super::deferred::{self, DeferredBlobs};
+use super::deferred::{self, Batches};
 use super::encoding::{encode_item, item_len};
 use crate::error::{Error, Result};
 use crate::memory::Reservation;
@@ -11,7 +11,7 @@ use crate::mvcc::offload::Threads;
 use crate::mvcc::read;
 use crate::pb::etcdserverpb::range_request::SortTarget;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use prost::Message;
 use std::collections::VecDeque;
 use std::hint::black_box;
@@ -37,8 +37,8 @@ pub struct EncodedRange {
     parts: VecDeque<Part>,
     /// The fields that follow the keys.
     end: Option<RangeResponse>,
-    /// The source of the values that are not in memory.
-    deferred: Option<Box<DeferredBlobs>>,
+    /// The items, in place of `parts`, if other threads encode them.
+    deferred: Option<Box<Batches>>,
     /// The failure of a read from `deferred`.
     error: Option<Box<Error>>,
     /// The memory of the parts and of the values that are being read.
@@ -104,12 +104,9 @@ impl EncodedRange {
         })
     }
 
-    /// Builds the response for a selection. Values that are not in memory are read from `source`, on
-    /// its threads, as the response is encoded.
-    pub(crate) fn of(
-        selection: Selection,
-        source: Option<(Arc<deferred::Source>, Threads)>,
-    ) -> Result<Self> {
+    /// Builds the response for a selection. If a value is not in memory, the caller must add its
+    /// source with [`deferring`](Self::deferring).
+    pub(crate) fn of(selection: Selection) -> Result<Self> {
         let items_bytes: usize = selection.items.iter().map(item_len).sum();
         let left_bytes = selection.response.encoded_len() + items_bytes;
         if left_bytes > RESPONSE_BYTES_MAX {
@@ -124,17 +121,26 @@ impl EncodedRange {
             header: end.header.take(),
             ..Default::default()
         };
-        let items = Arc::new(items);
-        let blobs = |(source, threads)| DeferredBlobs::new(source, threads, items.clone());
         Ok(Self {
             left_bytes,
             begin: Some(begin),
-            deferred: source.map(blobs).map(Box::new),
-            parts: VecDeque::from([Part::of(items)]),
+            deferred: None,
+            parts: VecDeque::from([Part::of(Arc::new(items))]),
             end: Some(end),
             error: None,
             memory: None,
         })
+    }
+
+    /// Lets `threads` encode the items, and read from `source` the values that are not in memory.
+    pub(crate) fn deferring(
+        mut self,
+        source: Option<Arc<deferred::Source>>,
+        threads: &Threads,
+    ) -> Self {
+        let parts = std::mem::take(&mut self.parts);
+        self.deferred = Some(Box::new(Batches::new(source, threads.clone(), parts)));
+        self
     }
 
     /// Keeps `memory` reserved until the last chunk has been encoded.
@@ -146,12 +152,20 @@ impl EncodedRange {
 
     /// Waits until the next chunk can be encoded without reading the store.
     pub(crate) fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        if let Some(blobs) = &mut self.deferred
-            && let Err(error) = ready!(blobs.poll_ready(context))
+        if let Some(batches) = &mut self.deferred
+            && let Err(error) = ready!(batches.poll_ready(context))
         {
             self.fail(error);
         }
         Poll::Ready(())
+    }
+
+    /// Returns the next chunk without copying it, if another thread has encoded it.
+    pub(crate) fn take_encoded(&mut self) -> Option<Bytes> {
+        let batches = self.deferred.as_mut().filter(|_| self.begin.is_none())?;
+        let chunk = batches.ready.take()?;
+        self.left_bytes -= chunk.len();
+        Some(chunk)
     }
 
     fn fail(&mut self, error: Error) {
@@ -196,6 +210,12 @@ impl EncodedRange {
         if let Some(begin) = self.begin.take() {
             begin.encode_raw(chunk);
         }
+        if let Some(batches) = &mut self.deferred
+            && let Some(batch) = batches.take(CHUNK_BYTES)?
+        {
+            chunk.extend_from_slice(&batch);
+            return Ok(true);
+        }
         while let Some(part) = self.parts.front_mut() {
             while let Some(item) = part.items().first() {
                 if chunk.len() >= CHUNK_BYTES {
@@ -204,19 +224,7 @@ impl EncodedRange {
                 if part.from.is_multiple_of(PREFETCH_ITEMS) {
                     prefetch(part.items());
                 }
-                let read;
-                let value = match (item.1.value.bytes(), &mut self.deferred) {
-                    (Some(value), _) => value,
-                    (None, Some(blobs)) => {
-                        let Some(value) = blobs.take()? else {
-                            return Ok(true);
-                        };
-                        read = value;
-                        &read
-                    }
-                    (None, None) => item.1.value.held().expect("a value is in memory"),
-                };
-                encode_item(item, value, chunk)?;
+                encode_item(item, chunk)?;
                 part.from += 1;
             }
             self.parts.pop_front();
@@ -243,7 +251,6 @@ mod tests {
     use super::*;
     use crate::mvcc::keyspace::{BlobRef, Current, Value};
     use crate::pb::etcdserverpb::range_request::SortOrder;
-    use bytes::Bytes;
 
     impl RangeOutput {
         /// Returns the message as a client would decode it.

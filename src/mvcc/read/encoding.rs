@@ -3,7 +3,9 @@
 use crate::error::Result;
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Current, compression};
+use crate::pb::etcdserverpb::RangeResponse;
 use bytes::{BufMut, Bytes, BytesMut};
+use prost::Message;
 use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, int64, key_len};
 
 /// Protobuf field numbers of `RangeResponse.kvs` and of the `KeyValue` fields.
@@ -42,8 +44,24 @@ fn key_value_len(key: &Bytes, current: &Current) -> usize {
         + of_number(LEASE, current.lease)
 }
 
-/// Appends an item whose value is `stored`. A compressed value is expanded directly into `out`.
-pub(super) fn encode_item((key, current): &Item, stored: &[u8], out: &mut BytesMut) -> Result<()> {
+/// Encodes `items`, whose values must be in memory, between the other fields of `response`.
+pub(super) fn encode(items: &[Item], mut response: RangeResponse) -> Result<Bytes> {
+    let items_bytes: usize = items.iter().map(item_len).sum();
+    let mut out = BytesMut::with_capacity(response.encoded_len() + items_bytes);
+    let begin = RangeResponse {
+        header: response.header.take(),
+        ..Default::default()
+    };
+    begin.encode_raw(&mut out);
+    for item in items {
+        encode_item(item, &mut out)?;
+    }
+    response.encode_raw(&mut out);
+    Ok(out.freeze())
+}
+
+/// Appends an item whose value is in memory. A compressed value is expanded directly into `out`.
+pub(super) fn encode_item((key, current): &Item, out: &mut BytesMut) -> Result<()> {
     // prost's encoder would update the `Bytes` reference count, which is usually a CPU cache miss.
     let put_length = |tag, length: usize, out: &mut BytesMut| {
         if length > 0 {
@@ -56,6 +74,7 @@ pub(super) fn encode_item((key, current): &Item, stored: &[u8], out: &mut BytesM
             int64::encode(tag, &field, out);
         }
     };
+    let stored = current.value.held().expect("the value has been loaded");
     let value_bytes = current.value.len_bytes() as usize;
     encode_key(KVS, WireType::LengthDelimited, out);
     encode_varint(key_value_len(key, current) as u64, out);

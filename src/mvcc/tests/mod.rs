@@ -6,6 +6,7 @@ mod counts;
 mod fdb_costs;
 mod forwarding;
 mod history;
+mod lists;
 mod long_reads;
 mod model;
 pub(crate) mod servers;

@@ -103,6 +103,8 @@ struct Plan {
     stale: Option<View>,
     /// The number of views that have been opened.
     views: u64,
+    /// The number of records that scans and batched reads have returned.
+    records: usize,
 }
 
 struct Zombie {
@@ -165,6 +167,7 @@ impl Faulty {
             estimated_bytes: None,
             stale: None,
             views: 0,
+            records: 0,
         };
         Self {
             inner: Box::new(inner),
@@ -208,6 +211,11 @@ impl Faulty {
     /// Returns the number of views that have been opened.
     pub fn views(&self) -> u64 {
         self.plan.lock().views
+    }
+
+    /// Returns how many records scans and batched reads have returned since the last call.
+    pub(crate) fn take_records_read(&self) -> usize {
+        std::mem::take(&mut self.plan.lock().records)
     }
 
     /// Makes every view expire after this many reads.
@@ -434,6 +442,7 @@ impl FaultyView {
         if let Some(failure) = keys.iter().find_map(|key| self.failure_for(key)) {
             return Err(fail_after(failure).await);
         }
+        self.plan.lock().records += keys.len();
         self.inner.get_many(keys).await
     }
 
@@ -446,7 +455,9 @@ impl FaultyView {
     ) -> Result<Page, StoreError> {
         self.check()?;
         delay(&self.plan).await;
-        self.inner.scan(start, end, limit, direction).await
+        let page = self.inner.scan(start, end, limit, direction).await?;
+        self.plan.lock().records += page.items.len();
+        Ok(page)
     }
 
     pub(crate) async fn scan_once(
@@ -457,7 +468,9 @@ impl FaultyView {
     ) -> Result<Page, StoreError> {
         self.check()?;
         delay(&self.plan).await;
-        self.inner.scan_once(start, end, limit).await
+        let page = self.inner.scan_once(start, end, limit).await?;
+        self.plan.lock().records += page.items.len();
+        Ok(page)
     }
 
     pub(crate) async fn prune(

@@ -1,0 +1,119 @@
+//! Tests of lists of compressed pods: their results, and the store reads that they take.
+
+use super::servers::{LEADS, Server};
+use crate::api::transport::range_body::RangeBody;
+use crate::bench::samples::{Resource, samples};
+use crate::memory::ReadSlots;
+use crate::mvcc::keyspace::BLOB_CHUNK_BYTES;
+use crate::mvcc::{Instance, Options, RangeOutput};
+use crate::pb::etcdserverpb::*;
+use crate::store::{Store, memory::Memory};
+use bytes::{Buf, Bytes, BytesMut};
+use futures_util::TryStreamExt;
+use http_body::Body;
+use prost::Message;
+use std::future::poll_fn;
+use std::pin::pin;
+
+const PODS: usize = 300;
+const LARGE_CACHE_BYTES: usize = 16 << 20;
+
+fn key(number: usize) -> Bytes {
+    format!("pods/{number:04}").into()
+}
+
+async fn put(instance: &Instance, number: usize, value: Bytes) {
+    let request = PutRequest {
+        key: key(number),
+        value,
+        ..PutRequest::default()
+    };
+    instance.put(request).await.unwrap();
+}
+
+/// Opens a server with pods under the even numbers.
+async fn open(cache_bytes: usize) -> Server {
+    let options = Options {
+        cache_bytes,
+        ..Options::default()
+    };
+    let server = Server::open_with(Store::Memory(Memory::new()), Some(LEADS), options).await;
+    server.instance.counted().await;
+    for (number, pod) in (0..PODS).zip(samples(Resource::Pod).iter().cycle()) {
+        put(&server.instance, 2 * number, pod.clone()).await;
+    }
+    server.instance.range(all_at(0)).await.unwrap();
+    server.instance.counted().await;
+    server
+}
+
+fn all_at(revision: i64) -> RangeRequest {
+    RangeRequest {
+        key: "pods/".into(),
+        range_end: "pods0".into(),
+        revision,
+        ..RangeRequest::default()
+    }
+}
+
+/// Returns the response that a connection would send.
+async fn list(instance: &Instance, request: RangeRequest) -> RangeResponse {
+    let listed = instance.clone().list_for(request, ReadSlots::default());
+    let mut body = pin!(match listed.await.unwrap() {
+        RangeOutput::Listing(range) => RangeBody::new(range),
+        RangeOutput::Whole(response) => return response,
+    });
+    let mut sent = BytesMut::new();
+    while let Some(Ok(frame)) = poll_fn(|context| body.as_mut().poll_frame(context)).await {
+        sent.extend_from_slice(&frame.into_data().unwrap_or_default());
+    }
+    assert_eq!((sent.get_u8(), sent.get_u32() as usize), (0, sent.len()));
+    assert_eq!(body.left_bytes(), 0);
+    RangeResponse::decode(sent).unwrap()
+}
+
+async fn stream(instance: &Instance, request: RangeRequest) -> RangeResponse {
+    let mut chunks = pin!(instance.range_stream(request).await.unwrap());
+    let mut response = RangeResponse::default();
+    while let Some(chunk) = chunks.try_next().await.unwrap() {
+        response.merge(&chunk.encode_to_vec()[..]).unwrap();
+    }
+    response
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lists_and_streams_keep_values_of_all_forms_in_order() {
+    for cache_bytes in [0, 300_000, LARGE_CACHE_BYTES] {
+        let Server { instance, .. } = open(cache_bytes).await;
+        put(&instance, 1, Bytes::new()).await;
+        put(&instance, 3, "inline".into()).await;
+        put(
+            &instance,
+            5,
+            (0..5000).map(|_| rand::random::<u8>()).collect(),
+        )
+        .await;
+        put(&instance, 501, vec![7; 10 * BLOB_CHUNK_BYTES].into()).await;
+        let revision = instance.state().revision;
+        put(&instance, 0, "later".into()).await;
+        for (revision, limit) in [(0, 0), (0, 110), (revision, 0), (revision, 110)] {
+            let request = RangeRequest {
+                limit,
+                ..all_at(revision)
+            };
+            let expected = instance.range(request.clone()).await.unwrap();
+            assert!(list(&instance, request.clone()).await == expected);
+            assert!(stream(&instance, request).await == expected);
+        }
+        instance.close().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn uncached_list_reads_each_header_and_blob_once() {
+    let Server { instance, store } = open(0).await;
+    store.take_records_read();
+    list(&instance, all_at(0)).await;
+    assert_eq!(store.take_records_read(), 2 * PODS);
+    instance.close().await;
+}
