@@ -76,6 +76,7 @@ pub use publish::relay::Report;
 pub use publish::tailer::Tailer;
 pub use read::encoded_range::{CHUNK_BYTES, EncodedRange, RESPONSE_BYTES_MAX, RangeOutput};
 pub use read::may_take_long;
+pub(crate) use read::range_stream::decode_chunk;
 pub(crate) use resources::Resources;
 pub use tenant::limits::{Overrides, TenantLimits};
 pub use watch::{WatchOutput, WatcherCounts};

@@ -3,7 +3,7 @@
 use super::authenticate::Authenticator;
 use crate::api::control::{ControlPlane, ControlPlanes};
 use crate::api::grpc::unary::{KvHandler, RequestContext};
-use crate::api::transport::range_body;
+use crate::api::transport::{range_body, range_stream_body};
 use crate::error::{self, Error};
 use crate::mvcc::{Instance, RangeOutput, may_take_long};
 use crate::pb::etcdserverpb::*;
@@ -202,11 +202,7 @@ impl kv_server::Kv for Kv {
             let (request, slots) = (request.clone(), Some(slots.clone()));
             async move { Ok(instance.range_stream_for(request, slots).await?.boxed()) }
         });
-        Ok(Response::new(Box::pin(chunks.await?.map(|chunk| {
-            Ok(RangeStreamResponse {
-                range_response: Some(chunk?),
-            })
-        }))))
+        Ok(range_stream_body::response(chunks.await?))
     }
 
     async fn put(&self, request: Request<PutRequest>) -> Result<Response<PutResponse>, Status> {

@@ -16,6 +16,7 @@ pub mod listener;
 pub(crate) mod progress;
 pub(crate) mod protocol;
 pub mod range_body;
+pub(crate) mod range_stream_body;
 pub(crate) mod request_body;
 pub(crate) mod resolve;
 mod response_writer;

@@ -4,6 +4,7 @@
 //! returns an empty message with the real response in an extension, and [`unfold`] substitutes it.
 
 use super::framing::{PREFIX_BYTES, ok_trailers, trailers};
+use super::range_stream_body;
 use crate::mvcc::{CHUNK_BYTES, EncodedRange, RangeOutput};
 use crate::pb::etcdserverpb::RangeResponse;
 use bytes::{BufMut, Bytes, BytesMut};
@@ -34,7 +35,7 @@ pub fn unfold(mut response: Response<Body>) -> Response<Body> {
     let range = response.extensions_mut().remove::<EncodedRange>();
     match range {
         Some(range) => response.map(|_| Body::new(RangeBody::new(range))),
-        None => response,
+        None => range_stream_body::unfold(response),
     }
 }
 

@@ -12,14 +12,15 @@ use crate::mvcc::overlay::base::Base;
 use crate::mvcc::read::Cursor;
 use crate::mvcc::read::deferred;
 use crate::mvcc::read::encoded_range::{EncodedRange, RangeOutput};
-use crate::mvcc::read::range_stream::{RangeChunks, STREAM_BYTES};
+use crate::mvcc::read::range_stream::{RangeChunks, STREAM_BYTES, decode_chunk};
 use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Request, Response};
 use crate::mvcc::{read, txn};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, StoreError};
+use bytes::Bytes;
 use futures_util::future::{Either, ready};
-use futures_util::{FutureExt, Stream, TryFutureExt};
+use futures_util::{FutureExt, Stream, TryFutureExt, TryStreamExt};
 use std::time::Duration;
 
 /// Attempts to serve a read-only transaction from the cache while concurrent writes advance it.
@@ -386,15 +387,16 @@ impl Instance {
         &self,
         request: RangeRequest,
     ) -> Result<impl Stream<Item = Result<RangeResponse>> + Send + 'static> {
-        self.range_stream_for(request, None).await
+        let chunks = self.range_stream_for(request, None).await?;
+        Ok(chunks.map_ok(decode_chunk))
     }
 
-    /// Like [`range_stream`](Self::range_stream), for the connection with `slots`.
+    /// Like [`range_stream`](Self::range_stream), with encoded chunks, for the connection with `slots`.
     pub(crate) async fn range_stream_for(
         &self,
         request: RangeRequest,
         slots: Option<ReadSlots>,
-    ) -> Result<impl Stream<Item = Result<RangeResponse>> + Send + use<>> {
+    ) -> Result<impl Stream<Item = Result<Bytes>> + Send + use<>> {
         self.admit_read(&request)?;
         if read::has_custom_order(&request) {
             return Err(Error::Unsupported(

@@ -18,10 +18,8 @@ use crate::memory::Reservation;
 use crate::mvcc::keyspace::{Current, Value};
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
-use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use std::cmp::Ordering;
-use std::vec;
 
 /// Returns whether the request filters by revision.
 pub fn has_filter(request: &RangeRequest) -> bool {
@@ -226,32 +224,6 @@ impl Selection {
             ..self.response
         }
     }
-}
-
-/// Takes the next item and builds its `KeyValue`. As in [`select`], `keys_only` omits the lease.
-pub async fn next_key_value(
-    cursor: &Cursor<'_>,
-    request: &RangeRequest,
-    items: &mut vec::IntoIter<Item>,
-) -> Result<Option<KeyValue>> {
-    if !request.keys_only {
-        cursor.load_ahead(items.as_mut_slice()).await?;
-    }
-    let Some((key, mut item)) = items.next() else {
-        return Ok(None);
-    };
-    if !request.keys_only {
-        let value = match &mut item.value {
-            Value::Inline(value) => std::mem::take(value),
-            _ => cursor.value(&item).await?,
-        };
-        return Ok(Some(item.to_key_value(key, value)));
-    }
-    let mut kv = item.to_key_value(key, Bytes::new());
-    if request.sort_target() != SortTarget::Value {
-        kv.lease = 0;
-    }
-    Ok(Some(kv))
 }
 
 fn compare(target: SortTarget, a: &Item, b: &Item) -> Ordering {

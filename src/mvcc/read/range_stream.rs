@@ -1,32 +1,38 @@
 //! Streams a range response in chunks, using constant memory.
 
+use super::Selection;
+use super::encoding;
 use crate::error::Result;
 use crate::memory::Reservation;
+use crate::mvcc::keyspace::Value;
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::offload::Threads;
 use crate::mvcc::read::{self, Cursor};
 use crate::pb::etcdserverpb::range_request::SortTarget;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
-use crate::pb::mvccpb::KeyValue;
-use futures_util::Stream;
-use std::cmp::Ordering;
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use futures_util::{FutureExt, Stream, stream};
+use prost::Message;
 use std::time::Duration;
 use std::vec;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
-use tokio_stream::wrappers::ReceiverStream;
 
 /// Bytes of keys and values after which a chunk is sent.
 const CHUNK_BYTES: usize = 256 * 1024;
 /// The memory of a stream: a page of keys, the blobs that are loaded ahead, and a few chunks.
 pub const STREAM_BYTES: usize = 6 << 20;
-/// Number of chunks produced ahead of the client.
-const CHUNKS_AHEAD: usize = 1;
+/// Number of chunks that are encoded ahead of the client, each by a task of its own.
+const CHUNKS_AHEAD: usize = 4;
 /// How long a view is kept while the client reads nothing. An on-disk store cannot delete data that
 /// an open view can see.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a view is kept while the client reads slowly.
 const VIEW_AGE_MAX: Duration = Duration::from_secs(60);
+
+/// The result of the task that encodes a chunk.
+type Encoding = BoxFuture<'static, Result<Bytes>>;
 
 /// The chunks of one range response. The last chunk carries the header, `more` and the count.
 ///
@@ -57,14 +63,15 @@ impl RangeChunks {
         }
     }
 
-    /// Returns the chunks as a stream. A task on `threads` produces them, so that it can release the
-    /// view while the client is not polling. That task holds `memory`.
+    /// Returns the chunks as a stream of encoded `RangeResponse` messages. A task on `threads` reads
+    /// their items, so that it can release the view while the client is not polling. That task holds
+    /// `memory`.
     pub fn into_stream(
-        mut self,
+        self,
         threads: &Threads,
         memory: Reservation,
-    ) -> impl Stream<Item = Result<RangeResponse>> + Send + use<> {
-        let (chunks, taken) = mpsc::channel(CHUNKS_AHEAD);
+    ) -> impl Stream<Item = Result<Bytes>> + Send + use<> {
+        let (chunks, taken) = mpsc::channel::<Encoding>(CHUNKS_AHEAD);
         threads.spawn(async move {
             let _memory = memory;
             tokio::select! {
@@ -72,58 +79,93 @@ impl RangeChunks {
                 // The client disconnected.
                 () = chunks.closed() => {}
             }
+            // The memory stays reserved until at most one chunk is left.
+            let _ = chunks.reserve_many(CHUNKS_AHEAD - 1).await;
         });
-        ReceiverStream::new(taken)
+        // The box keeps the stream `Unpin`.
+        Box::pin(stream::try_unfold(taken, |mut taken| async move {
+            match taken.recv().await {
+                Some(encoding) => encoding.await.map(|chunk| Some((chunk, taken))),
+                None => Ok(None),
+            }
+        }))
     }
 
-    async fn send(&mut self, chunks: &mpsc::Sender<Result<RangeResponse>>) {
+    async fn send(mut self, chunks: &mpsc::Sender<Encoding>) {
         let mut held_since = Instant::now();
+        let mut free_slots = 1;
         loop {
             if held_since.elapsed() >= VIEW_AGE_MAX {
                 self.cursor.release_view();
                 held_since = Instant::now();
             }
-            let permit = match tokio::time::timeout(IDLE_TIMEOUT, chunks.reserve()).await {
-                Ok(permit) => permit,
+            let reserve = || chunks.reserve_many(free_slots);
+            let permits = match tokio::time::timeout(IDLE_TIMEOUT, reserve()).await {
+                Ok(permits) => permits,
                 Err(_) => {
                     self.cursor.release_view();
-                    chunks.reserve().await
+                    reserve().await
                 }
             };
-            let Ok(permit) = permit else {
+            let Some(permit) = permits.ok().and_then(|mut it| it.next()) else {
                 return;
             };
-            let next = self.next().await;
-            let is_over = !matches!(next, Ok((_, false)));
-            permit.send(next.map(|(chunk, _)| chunk));
-            if is_over {
+            let Selection { items, response } = match self.next().await {
+                Ok(chunk) => chunk,
+                Err(error) => return permit.send(async { Err(error) }.boxed()),
+            };
+            let is_last = response.header.is_some();
+            // Nothing is read ahead of a chunk with a large value, which limits the memory.
+            let is_large = items.iter().any(|it| encoding::item_len(it) > CHUNK_BYTES);
+            free_slots = if is_large { CHUNKS_AHEAD } else { 1 };
+            let work = async move { encoding::encode(&items, response) };
+            permit.send(Threads::default().run(work).boxed());
+            if is_last {
                 return;
             }
         }
     }
 
-    async fn next(&mut self) -> Result<(RangeResponse, bool)> {
-        let (mut chunk, is_last) = self.next_unsorted().await?;
+    async fn next(&mut self) -> Result<Selection> {
+        let mut chunk = self.next_unsorted().await?;
         let target = self.request.sort_target();
         if target != SortTarget::Key {
-            chunk.kvs.sort_by(|a, b| compare(target, a, b));
+            chunk.items.sort_by(|a, b| read::compare(target, a, b));
         }
         if self.drops_values {
-            chunk.kvs.iter_mut().for_each(|kv| kv.value.clear());
+            for (_, item) in &mut chunk.items {
+                item.value = Value::Inline(Bytes::new());
+            }
         }
-        Ok((chunk, is_last))
+        Ok(chunk)
     }
 
-    async fn next_unsorted(&mut self) -> Result<(RangeResponse, bool)> {
-        let mut chunk = RangeResponse::default();
+    /// Takes the next item of the page, with its value in memory.
+    async fn next_item(&mut self) -> Result<Option<Item>> {
+        if !self.request.keys_only {
+            self.cursor.load_ahead(self.read.as_mut_slice()).await?;
+        }
+        let Some((key, mut item)) = self.read.next() else {
+            return Ok(None);
+        };
+        if self.request.keys_only {
+            // etcd serves `keys_only` from its index, which has no leases.
+            (item.value, item.lease) = (Value::Inline(Bytes::new()), 0);
+        } else if item.value.held().is_none() || self.request.sort_target() == SortTarget::Value {
+            item.value = Value::Inline(self.cursor.value(&item).await?);
+        }
+        Ok(Some((key, item)))
+    }
+
+    async fn next_unsorted(&mut self) -> Result<Selection> {
+        let (mut items, mut response) = (Vec::new(), RangeResponse::default());
         let mut bytes = 0;
         // The chunk that reaches the limit must be the last one, whatever its size, because a
         // client may stop reading once it has the number of keys it requested.
         while bytes < CHUNK_BYTES || self.remaining() == 0 {
-            let next = read::next_key_value(&self.cursor, &self.request, &mut self.read);
-            if let Some(kv) = next.await? {
-                bytes += kv.key.len() + kv.value.len();
-                chunk.kvs.push(kv);
+            if let Some((key, item)) = self.next_item().await? {
+                bytes += key.len() + item.value.len_bytes() as usize;
+                items.push((key, item));
                 self.sent += 1;
                 continue;
             }
@@ -136,15 +178,15 @@ impl RangeChunks {
                 None => self.cursor.next_page().await?,
             };
             let Some(mut page) = page else {
-                chunk.header = Some(self.header);
-                chunk.count = count.unwrap_or(self.cursor.walked()) as i64;
-                chunk.more = !self.request.count_only && self.sent < chunk.count;
-                return Ok((chunk, true));
+                response.header = Some(self.header);
+                response.count = count.unwrap_or(self.cursor.walked()) as i64;
+                response.more = !self.request.count_only && self.sent < response.count;
+                break;
             };
             page.truncate(self.remaining());
             self.read = page.into_iter();
         }
-        Ok((chunk, false))
+        Ok(Selection { items, response })
     }
 
     /// Returns how many more keys the limit allows.
@@ -157,14 +199,9 @@ impl RangeChunks {
     }
 }
 
-fn compare(target: SortTarget, a: &KeyValue, b: &KeyValue) -> Ordering {
-    match target {
-        SortTarget::Key => a.key.cmp(&b.key),
-        SortTarget::Version => a.version.cmp(&b.version),
-        SortTarget::Create => a.create_revision.cmp(&b.create_revision),
-        SortTarget::Mod => a.mod_revision.cmp(&b.mod_revision),
-        SortTarget::Value => a.value.cmp(&b.value),
-    }
+/// Decodes a chunk of [`RangeChunks::into_stream`] without copying its keys and values.
+pub(crate) fn decode_chunk(chunk: Bytes) -> RangeResponse {
+    RangeResponse::decode(chunk).expect("this module has encoded the chunk")
 }
 
 #[cfg(test)]
@@ -172,6 +209,8 @@ fn compare(target: SortTarget, a: &KeyValue, b: &KeyValue) -> Ordering {
 mod tests {
     use super::*;
     use crate::error::Error;
+    use crate::mvcc::keyspace::BLOB_CHUNK_BYTES;
+    use crate::mvcc::tests::servers::{Server, without_cache};
     use crate::mvcc::{Instance, Options};
     use crate::pb::etcdserverpb::{CompactionRequest, PutRequest};
     use crate::store::{Store, memory::Memory};
@@ -232,6 +271,26 @@ mod tests {
         instance.compact(request).await.unwrap();
         let chunks: Vec<_> = behind.collect().await;
         assert_eq!(chunks.last(), Some(&Err(Error::Compacted)));
+        instance.close().await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn nothing_is_read_ahead_of_a_large_value() {
+        let Server { store, instance } = without_cache(&Memory::new()).await;
+        for key in ["1", "2", "3"] {
+            let request = PutRequest {
+                key: key.into(),
+                value: vec![b'v'; 8 * BLOB_CHUNK_BYTES].into(),
+                ..PutRequest::default()
+            };
+            instance.put(request).await.unwrap();
+        }
+        instance.counted().await;
+        store.take_records_read();
+        let chunks = instance.range_stream(all()).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(10)).await;
+        assert!((8..16).contains(&store.take_records_read()));
+        assert_eq!(chunks.map(Result::unwrap).count().await, 4);
         instance.close().await;
     }
 
