@@ -161,6 +161,7 @@ impl Instance {
         let (header, known) = (self.header_at(newest), cursor.cached_snapshot());
         if let Some(encoded) = known.and_then(|known| EncodedRange::new(request, header, known)) {
             memory.add_cached(encoded.held_bytes())?;
+            let encoded = encoded.expanding_on(&resources.long, memory)?;
             return Ok(RangeOutput::Listing(encoded));
         }
         let mut selection = read::select(&mut cursor, request, newest, memory).await?;

@@ -47,6 +47,14 @@ pub fn memory_if_worthwhile(items: &[Item], bytes_max: usize) -> Option<usize> {
     (bytes > DEFERRED_BYTES_MIN.min(bytes_max)).then_some(deferred)
 }
 
+/// Returns the memory that it takes to encode `parts` in batches, or `None` if too few of their values
+/// are compressed to be worth other threads.
+pub(super) fn memory_to_expand(parts: &VecDeque<Part>) -> Option<usize> {
+    let sizes = || parts.iter().flat_map(|part| unread_sizes(part.items()));
+    let memory = batches_bytes(sizes().max()?);
+    (sizes().sum::<usize>() > memory).then_some(memory)
+}
+
 /// Returns the memory of the batches of a response: those in progress, and the one that is sent.
 fn batches_bytes(longest_value_bytes: usize) -> usize {
     AHEAD_BYTES + 2 * (BATCH_BYTES + longest_value_bytes)

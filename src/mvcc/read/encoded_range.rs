@@ -143,6 +143,14 @@ impl EncodedRange {
         self
     }
 
+    /// Lets `threads` expand the values if many are compressed, and adds their buffers to `memory`.
+    pub(crate) fn expanding_on(self, threads: &Threads, memory: &mut Reservation) -> Result<Self> {
+        match deferred::memory_to_expand(&self.parts) {
+            Some(bytes) => memory.add(bytes).map(|()| self.deferring(None, threads)),
+            None => Ok(self),
+        }
+    }
+
     /// Keeps `memory` reserved until the last chunk has been encoded.
     pub(crate) fn holding(mut self, mut memory: Reservation) -> Self {
         memory.trim();
