@@ -175,6 +175,13 @@ impl Instance {
             let encoded = EncodedRange::of(selection)?.deferring(Some(source), &resources.long);
             return Ok(RangeOutput::Listing(encoded));
         }
+        let unread_bytes = deferred::unread_sizes(&selection.items).sum();
+        if unread_bytes > deferred::AHEAD_BYTES {
+            memory.add(unread_bytes)?;
+            read::load_stored(&cursor, &mut selection.items).await?;
+            let encoded = EncodedRange::of(selection)?.expanding_on(&resources.long, memory)?;
+            return Ok(RangeOutput::Listing(encoded));
+        }
         read::load_values(&cursor, &mut selection.items, memory).await?;
         match memory.is_large() {
             true => EncodedRange::of(selection).map(RangeOutput::Listing),

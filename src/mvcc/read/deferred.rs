@@ -25,7 +25,7 @@ const DEFERRED_BYTES_MIN: usize = if cfg!(test) { 8 << 10 } else { 16 << 20 };
 /// A batch ends with the item that brings its encoded size to this.
 const BATCH_BYTES: usize = if cfg!(test) { 4 << 10 } else { 256 << 10 };
 /// No further batch is started while those in progress have this size.
-const AHEAD_BYTES: usize = 6 * BATCH_BYTES;
+pub(crate) const AHEAD_BYTES: usize = 6 * BATCH_BYTES;
 /// How long a response keeps its view, which stops a local store from freeing disk space. Afterwards,
 /// the response fails if a compaction deletes a value that it has not sent yet.
 const VIEW_AGE_MAX: Duration = Duration::from_secs(60);

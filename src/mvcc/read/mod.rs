@@ -199,10 +199,21 @@ pub async fn load_values(
     memory: &mut Reservation,
 ) -> Result<()> {
     memory.add(deferred::unread_sizes(items).sum())?;
+    load_stored(cursor, items).await?;
+    for (_, item) in items {
+        if item.value.inline().is_none() {
+            item.value = Value::Inline(cursor.value(item).await?);
+        }
+    }
+    Ok(())
+}
+
+/// Like [`load_values`], but leaves short blobs compressed. The caller reserves the memory.
+pub(crate) async fn load_stored(cursor: &Cursor<'_>, items: &mut [Item]) -> Result<()> {
     for index in 0..items.len() {
-        if items[index].1.value.inline().is_none() {
-            cursor.load_ahead(&mut items[index..]).await?;
-            let (_, item) = &mut items[index];
+        cursor.load_ahead(&mut items[index..]).await?;
+        let (_, item) = &mut items[index];
+        if item.value.held().is_none() {
             item.value = Value::Inline(cursor.value(item).await?);
         }
     }

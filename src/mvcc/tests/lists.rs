@@ -103,6 +103,8 @@ async fn lists_and_streams_keep_values_of_all_forms_in_order() {
             };
             let expected = instance.range(request.clone()).await.unwrap();
             assert!(list(&instance, request.clone()).await == expected);
+            let read_at_once = instance.list(request.clone()).await.unwrap();
+            assert!(read_at_once.into_message() == expected);
             assert!(stream(&instance, request).await == expected);
         }
         instance.close().await;
