@@ -171,7 +171,9 @@ impl Instance {
         if let Some(bytes) = deferred.filter(|_| may_defer) {
             memory.add(bytes)?;
             let (revision, view) = (cursor.revision(), cursor.view_of_blobs().await?);
-            let source = deferred::Source::new(store.clone(), layout.clone(), revision, view);
+            let cache = self.inner.publisher.cache.fill_counts();
+            let source =
+                deferred::Source::new(store.clone(), layout.clone(), revision, view, cache);
             let encoded = EncodedRange::of(selection)?.deferring(Some(source), &resources.long);
             return Ok(RangeOutput::Listing(encoded));
         }

@@ -4,7 +4,7 @@
 
 use super::encoding::{encode, item_len};
 use crate::error::{Error, Result};
-use crate::mvcc::cache::Part;
+use crate::mvcc::cache::{Fill, Part};
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Layout, Value, blob, lookup};
 use crate::mvcc::offload::Threads;
@@ -82,6 +82,8 @@ pub struct Source {
     store: Store,
     layout: Layout,
     revision: i64,
+    /// The cache, which has the blobs of unchanged keys at any revision.
+    cache: Fill,
     /// A view that has all the blobs, until it expires or is [`VIEW_AGE_MAX`] old.
     first: Mutex<Option<View>>,
     /// A later view of a remote store, where opening one takes a round trip.
@@ -90,11 +92,12 @@ pub struct Source {
 
 impl Source {
     /// Creates a source for the keys at `revision`, which `view` must have.
-    pub fn new(store: Store, layout: Layout, revision: i64, view: View) -> Arc<Self> {
+    pub fn new(store: Store, layout: Layout, revision: i64, view: View, cache: Fill) -> Arc<Self> {
         let source = Arc::new(Self {
             store,
             layout,
             revision,
+            cache,
             first: Mutex::new(Some(view)),
             later: Mutex::new(None),
         });
@@ -128,6 +131,7 @@ impl Source {
 
     /// Loads the values of `items` that are not in memory.
     async fn load(&self, items: &mut [Item]) -> Result<()> {
+        self.cache.take_blobs(items);
         if items.iter().all(|(_, it)| it.value.held().is_some()) {
             return Ok(());
         }

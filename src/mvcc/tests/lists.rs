@@ -112,6 +112,20 @@ async fn lists_and_streams_keep_values_of_all_forms_in_order() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn list_at_an_older_revision_reads_only_the_blobs_of_changed_keys() {
+    let Server { instance, store } = open(LARGE_CACHE_BYTES).await;
+    let request = all_at(instance.state().revision);
+    let expected = instance.range(request.clone()).await.unwrap();
+    put(&instance, 0, samples(Resource::Pod)[1].clone()).await;
+    let listed = instance.clone().list_for(request, ReadSlots::default());
+    let listed = listed.await.unwrap();
+    store.take_records_read();
+    assert!(listed.into_message().kvs == expected.kvs);
+    assert_eq!(store.take_records_read(), 1);
+    instance.close().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn uncached_list_reads_each_header_and_blob_once() {
     let Server { instance, store } = open(0).await;
     store.take_records_read();
