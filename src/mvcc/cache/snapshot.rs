@@ -1,6 +1,7 @@
 //! An immutable snapshot of a cached range, held by a reader.
 
 use crate::mvcc::keyspace::lookup::Item;
+use crate::mvcc::keyspace::{Current, Value};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -57,6 +58,29 @@ impl Snapshot {
     pub fn has_values(&self) -> bool {
         let mut items = self.parts.iter().flat_map(Part::items);
         items.all(|(_, current)| current.value.held().is_some())
+    }
+
+    /// Drops the items before `start`. Returns up to `limit` of the others without the bytes of their
+    /// blobs, and whether the range has more. Returns `None` if the snapshot lacks the next item.
+    pub(crate) fn headers_from(&mut self, start: &[u8], limit: usize) -> Option<(Vec<Item>, bool)> {
+        while let Some(part) = self.parts.front_mut() {
+            let passed = part.items().partition_point(|(key, _)| &key[..] < start);
+            part.from += passed;
+            self.count = self.count.saturating_sub(passed);
+            if part.from < part.to {
+                break;
+            }
+            self.parts.pop_front();
+        }
+        let header = |(key, current): &Item| {
+            let blob = current.value.blob();
+            let value = blob.map_or_else(|| current.value.clone(), Value::Blob);
+            (key.clone(), Current { value, ..*current })
+        };
+        let items = self.parts.iter().flat_map(Part::items);
+        let items = Vec::from_iter(items.take(limit).map(header));
+        let more = items.len() < self.count;
+        (!items.is_empty()).then_some((items, more))
     }
 
     /// Returns the next items in key order and whether there are more.

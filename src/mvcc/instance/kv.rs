@@ -372,6 +372,12 @@ impl Instance {
         let fill = self
             .is_newest(request)
             .then(|| publisher.cache.fill(&range));
+        // The snapshot is taken first, because it must not be newer than the view.
+        let is_older_list = fill.is_none() && !request.range_end.is_empty() && wanted > 0;
+        let later = match is_older_list && publisher.cache.is_enabled() {
+            true => publisher.cache.snapshot(&range, wanted),
+            false => None,
+        };
         let (view, state) = self.view(request.serializable).await?;
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check(&self.caller, Need::Read, &request.key, &request.range_end)?;
@@ -380,6 +386,7 @@ impl Instance {
         let store = self.inner.store.clone();
         let cursor = Cursor::open(store, layout.clone(), view, &state, range, request.revision);
         let count_loader = self.inner.count_loader.clone();
+        let cursor = cursor.starting_from(later);
         let cursor = cursor.sharing_blobs(publisher.cache.fill_counts());
         Ok((
             cursor.filling(fill).counted_by(count_loader, wanted),

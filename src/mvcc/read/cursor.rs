@@ -63,6 +63,8 @@ pub struct Cursor<'a> {
     at: At,
     /// The revision that `Latest` refers to.
     pinned: i64,
+    /// The live keys at a revision between the one being read and that of the view.
+    later: Option<Snapshot>,
     /// The part of the range not yet read.
     rest: Option<KeyRange>,
     /// The cache fill that receives the items read.
@@ -181,6 +183,7 @@ impl<'a> Cursor<'a> {
                 At::Revision(revision)
             },
             pinned: newest,
+            later: None,
             rest: (!range.is_empty()).then_some(range),
             fill: None,
             blob_cache: None,
@@ -205,6 +208,15 @@ impl<'a> Cursor<'a> {
     /// Passes the items read to `fill`.
     pub fn filling(mut self, fill: Option<Fill>) -> Self {
         self.fill = fill.filter(|_| self.at == At::Latest);
+        self
+    }
+
+    /// Lets a read of an older revision start from the live keys in `snapshot` instead of scanning
+    /// them, if the view has the history from that revision to the snapshot's.
+    pub(crate) fn starting_from(mut self, snapshot: Option<Snapshot>) -> Self {
+        if let At::Revision(revision) = self.at {
+            self.later = snapshot.filter(|it| (revision..=self.pinned).contains(&it.revision));
+        }
         self
     }
 
@@ -313,7 +325,7 @@ impl<'a> Cursor<'a> {
         *self.blob_view.get_mut() = None;
         if matches!(self.source, Source::View(_)) && self.store.is_some() {
             self.source = Source::Released;
-            self.fill = None;
+            (self.fill, self.later) = (None, None);
         }
     }
 
@@ -438,18 +450,37 @@ impl<'a> Cursor<'a> {
     /// first indexed change after that revision, or else from its live version.
     async fn old_page(&mut self, rest: KeyRange, revision: i64) -> Result<Vec<Item>> {
         let begin = Instant::now();
-        let (mut changed, undecided) = self.changed_after(&rest, revision).await?;
+        let (start, limit) = (rest.start(), self.page_limit().items);
+        let cached = self
+            .later
+            .as_mut()
+            .and_then(|it| it.headers_from(start, limit));
+        let covered = match &cached {
+            Some((live, true)) => {
+                KeyRange::Span(start.clone(), live.last().map(|(key, _)| successor(key)))
+            }
+            _ => rest.clone(),
+        };
+        let (mut changed, undecided) = self.changed_after(&covered, revision).await?;
         let decided = match &undecided {
             Some(key) => KeyRange::Span(rest.start().clone(), Some(key.clone())),
             None => rest.clone(),
         };
-        let (live, more) = self.live_page(&decided).await?;
+        let (live, more) = match cached {
+            Some((mut live, more)) => {
+                live.truncate(live.partition_point(|(key, _)| decided.contains(key)));
+                (live, more && undecided.is_none())
+            }
+            None => self.live_page(&decided).await?,
+        };
         let last = live.last().filter(|_| more);
         let beyond = last.map(|(key, _)| successor(key)).or(undecided);
         let mut items = Vec::with_capacity(live.len());
         let mut chains = Vec::new();
         for (key, current) in live {
             if current.mod_revision <= revision {
+                // The key may have changed since the cache's snapshot.
+                changed.remove(&key);
                 items.push((key, current));
             } else if let Some(indexed) = changed.remove(&key) {
                 chains.push((key, indexed));

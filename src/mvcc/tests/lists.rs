@@ -133,3 +133,20 @@ async fn uncached_list_reads_each_header_and_blob_once() {
     assert_eq!(store.take_records_read(), 2 * PODS);
     instance.close().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn list_at_an_older_revision_does_not_scan_cached_keys() {
+    let Server { instance, store } = open(LARGE_CACHE_BYTES).await;
+    let request = RangeRequest {
+        keys_only: true,
+        ..all_at(instance.state().revision)
+    };
+    put(&instance, 0, "changed".into()).await;
+    store.take_records_read();
+    assert_eq!(list(&instance, request.clone()).await.kvs.len(), PODS);
+    // These are the two versions of the changed key.
+    assert_eq!(store.take_records_read(), 2);
+    assert_eq!(stream(&instance, request).await.kvs.len(), PODS);
+    assert_eq!(store.take_records_read(), 2);
+    instance.close().await;
+}

@@ -66,6 +66,70 @@ async fn keys_are_readable_while_history_is_not() {
     }
 }
 
+/// Keys change between the revision, the cache's snapshot and the view, in either order of the last
+/// two. The snapshot may end before the range does.
+#[tokio::test]
+async fn older_revision_is_the_same_from_any_snapshot_of_the_cache() {
+    use rand::{RngExt, SeedableRng, rngs::SmallRng};
+    let store = Store::Memory(Memory::new());
+    let instance = Instance::open(store, "test", Options::default());
+    let instance = instance.await.unwrap();
+    let Inner {
+        layout, publisher, ..
+    } = &*instance.inner;
+    let all = RangeRequest {
+        key: "k".into(),
+        range_end: "l".into(),
+        ..RangeRequest::default()
+    };
+    let range = KeyRange::new(all.key.clone(), all.range_end.clone());
+    let mut rng = SmallRng::seed_from_u64(1);
+    let mut change = async || {
+        for _ in 0..300 {
+            // Low numbers change often enough to be in the key index.
+            let keys = [10, 400, 400][rng.random_range(0..3)];
+            let key = Bytes::from(format!("k{:03}", rng.random_range(0..keys)));
+            if rng.random_bool(0.2) {
+                let request = DeleteRangeRequest {
+                    key,
+                    ..Default::default()
+                };
+                instance.delete_range(request).await.unwrap();
+            } else {
+                let request = PutRequest {
+                    key,
+                    ..Default::default()
+                };
+                instance.put(request).await.unwrap();
+            }
+        }
+        instance.range(all.clone()).await.unwrap()
+    };
+    for (cached, wanted) in [(1000, 1000), (1, 3), (1000, 20), (100, 1000)] {
+        let expected = change().await;
+        let revision = expected.header.unwrap().revision;
+        change().await;
+        let older = publisher.cache.snapshot(&range, cached).unwrap();
+        change().await;
+        let (view, state) = instance.view(false).await.unwrap();
+        change().await;
+        for snapshot in [older, publisher.cache.snapshot(&range, cached).unwrap()] {
+            let cursor = Cursor::in_view(
+                layout.clone(),
+                view.clone(),
+                &state,
+                range.clone(),
+                revision,
+            );
+            let cursor = cursor.starting_from(Some(snapshot)).with_count(0, wanted);
+            let mut memory = Reservation::up_to(usize::MAX);
+            let found = read::range(cursor, &all, revision, &mut memory).await;
+            assert!(found.unwrap().kvs == expected.kvs);
+        }
+    }
+    instance.close().await;
+}
+
 /// A connected client can keep the closed instance alive.
 #[tokio::test]
 async fn close_empties_the_cache() {
