@@ -2,7 +2,8 @@
 //!
 //! The HTTP/2 library writes each piece of data separately on every poll, which costs nearly one
 //! system call per response. This module buffers writes until the poll ends and, if more responses
-//! are pending, until the other ready tasks have run.
+//! are pending, until the other ready tasks have run. Data that does not fit in the buffer is not
+//! copied, but follows the buffer in one vectored write.
 
 use parking_lot::Mutex;
 use std::future::poll_fn;
@@ -14,8 +15,9 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::task::coop::unconstrained;
 
-/// Maximum number of buffered bytes. Further writes wait for the socket.
-const WAITING_BYTES_MAX: usize = 64 * 1024;
+/// Maximum number of buffered bytes. Together with one more HTTP/2 frame of 16 KiB, they still fit in
+/// the kernel's largest packet, which has slightly less than 64 KiB.
+const WAITING_BYTES_MAX: usize = 46 * 1024;
 /// Buffer capacity that a connection retains between flushes.
 const KEPT_BYTES_MAX: usize = 16 * 1024;
 
@@ -54,6 +56,29 @@ struct State<T> {
 impl<T: AsyncWrite + Unpin> State<T> {
     fn check(&mut self) -> io::Result<()> {
         self.failure.take().map_or(Ok(()), Err)
+    }
+
+    /// Writes the buffer and at least one byte of `slices`. Returns the bytes taken from `slices`.
+    fn poll_write_through(
+        &mut self,
+        context: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        self.is_flushing = true;
+        loop {
+            let buffered = &self.waiting[self.passed..];
+            let all = [&[IoSlice::new(buffered)], slices].concat();
+            match ready!(Pin::new(&mut self.io).poll_write_vectored(context, &all))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                written if written <= buffered.len() => self.passed += written,
+                written => {
+                    let taken = written - buffered.len();
+                    self.passed = 0;
+                    self.waiting.clear();
+                    return Poll::Ready(Ok(taken));
+                }
+            }
+        }
     }
 
     /// Writes the buffer to the inner stream and flushes it.
@@ -137,16 +162,14 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for CoalescingIo<T> {
     ) -> Poll<io::Result<usize>> {
         let state = &mut *self.0.lock();
         state.check()?;
-        if state.waiting.len() >= WAITING_BYTES_MAX {
-            ready!(state.poll_write_buffer(context))?;
+        let bytes: usize = slices.iter().map(|slice| slice.len()).sum();
+        if state.waiting.len() + bytes > WAITING_BYTES_MAX {
+            return state.poll_write_through(context, slices);
         }
-        let before = state.waiting.len();
         for slice in slices {
-            let room = WAITING_BYTES_MAX - state.waiting.len();
-            let taken = &slice[..slice.len().min(room)];
-            state.waiting.extend_from_slice(taken);
+            state.waiting.extend_from_slice(slice);
         }
-        Poll::Ready(Ok(state.waiting.len() - before))
+        Poll::Ready(Ok(bytes))
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -279,7 +302,9 @@ mod tests {
         let bytes: Vec<u8> = (0..BYTES).map(|index| index as u8).collect();
         let expected = bytes.clone();
         let serving = async move {
-            io.write_all(&bytes).await.unwrap();
+            for frame in bytes.chunks(10_000) {
+                io.write_all(frame).await.unwrap();
+            }
             io.shutdown().await.unwrap();
         };
         let mut driving = pin!(driver.drive(serving, || true));
@@ -289,6 +314,21 @@ mod tests {
             other.read_to_end(&mut read).await.unwrap()
         });
         assert!(read == expected);
+    }
+
+    #[tokio::test]
+    async fn large_write_bypasses_the_buffer_and_is_flushed() {
+        let (io, mut other) = duplex(2 * WAITING_BYTES_MAX);
+        let (mut io, driver) = coalesce(BufWriter::with_capacity(2 * WAITING_BYTES_MAX, io));
+        let large = vec![7; WAITING_BYTES_MAX];
+        let serving = async {
+            io.write_all(b"small").await.unwrap();
+            io.write_all(&large).await.unwrap();
+            assert!(io.0.lock().waiting.capacity() < KEPT_BYTES_MAX);
+            yield_now().await;
+            arrived(&mut other).await
+        };
+        assert!(driver.drive(serving, || false).await == [b"small", &large[..]].concat());
     }
 
     /// Data held by the inner stream is sent when capacity frees up, even without further writes.
