@@ -430,7 +430,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --rev 'Compact to this revision'
             cand --keep-last 'Keep this many of the latest revisions'
             cand --older-than 'Keep revisions newer than this duration'
-            cand --bump-revision 'Raise the revision by at least this much, and compact to it'
+            cand --bump-revision 'Continue above this many lost revisions'
             cand --state 'State file for --older-than'
             cand -o 'Output format'
             cand -w 'Output format'
@@ -676,7 +676,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --at 'Time or revision in the archive [default: latest]'
             cand --timeline 'Use only this timeline of the archive'
             cand --identity 'Decrypt the archive with the age secret keys in this file (repeatable)'
-            cand --bump-revision 'Increase the revision by this amount, and mark all history as compacted'
+            cand --bump-revision 'Continue above this many lost revisions'
             cand -o 'Output format'
             cand -w 'Output format'
             cand --output 'Output format'
@@ -1010,7 +1010,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --version 'Print version'
         }
         &'kvtool;snapshot;restore'= {
-            cand --bump-revision 'Increase the latest revision by this amount'
+            cand --bump-revision 'Continue above this many lost revisions'
             cand -o 'Output format'
             cand -w 'Output format'
             cand --output 'Output format'
@@ -1215,7 +1215,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --version 'Print version'
         }
         &'kvtool;promote'= {
-            cand --bump-revision 'With --force, increase the revision by this amount'
+            cand --bump-revision 'With --force, continue above this many lost revisions'
             cand -o 'Output format'
             cand -w 'Output format'
             cand --output 'Output format'

@@ -49,6 +49,8 @@ mod raft;
 mod raft_faults;
 mod released;
 mod repair;
+#[cfg(feature = "backup")]
+mod revisions;
 mod serve;
 mod shard;
 mod slow_disk;

@@ -445,7 +445,7 @@ async fn what_etcd_saves_is_the_same_in_kvtool() {
         .expect("two")
         .parse()
         .expect("a number");
-    assert_eq!(newest.hash_revision, before + 1000);
+    assert!(newest.hash_revision >= before + 1000);
     drop(server);
 
     // A corrupt file is rejected before anything is created.

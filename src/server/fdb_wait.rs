@@ -9,11 +9,10 @@ use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::mvcc::instance::open::is_stored;
 use crate::mvcc::keyspace::{Layout, lookup};
-use crate::mvcc::snapshot::revision_after_state;
+use crate::mvcc::snapshot::set_floor;
 use crate::mvcc::tenant::catalog;
-use crate::store::directory::FLOOR_KEY;
 use crate::store::fdb::Probed;
-use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, StoreError};
+use crate::store::{Batch, BatchId, Consistency, Guard, Op, Store, StoreError};
 use anyhow::Result;
 use bytes::{Buf, Bytes};
 use parking_lot::Mutex;
@@ -217,7 +216,7 @@ impl Witness {
                     layouts = Vec::from_iter(all.into_iter().map(|it| Layout::new(it.1)));
                 }
                 for layout in layouts {
-                    set_floor(&store, &layout).await?;
+                    set_floor(&store, &layout, seen.revision).await?;
                 }
                 *self.seen.lock() = Some(stored);
             }
@@ -244,24 +243,6 @@ async fn read_mark(store: &Store, layout: &Layout, server: &str) -> Result<Mark,
         cluster: decode(&view.get(&layout.meta("cluster")).await?),
         revision: state.revision,
         count: decode(&view.get(&count_key(layout, server)).await?),
-    })
-}
-
-/// Makes the next open of an instance continue above all revisions that clients may have seen.
-async fn set_floor(store: &Store, layout: &Layout) -> Result<(), Error> {
-    let (_, state) = store
-        .view_and_get(&layout.state(), Consistency::Linearizable)
-        .await?;
-    let floor = revision_after_state(state.unwrap_or_default()).to_be_bytes();
-    let key = [layout.prefix(), FLOOR_KEY].concat();
-    let batch = Batch {
-        id: BatchId::NOBODY,
-        guard: None,
-        ops: vec![Op::Set(key.into(), Bytes::copy_from_slice(&floor))],
-    };
-    store.apply(batch).await.map_err(|error| match error {
-        ApplyError::Conflict | ApplyError::Unknown => Error::Timeout,
-        error => error.into(),
     })
 }
 

@@ -8,6 +8,8 @@ use super::{checks, describe, fence, former_source};
 use crate::client::Dialer;
 use crate::client::endpoint::Endpoint;
 use crate::error::Error;
+use crate::mvcc::keyspace::bump::{BUMP_MARGIN, revision_after};
+use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::standby::{StandbyRecord, Step};
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::pb::kvtool::admin::v1::promote_request::Action;
@@ -98,7 +100,11 @@ async fn promote(standby: &Standby<'_>, request: PromoteRequest) -> Result<Promo
         Plan::EndQuorum => former_source::end_quorum(standby).await.map(|()| None)?,
         Plan::Force { bump } => {
             check_source_is_lost(standby).await?;
-            Some(Step::Force { bump })
+            let own = standby.instance.state().revision;
+            let (missing, _) = standby.link.lag.lock().at(own);
+            let above_source = revision_after(own + missing, BUMP_MARGIN, clock::now_ms());
+            let floor = revision_after(own, bump, clock::now_ms()).max(above_source);
+            Some(Step::Force { bump, floor })
         }
     };
     response.status = Some(standby.instance.standby_status().await?);
@@ -193,7 +199,7 @@ mod tests {
         assert_eq!(plan(Action::Abort, record), Some(Plan::Abort));
         record.switch_ms = 0;
         assert_eq!(plan(Action::Switch, record), Some(Plan::Switch));
-        record.take(Step::Force { bump: 0 }, 1);
+        record.take(Step::Force { bump: 0, floor: 0 }, 1);
         for action in [Action::Switch, Action::Abort, Action::Force] {
             assert_eq!(plan(action, record), None);
         }

@@ -141,6 +141,7 @@ async fn multi_member_etcd_is_taken_over_only_with_force_new_cluster() {
         let mut command = node.with_flags(etcd(node.path()));
         command.args(["--initial-cluster", &others]).args(forced);
         let ours = Server::start(command);
+        assert!(node.all(0).await.header.unwrap().revision > 1_000_000_000);
         assert_eq!(node.all(0).await.kvs[0].mod_revision, revision);
         assert_eq!(ours.stop(), Some(0));
     }

@@ -159,8 +159,9 @@ async fn servers_wait_for_a_restore_and_repeat_no_revision() {
         assert!(value == "kept" && revision > lost, "{value} {revision}");
     }
     // Both servers have passed the same floor, so a later bump still exceeds it.
-    let micros = std::time::UNIX_EPOCH.elapsed().expect("a time").as_micros() as i64;
-    assert!(put(&plain, "new").await < micros + 2_000_000_000);
+    let since_2025 = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_735_689_600);
+    let revision = put(&plain, "new").await;
+    assert!(revision <= since_2025.elapsed().expect("a time").as_micros() as i64 / 10);
 }
 
 #[tokio::test]

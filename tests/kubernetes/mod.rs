@@ -16,6 +16,8 @@ mod backup;
 mod fleet;
 mod kubeadm;
 mod node;
+#[cfg(feature = "backup")]
+mod revisions;
 mod shapes;
 mod switch;
 mod toolkit;

@@ -152,7 +152,7 @@ fn keyspace_format_5_opens_and_can_be_promoted() {
     let promote = ["promote", "--force", "--endpoints", &server.endpoint()];
     assert!(output(Command::new(KVTOOL).args(promote)).contains("revision 3"));
     let expected = std::fs::read_to_string(sample("formats/keyspace-5.jsonl")).unwrap();
-    assert_dump(&server, "3", &expected);
+    assert_prints(&["dump", "--endpoints", &server.endpoint()], &expected);
 }
 
 /// The sample has a pod, a padded frame, a value of two chunks and a random value.

@@ -143,13 +143,14 @@ async fn forced_promotion_bumps_the_revision_and_starts_the_leases() {
     assert!(forced["lag_seconds"].as_f64() >= Some(5.0), "{forced}");
     assert_eq!(forced["revision"], 2);
     assert_eq!(ttl(&standby.client, lease).await, 4);
-    assert_eq!(put(&standby.client, "a", 0).await.unwrap(), 1003);
+    let next = put(&standby.client, "a", 0).await.unwrap();
+    assert!(next > 1002);
     standby.refuses(&["--force", "--bump-revision=5"], "without this bump");
     let mut response = ahead.message().await.unwrap().unwrap();
     if response.created {
         response = ahead.message().await.unwrap().unwrap();
     }
-    assert_eq!(response.compact_revision, 1002, "{response:?}");
+    assert_eq!(response.compact_revision, next - 1, "{response:?}");
     eventually("the expiry", async || {
         everything(&standby.client, 0).await.len() == 1
     })

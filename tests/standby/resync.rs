@@ -109,7 +109,7 @@ async fn kill_or_promotion_during_a_new_copy_leaves_the_old_one() {
             standby.server.kill();
         }
     }
-    standby.promote(&["--force"]);
+    standby.promote(&["--force", "--bump-revision=0"]);
     relay.delay.send_replace(Some(Duration::ZERO));
     assert_eq!(put(&standby.client, "own", 0).await.unwrap(), 3);
     eventually("the fence", async || is_fenced(&source.client).await).await;
@@ -184,6 +184,7 @@ async fn old_side_of_a_failover_becomes_the_standby_and_takes_over_again() {
     assert_eq!(revision(&first.client).await, 3);
     report(resync(&first, &["--yes"]).output().unwrap());
     first.matches(&second).await;
+    assert!(revision(&first.client).await > 1_000_000_000);
 
     first.promote(&[]);
     assert!(is_fenced(&second.client).await);

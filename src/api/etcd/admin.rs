@@ -3,7 +3,7 @@
 use super::authenticate::Authenticator;
 use crate::api::grpc::call_metrics::Calls;
 use crate::mvcc::Instance;
-use crate::mvcc::watch::JUMP_MIN;
+use crate::mvcc::snapshot::BUMP_MAX;
 use crate::pb::kvtool::admin::v1::backend_server::{self, BackendServer};
 use crate::pb::kvtool::admin::v1::clients_server::{self, ClientsServer};
 use crate::pb::kvtool::admin::v1::standby_server::{self, StandbyServer};
@@ -16,9 +16,6 @@ use crate::pb::kvtool::admin::v1::{
 use crate::store::Store;
 use std::sync::Arc;
 use tonic::{Request, Response, Status, async_trait};
-
-/// The largest jump of the revision. A mistyped number must not use up the revisions.
-const JUMP_MAX: i64 = 1_000_000_000_000;
 
 /// The service that lists the clients of a server.
 pub(crate) struct Clients {
@@ -75,8 +72,8 @@ impl backend_server::Backend for Backend {
         request: Request<BumpRevisionRequest>,
     ) -> Result<Response<BumpRevisionResponse>, Status> {
         let (instance, revisions) = (self.0.open(&request).await?, request.get_ref().revisions);
-        if !(JUMP_MIN..=JUMP_MAX).contains(&revisions) {
-            let message = format!("the revision can be raised by {JUMP_MIN} to {JUMP_MAX}");
+        if !(1..=BUMP_MAX).contains(&revisions) {
+            let message = format!("the revision can be raised by 1 to {BUMP_MAX}");
             return Err(Status::invalid_argument(message));
         }
         let line = serde_json::json!({"action": "bump-revision", "revisions": revisions});

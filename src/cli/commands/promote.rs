@@ -5,6 +5,7 @@ use super::standby_members::{Members, record_of};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer};
 use crate::error::Error;
+use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::output::{OutputArgs, progress};
 use crate::pb::kvtool::admin::v1::promote_request::Action;
@@ -40,7 +41,7 @@ Examples:
   kvtool promote --endpoints http://10.0.0.5:2479 --dry-run
   kvtool promote --endpoints http://10.0.0.5:2479
   kvtool promote --endpoints http://10.0.0.5:2479 --end-quorum
-  kvtool promote --endpoints http://10.0.0.5:2479 --force --bump-revision 1000000000
+  kvtool promote --endpoints http://10.0.0.5:2479 --force
 
 To make a Raft learner a voting member, use `kvtool member promote`.
 
@@ -62,10 +63,11 @@ pub struct PromoteArgs {
     /// long as it runs with --follow.
     #[arg(long)]
     force: bool,
-    /// With --force, increase the revision by this amount
+    /// With --force, continue above this many lost revisions
     ///
-    /// All earlier revisions are marked as compacted, which makes Kubernetes reload its caches.
-    #[arg(long, value_name = "REVISIONS", requires = "force", value_parser = clap::value_parser!(i64).range(1..=BUMP_MAX))]
+    /// The default is 1000000000. The new revision comes from the clock, so it also exceeds those
+    /// of earlier recoveries. All history is marked as compacted. 0 keeps the revisions.
+    #[arg(long, value_name = "REVISIONS", requires = "force", value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX))]
     bump_revision: Option<i64>,
     /// After the switch, leave the source without a quorum
     ///
@@ -182,7 +184,7 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
                     aborted: to go back, restore a snapshot of it";
         ensure!(!args.abort, Status::failed_precondition(text));
         let text = "the standby was already promoted without this bump: restart its clients, or \
-                    restore a snapshot of it with --bump-revision";
+                    run `kvtool compact --bump-revision`";
         let has_bump = args.bump_revision.is_none_or(|bump| bump == record.bump);
         ensure!(has_bump, Status::failed_precondition(text));
         return Ok(PromoteResponse::default());
@@ -209,7 +211,7 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
         skip_hash_check: args.skip_hash_check,
         allow_unfenced: args.allow_unfenced,
         allow_unhealthy: args.allow_unhealthy,
-        bump_revision: args.bump_revision.unwrap_or_default(),
+        bump_revision: args.bump_revision.unwrap_or(BUMP_MARGIN),
         allow_direct_clients: args.allow_direct_clients,
         end_quorum: args.end_quorum,
     };
@@ -280,8 +282,8 @@ fn report(
              known to be missing",
             status.lag_revisions
         ));
-        if args.bump_revision.is_none() {
-            let text = "without --bump-revision, clients that have seen a missing revision keep \
+        if args.bump_revision == Some(0) {
+            let text = "with --bump-revision 0, clients that have seen a missing revision keep \
                         stale caches: restart them";
             warnings.push(text.to_owned());
         }

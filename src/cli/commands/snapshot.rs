@@ -7,6 +7,8 @@ use crate::cli::{interrupted, interruptible};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::bump::revision_after;
+use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, COMPRESSED_FORMAT};
 use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy};
 use crate::output::OutputArgs;
@@ -126,10 +128,11 @@ struct RestoreArgs {
     /// Use this to restore the database file of a stopped etcd.
     #[arg(long)]
     skip_hash_check: bool,
-    /// Increase the latest revision by this amount
+    /// Continue above this many lost revisions
     ///
-    /// Choose an amount large enough that no client has seen a newer revision. Requires
-    /// --mark-compacted.
+    /// Use 1000000000. The new revision comes from the clock, so it also exceeds those of earlier
+    /// recoveries. The first start reads that clock, so the printed revision is a minimum. 0 keeps the
+    /// revisions, which is safe only if no client has seen a later one. Requires --mark-compacted.
     #[arg(long, value_name = "REVISIONS", default_value_t = 0, value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX), requires = "mark_compacted")]
     bump_revision: i64,
     /// Mark all earlier revisions as compacted
@@ -364,9 +367,11 @@ async fn restore_file(
         bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
     }
     target.mark_restored()?;
+    // The first start sets the revision, and the report must not promise a higher one.
+    let earliest = revision_after(restored.revision - bump.by, bump.by, now_ms());
     let report = Report {
-        revision: restored.revision,
-        compacted: restored.compacted,
+        revision: restored.revision.min(earliest),
+        compacted: restored.compacted.min(earliest),
         keys: restored.keys,
         changes: restored.changes,
         leases: restored.leases,
@@ -393,7 +398,8 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
             }
         }
         hash.update(&bump.by.to_be_bytes());
-        hash.update(&[u8::from(bump.mark_compacted)]);
+        // 0.4.0 stores no record of the bump, so its members must not join these.
+        hash.update(&[u8::from(bump.mark_compacted) + u8::from(bump.by > 0)]);
         hash.update(instance.as_bytes());
         // Releases that store values differently restore different records from the same file.
         hash.update(&(BLOB_THRESHOLD_BYTES as u64).to_be_bytes());

@@ -10,6 +10,7 @@ mod flags;
 
 use crate::error::{EXIT_FAILURE, EXIT_USAGE, Error};
 use crate::mvcc::auth::COSTS;
+use crate::mvcc::snapshot::raise_revision;
 use crate::server::log_file::Rotation;
 use crate::server::settings::extras::Extras;
 use crate::server::settings::layers::{from_environment, variable, variables};
@@ -18,7 +19,8 @@ use crate::server::settings::{
     spelling,
 };
 use crate::server::{self, logging, takeover};
-use crate::store::raft::{Raft, force_new_cluster};
+use crate::store::raft::Raft;
+use crate::store::raft::force_new_cluster::{Force, force_with};
 use crate::units::duration;
 use anyhow::{Result, anyhow};
 use discovery::DiscoveryFlags;
@@ -552,11 +554,15 @@ impl EtcdConfig {
             let brought = takeover::check_migrated(&given, &settings.home, &settings.instance);
             runtime.block_on(brought)?;
         }
+        let force = Force {
+            raise_revision: Some(raise_revision),
+            ..Force::default()
+        };
         // As in etcd, the flag may stay set after it has taken effect, and a new member ignores it.
         if let Backend::Raft(path) = &settings.home
             && self.forces_new_cluster
             && Raft::is_member(path)
-            && let Some(forced) = force_new_cluster(path, false).map_err(Error::from)?
+            && let Some(forced) = force_with(path, force).map_err(Error::from)?
         {
             tracing::warn!(
                 removed = forced.removed.len(),

@@ -4,12 +4,13 @@ use super::corruption_check::{Comparison, KvHash};
 use super::{Inner, Instance, corruption_check, unexpected_response};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Caller;
-use crate::mvcc::keyspace::identity;
-use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, lookup};
+use crate::mvcc::keyspace::bump::revision_after;
+use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, clock, identity, lookup};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::snapshot;
+use crate::mvcc::watch::JUMP_MIN;
 use crate::mvcc::write::apply::standby::Update;
 use crate::mvcc::write::apply::{alarm, downgrade};
 use crate::mvcc::write::format;
@@ -23,7 +24,7 @@ use futures_util::{Stream, StreamExt, stream};
 use std::fs::File;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 
 /// How long defragmentation waits for compaction to finish deleting. etcd's client times out after
@@ -401,8 +402,15 @@ impl Instance {
         if record.is_some_and(|it| !it.is_promoted()) {
             return Err(Error::Standby);
         }
-        self.skip_revisions(revisions, snapshot::revision_after(0))
-            .await
+        loop {
+            let known = self.newest_state().await?.revision;
+            let floor = revision_after(known, revisions, clock::now_ms());
+            if floor >= known.saturating_add(JUMP_MIN) {
+                return self.skip_revisions(JUMP_MIN, floor).await;
+            }
+            // In the second after another bump, the jump would be too small to cancel the watchers.
+            sleep(Duration::from_millis(100)).await;
+        }
     }
 
     /// Raises the revision if `force-new-cluster` has run, or FoundationDB was restored, since the

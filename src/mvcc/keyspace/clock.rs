@@ -22,12 +22,6 @@ pub fn now_ms() -> i64 {
     since_epoch.map_or(0, |elapsed| elapsed.as_millis() as i64)
 }
 
-/// Returns the minimum revision after a restore, which is the time in microseconds. Adding a fixed
-/// amount would repeat revisions if one backup were restored twice.
-pub(crate) fn revision_floor() -> i64 {
-    now_ms().saturating_mul(1000)
-}
-
 /// Returns the time in milliseconds on Tokio's clock, which tests can pause and advance.
 #[cfg(test)]
 pub fn now_ms() -> i64 {

@@ -20,6 +20,8 @@ pub const META_SOURCE: &str = "source";
 /// A metadata record that exists while etcd's hash of a restored keyspace includes a record that
 /// belongs to no key.
 pub const META_BUMPED: &str = "bumped";
+/// The metadata record with the bump of a restore, which exists until the keyspace is first opened.
+pub(crate) const META_PENDING_BUMP: &str = "pending bump";
 /// The format version while a restore is in progress. Builds that do not know it reject it as a
 /// newer format.
 pub(crate) const UNFINISHED: u32 = u32::MAX;

@@ -24,6 +24,7 @@
 pub(crate) mod arena;
 pub(crate) mod background;
 pub(crate) mod blob;
+pub(crate) mod bump;
 pub(crate) mod changes;
 pub(crate) mod clock;
 pub(crate) mod compression;

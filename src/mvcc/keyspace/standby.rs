@@ -30,8 +30,8 @@ pub(crate) enum Step {
     Abort { fence: u64 },
     /// Completes the switch that has this fence.
     Promote { fence: u64 },
-    /// Promotes the standby in any phase, and adds `bump` to its revision.
-    Force { bump: i64 },
+    /// Promotes the standby in any phase. Unless `bump` is 0, its revision rises to `floor`.
+    Force { bump: i64, floor: i64 },
 }
 
 impl State {
@@ -96,7 +96,7 @@ impl StandbyRecord {
                 self.set_phase(Phase::Following);
                 self.fence += 1;
             }
-            Step::Force { bump } => {
+            Step::Force { bump, .. } => {
                 self.promote(revision, FormerSource::Unfenced);
                 (self.forced, self.bump) = (true, bump);
             }

@@ -2,7 +2,7 @@
 //!
 //! Restoring is deterministic, so Raft members that each restore the same file start with the same
 //! state. Anything that depends on time or randomness is added at the first open, as ordinary store
-//! writes: lease TTLs start counting down and a token secret is generated.
+//! writes: lease TTLs start counting down, a token secret is generated, and a bump reads the clock.
 //!
 //! The state record guards these writes and those of a [`Mirror`](super::Mirror), so neither can
 //! write without having seen the other's last write.
@@ -10,6 +10,7 @@
 use crate::error::Result;
 use crate::mvcc::auth::new_secret;
 use crate::mvcc::cluster::writer_record;
+use crate::mvcc::keyspace::bump::revision_after;
 use crate::mvcc::keyspace::standby::{self, StandbyRecord};
 use crate::mvcc::keyspace::{
     Layout, LeaseRecord, State, clock, identity, lookup, retention, successor,
@@ -37,6 +38,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
         return Ok(());
     }
     let is_standby = StandbyRecord::load(&view, layout).await?.is_some();
+    let bump = view.get(&layout.meta(identity::META_PENDING_BUMP)).await?;
     let begun = State {
         batch: State::initial(state.compresses()).batch,
         ..state
@@ -60,12 +62,19 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     if !is_standby && !start_leases(store, layout, &begun, now_ms).await? {
         return Ok(());
     }
+    if let Some(record) = bump {
+        // The restore has added the bump itself, for an earlier release that ignores this record.
+        let by = i64::from_be_bytes(identity::fixed(record, "bump")?);
+        let revision = revision_after(state.revision - by, by, clock::now_ms());
+        (initialized.revision, initialized.compacted) = (revision, revision);
+    }
     let mut last = identity::first_records(store, layout, &initialized);
     last.push(retention::initial_progress(layout));
     // Tokens issued by the source cluster must not be valid here.
     last.push(Op::Set(layout.secret(), new_secret()));
     last.push(Op::Clear(layout.meta(identity::META_SOURCE)));
     last.push(Op::Clear(layout.meta(identity::META_BUMPED)));
+    last.push(Op::Clear(layout.meta(identity::META_PENDING_BUMP)));
     write(store, layout, &begun, last).await.map(drop)
 }
 

@@ -1,32 +1,36 @@
-//! The revision with which an instance continues after a recovery that may have lost writes.
+//! Raises the revision of an instance that is not open, after a recovery that may have lost writes.
 
+use crate::error::Error;
+use crate::mvcc::keyspace::bump::{BUMP_MARGIN, revision_after};
 use crate::mvcc::keyspace::identity::META_FORMAT;
 use crate::mvcc::keyspace::standby::{self, StandbyRecord};
 use crate::mvcc::keyspace::{Layout, State, check_format, clock};
-use crate::store::StoreError;
 use crate::store::directory::{FLOOR_KEY, Get};
+use crate::store::{ApplyError, Batch, BatchId, Consistency, Op, Store, StoreError};
 use bytes::{Buf, Bytes};
 
-/// Covers the revisions that clients have seen but a backup has not. It is the example in etcd's
-/// manual, and lasts for a week at 1,500 writes per second.
-pub(crate) const BUMP_MARGIN: i64 = 1_000_000_000;
-
-/// Returns the revision with which an instance continues after a recovery, if `highest` is the last
-/// one that is known.
-///
-/// Revisions rise more slowly than the time in microseconds, so the lost ones are below that time plus
-/// the margin, even after an earlier recovery. Adding the margin to `highest` instead would give two
-/// recoveries from one state the same revisions, so that is left for a clock that is behind.
-pub(crate) fn revision_after(highest: i64) -> i64 {
-    match clock::revision_floor().saturating_add(BUMP_MARGIN) {
-        by_clock if by_clock > highest => by_clock,
-        _ => highest.saturating_add(BUMP_MARGIN),
-    }
+/// Makes the next open of an instance continue above all revisions that clients may have seen. `known`
+/// is the highest one that a source other than `store` shows, or 0.
+pub(crate) async fn set_floor(store: &Store, layout: &Layout, known: i64) -> Result<(), Error> {
+    let (_, state) = store
+        .view_and_get(&layout.state(), Consistency::Linearizable)
+        .await?;
+    let floor = floor_of(state.unwrap_or_default(), known).to_be_bytes();
+    let key = [layout.prefix(), FLOOR_KEY].concat();
+    let batch = Batch {
+        id: BatchId::NOBODY,
+        guard: None,
+        ops: vec![Op::Set(key.into(), Bytes::copy_from_slice(&floor))],
+    };
+    store.apply(batch).await.map_err(|error| match error {
+        ApplyError::Conflict | ApplyError::Unknown => Error::Timeout,
+        error => error.into(),
+    })
 }
 
-/// Like [`revision_after`], for an instance's state record.
-pub(crate) fn revision_after_state(record: Bytes) -> i64 {
-    revision_after(State::decode(record).map_or(0, |it| it.revision))
+fn floor_of(state: Bytes, known: i64) -> i64 {
+    let stored = State::decode(state).map_or(0, |it| it.revision);
+    revision_after(stored.max(known), BUMP_MARGIN, clock::now_ms())
 }
 
 /// Returns the records that raise the revision of the stopped instance with this prefix.
@@ -42,8 +46,10 @@ pub(crate) fn raise_revision(
     let Some(record) = get(&layout.state())? else {
         return Ok(Vec::new());
     };
-    let floor = revision_after_state(record.clone());
-    let key = [layout.prefix(), FLOOR_KEY].concat().into();
+    let key: Bytes = [layout.prefix(), FLOOR_KEY].concat().into();
+    // The lost members may have passed an earlier floor.
+    let earlier = get(&key)?.and_then(|mut it| it.try_get_i64().ok());
+    let floor = floor_of(record.clone(), earlier.unwrap_or(0));
     let mut records = vec![(key, Bytes::copy_from_slice(&floor.to_be_bytes()))];
 
     let format = get(&layout.meta(META_FORMAT))?.and_then(|mut it| it.try_get_u32().ok());
@@ -85,6 +91,18 @@ mod tests {
         let records = raise_revision("p".into(), &|key| Ok(stored.get(key).cloned())).unwrap();
         assert!(records[0].0.ends_with(FLOOR_KEY));
         Some(State::decode(records.get(1)?.1.clone()).unwrap())
+    }
+
+    #[test]
+    fn floor_exceeds_one_that_the_state_has_not_reached() {
+        let (layout, earlier) = (Layout::new("p".into()), 1_i64 << 51);
+        let key = Bytes::from([layout.prefix(), FLOOR_KEY].concat());
+        let stored = HashMap::from([
+            (layout.state(), State::initial(false).encode()),
+            (key, earlier.to_be_bytes().to_vec().into()),
+        ]);
+        let mut records = raise_revision("p".into(), &|key| Ok(stored.get(key).cloned())).unwrap();
+        assert!(records[0].1.get_i64() > earlier);
     }
 
     #[test]

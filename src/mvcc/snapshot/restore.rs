@@ -5,7 +5,7 @@ use super::*;
 use crate::bolt::Database;
 use crate::error::Result;
 use crate::mvcc::auth::Rules;
-use crate::mvcc::keyspace::identity::starts_compressed;
+use crate::mvcc::keyspace::identity::{META_PENDING_BUMP, starts_compressed};
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};
 use crate::mvcc::lease;
 use crate::mvcc::tenant::limits;
@@ -31,7 +31,8 @@ const KEY_SHOWN_BYTES: usize = 60;
 /// at a later revision and marking all earlier ones as compacted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Bump {
-    /// The amount added to the latest revision.
+    /// The amount added to the latest revision. With `mark_compacted`, the first open then takes the
+    /// revision from the clock, as every recovery does.
     pub by: i64,
     /// Whether to mark all revisions up to the new latest one as compacted.
     pub mark_compacted: bool,
@@ -170,6 +171,10 @@ pub(crate) async fn restore_with_progress(
         .ok_or(corrupt_file("the bumped revision overflows"))?;
     if bump.mark_compacted {
         compacted = revision;
+    }
+    if bump.mark_compacted && bump.by > 0 {
+        let by = Bytes::copy_from_slice(&bump.by.to_be_bytes());
+        loader.set(layout.meta(META_PENDING_BUMP), by).await?;
     }
     let mut state = State {
         revision,

@@ -6,8 +6,9 @@ use super::replace::Original;
 use super::suspension::Suspension;
 use crate::bolt::Database;
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::Layout;
-use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, Restored, restore_with_progress, revision_after};
+use crate::mvcc::keyspace::bump::{BUMP_MARGIN, revision_after};
+use crate::mvcc::keyspace::{Layout, clock};
+use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
 use crate::store::{Consistency, Store, StoreError};
 use std::sync::Arc;
 
@@ -32,7 +33,7 @@ pub(crate) struct Restore {
     pub(crate) name: String,
     /// Whether the instance may have been written to.
     pub(crate) may_replace: bool,
-    /// Unless it is 0, this is added to the revision, and all history is marked as compacted.
+    /// Unless it is 0, the revision is [raised](revision_after), and all history is marked as compacted.
     pub(crate) bump: i64,
     /// These replace the instance's settings, unless it has been written to.
     pub(crate) settings: Option<Settings>,
@@ -109,7 +110,7 @@ impl Restore {
             true => Bump::COMPACTED,
             false => Bump::default(),
         };
-        let raise = |newest| raised(newest, self.bump, replaced);
+        let raise = |newest| raised(newest, self.bump, replaced, clock::now_ms());
         let restoring = restore_with_progress(
             store,
             copy,
@@ -155,13 +156,11 @@ async fn replace(original: &Original<'_>, copy: &str) -> Result<bool> {
     replaced
 }
 
-/// Returns the revision of a copy whose file ends at `newest`. It has a margin above the `replaced`
-/// instance, which keeps writing, but it does not pass the revision that a later recovery would take
-/// from the clock.
-fn raised(newest: i64, bump: i64, replaced: Option<i64>) -> i64 {
-    let above_replaced = replaced.map_or(0, |it| it.max(newest).saturating_add(BUMP_MARGIN));
-    let wanted = newest.saturating_add(bump).max(above_replaced);
-    wanted.min(revision_after(newest.max(wanted - BUMP_MARGIN)))
+/// Returns the revision of a copy whose file ends at `newest`. The clients of a `replaced` instance
+/// meet another history, whatever the `bump` is.
+fn raised(newest: i64, bump: i64, replaced: Option<i64>, now_ms: i64) -> i64 {
+    let above = |it: i64| revision_after(it.max(newest), BUMP_MARGIN, now_ms);
+    revision_after(newest, bump, now_ms).max(replaced.map_or(0, above))
 }
 
 #[cfg(test)]
@@ -173,16 +172,11 @@ mod tests {
     use std::io::Write;
 
     #[test]
-    fn gap_counts_once_and_a_later_recovery_stays_ahead() {
-        const MARGIN: i64 = BUMP_MARGIN;
-        assert_eq!(raised(7, 0, None), 7);
-        assert_eq!(raised(7, 5, None), 12);
-        assert_eq!(raised(7, 0, Some(90)), 90 + MARGIN);
-        assert_eq!(raised(7, 83 + MARGIN, Some(90)), 90 + MARGIN);
-        assert_eq!(raised(7, 1 << 55, Some(90)), 7 + (1 << 55));
-        let bumped = revision_after(0) - 1_000_000;
-        let restored = raised(7, bumped - 7 + MARGIN, Some(bumped));
-        assert!(bumped < restored && restored <= revision_after(0));
+    fn replaced_instance_is_exceeded_without_a_clock_and_its_lead_counts_once() {
+        assert_eq!(raised(7, 0, None, 0), 7);
+        assert_eq!(raised(7, 0, Some(90), 0), 90 + BUMP_MARGIN);
+        assert_eq!(raised(7, 83 + BUMP_MARGIN, Some(90), 0), 90 + BUMP_MARGIN);
+        assert_eq!(raised(7, 1 << 55, Some(90), 0), 7 + (1 << 55));
     }
 
     #[tokio::test]

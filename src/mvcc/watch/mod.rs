@@ -48,7 +48,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 pub use crate::mvcc::compat::in_watch::*;
 
 /// A jump over this many compacted revisions counts as a revision bump, which cancels all watchers.
-pub(crate) const JUMP_MIN: i64 = 1_000_000;
+pub(crate) const JUMP_MIN: i64 = 100_000;
 
 /// The events of one revision.
 #[derive(Debug, Clone, PartialEq)]

@@ -6,9 +6,10 @@ use crate::backup::restore::{Latest, latest, restore};
 use crate::backup::{Archive, BackupError, CredentialArgs, IdentityArgs, Target};
 use crate::bolt::Database;
 use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::bump::{BUMP_MARGIN, revision_after};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{Layout, State};
-use crate::mvcc::snapshot::{BUMP_MARGIN, Bump, restore_with_progress, revision_after};
+use crate::mvcc::snapshot::{Bump, restore_with_progress};
 use crate::mvcc::tenant::restore::Settings as TenantSettings;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::server::settings::Backend;
@@ -424,7 +425,7 @@ async fn load_instance(
     shown: &str,
 ) -> Result<()> {
     let (bump, next) = (Bump::COMPACTED, |newest: i64| {
-        revision_after(newest.max(highest))
+        revision_after(newest.max(highest), BUMP_MARGIN, now_ms())
     });
     let loaded = restore_with_progress(store, name, Arc::new(data), bump, true, next, |_, _| {});
     let revision = loaded.await?.revision;

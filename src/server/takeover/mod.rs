@@ -30,7 +30,7 @@ use super::settings::Backend;
 use super::systemd;
 use crate::bolt::{BoltError, Database};
 use crate::error::Error;
-use crate::mvcc::snapshot::{Bump, restore};
+use crate::mvcc::snapshot::{Bump, restore, set_floor};
 use crate::mvcc::tenant::catalog;
 use crate::server;
 use crate::store::local::{BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry};
@@ -217,6 +217,7 @@ async fn take_over(
         );
     }
     let unapplied = Unapplied::of(&written)?;
+    let may_lack_writes = is_to_be_alone && check_alone(&database, &written, &unapplied).is_err();
     let cluster = match alone {
         alone if is_to_be_alone => alone,
         Some(_) if written.is_restored() && written.initial_members.len() > 1 => {
@@ -242,10 +243,23 @@ async fn take_over(
     }
     tracing::info!(bytes, "reading the etcd database");
     check_space_in(given, &database, bytes).await?;
-    let copied = copy(
-        given, instance, &database, unapplied, cluster, &progress, quota,
-    )
-    .await;
+    let copying = async {
+        copy(
+            given,
+            instance,
+            &database,
+            unapplied,
+            cluster,
+            may_lack_writes,
+            quota,
+        )
+        .await?;
+        let mut note = File::create_new(new.join(PROGRESS))?;
+        note.write_all(&serde_json::to_vec(&progress)?)?;
+        note.sync_all()?;
+        anyhow::Ok(File::open(&new)?.sync_all()?)
+    };
+    let copied = copying.await;
     if copied.is_err() {
         // The partial copy may have filled the disk. If removal fails too, the first error is more
         // useful.
@@ -271,7 +285,7 @@ async fn copy(
     database: &Arc<Database>,
     unapplied: Unapplied,
     cluster: Option<(u64, Members)>,
-    progress: &Progress,
+    may_lack_writes: bool,
     quota: Option<u64>,
 ) -> Result<()> {
     let new = given.join(OWN_NEW);
@@ -281,6 +295,9 @@ async fn copy(
         let (keys, revision, leases) = (restored.keys, restored.revision, restored.leases);
         tracing::info!(keys, revision, leases, "copied the etcd database");
         unapplied.apply(&store, instance).await?;
+        if may_lack_writes {
+            set_floor(&store, &catalog::layout(&store, instance).await?, 0).await?;
+        }
         if let Some(quota) = quota {
             check_quota(&store, quota).await?;
         }
@@ -290,14 +307,10 @@ async fn copy(
     store.close().await.map_err(Error::from)?;
     restored?;
     if let Some((id, group)) = cluster {
-        let path = new.clone();
-        let found = move || bootstrap_with_state(&path, id, group).map_err(Error::from);
+        let found = move || bootstrap_with_state(&new, id, group).map_err(Error::from);
         tokio::task::spawn_blocking(found).await??;
     }
-    let mut note = File::create_new(new.join(PROGRESS))?;
-    note.write_all(&serde_json::to_vec(progress)?)?;
-    note.sync_all()?;
-    Ok(File::open(&new)?.sync_all()?)
+    Ok(())
 }
 
 /// Fails if the etcd is one of several members or was removed, because its database may lack the

@@ -9,6 +9,7 @@ use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
 use crate::client::{Client, Dialer, is_compacted, is_learner};
 use crate::error::{Error, UsageError};
+use crate::mvcc::snapshot::BUMP_MAX;
 use crate::mvcc::watch::JUMP_MIN;
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{
@@ -73,14 +74,13 @@ pub struct CompactArgs {
     /// Keep revisions newer than this duration
     #[arg(long, group = "target", value_name = "DURATION", value_parser = crate::units::duration::parse)]
     older_than: Option<Duration>,
-    /// Raise the revision by at least this much, and compact to it
+    /// Continue above this many lost revisions
     ///
-    /// Run this after the store was restored to an earlier state, such as from a FoundationDB
-    /// backup. Every watch is cancelled, so Kubernetes reloads its caches. Use 1000000000. The new
-    /// revision is also at least the time in microseconds, so that no restore repeats the revisions
-    /// of an earlier one. All servers must be kvtool 0.3.0 or later, because older ones keep their
-    /// watches. The command does not wait for deletion.
-    #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(JUMP_MIN..), conflicts_with_all = ["dry_run", "defrag"])]
+    /// Use 1000000000. The new revision comes from the clock, so it also exceeds those of earlier
+    /// recoveries. Run this after the store has gone back to an earlier state, such as a FoundationDB
+    /// backup. All history is compacted and every watch is cancelled, so Kubernetes reloads its caches.
+    /// Servers before 0.3.0 keep their watches. The command does not wait for deletion.
+    #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(1..=BUMP_MAX), conflicts_with_all = ["dry_run", "defrag"])]
     bump_revision: Option<i64>,
     /// State file for --older-than
     ///

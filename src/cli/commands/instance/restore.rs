@@ -8,7 +8,8 @@ use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
 use crate::client::Transport;
 use crate::client::tenant::{self, tenants_client};
 use crate::error::{Error, UsageError};
-use crate::mvcc::snapshot::{BUMP_MARGIN, BUMP_MAX};
+use crate::mvcc::keyspace::bump::BUMP_MARGIN;
+use crate::mvcc::snapshot::BUMP_MAX;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::RestoreTenantRequest;
 use crate::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of, some_of};
@@ -65,11 +66,11 @@ pub(super) struct RestoreArgs {
     /// Discard the data of an instance that has been written to
     #[arg(long)]
     replace: bool,
-    /// Increase the revision by this amount, and mark all history as compacted
+    /// Continue above this many lost revisions
     ///
-    /// Clients that have seen newer revisions need this. The default is about a billion, or 0 for a
-    /// single snapshot file. A replaced instance always gets a higher revision than it had. The
-    /// increase is smaller if it would pass the revision that the next recovery starts at.
+    /// Use 1000000000. The new revision comes from the clock, so it also exceeds those of earlier
+    /// recoveries. All history is marked as compacted. The default is about a billion, or 0 for a
+    /// single snapshot file. 0 keeps the revisions, unless an instance is replaced.
     #[arg(long, value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX))]
     bump_revision: Option<i64>,
     #[command(flatten)]

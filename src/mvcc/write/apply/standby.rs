@@ -133,6 +133,9 @@ impl Update {
                 if record.is_promoted() {
                     promote(overlay, &record).await?;
                 }
+                if let Step::Force { bump: 1.., floor } = step {
+                    skip_to(overlay, floor);
+                }
             }
             Self::FormerSource(source) if record.guards_source() => {
                 record.set_former_source(source);
@@ -163,7 +166,6 @@ async fn promote(overlay: &mut Overlay, record: &StandbyRecord) -> Result<()> {
         overlay.put("compact_rev_key".into(), "0".into(), 0).await?;
         overlay.end_transaction();
     }
-    skip_to(overlay, overlay.state.revision.saturating_add(record.bump));
     Ok(())
 }
 
