@@ -4,6 +4,8 @@
 
 mod compression;
 mod coverage;
+#[cfg(feature = "backup")]
+mod generations;
 mod kamaji;
 mod operators;
 mod recovery;

@@ -135,6 +135,7 @@ impl Backup {
             recipients: &self.recipients.id,
             new_cluster: self.new_cluster,
             has_started: self.status.has_started(),
+            is_part: self.status.is_part(),
         }
     }
 

@@ -37,6 +37,8 @@ pub(super) struct Candidate<'a> {
     pub(super) take_over: Option<u64>,
     /// Whether this process has written to the archive, or has waited for another backup of it.
     pub(super) has_started: bool,
+    /// Whether this is one instance of `--all-tenants`. `take_over` is then the manifest's generation.
+    pub(super) is_part: bool,
 }
 
 impl Candidate<'_> {
@@ -72,6 +74,13 @@ impl Candidate<'_> {
         time: Time,
     ) -> Result<(), UsageError> {
         let summary = self.source.summary.as_ref();
+        // A recovery learns from the manifest whose writes the archive has, so that must change first.
+        let listed = self.take_over.filter(|_| self.is_part).zip(summary);
+        if listed.is_some_and(|(id, it)| id != it.generation.id) {
+            let text =
+                "the source has a new generation: waiting for the next list of its instances";
+            return Err(UsageError::new(text));
+        }
         let Some(Summary { generation, .. }) = summary.filter(|_| cluster == self.source.cluster)
         else {
             return Ok(());

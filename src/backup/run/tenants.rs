@@ -48,7 +48,7 @@ struct Listing {
 #[derive(Default)]
 struct Part {
     status: Arc<Status>,
-    /// The generation that owns the whole archive, and so may take over this part of it.
+    /// The generation that owns the whole archive, and so is the only one that may write this part.
     generation: Option<u64>,
     /// The last listed version, and the one that the archive is known to have.
     version: String,
@@ -85,6 +85,9 @@ impl Backup {
             Err(ArchiveError::Corrupt { .. }) => Idle::default(),
             stored => stored?,
         };
+        if let Some(old) = &manifest {
+            self.wait_for_owner(old).await?;
+        }
         let first = self.list(&mut manifest, stored.time, false).await?;
         let (listings, receiver) = watch::channel(first);
         let idle = watch::Sender::new(Idle::default());
@@ -180,6 +183,13 @@ impl Backup {
         let source = identify(&client, listed.cluster_id).await?;
         let mut new = Manifest::of(&listed);
         new.origin = source.origin();
+        // A second backup, or an upload with an unknown outcome, may have changed the owner.
+        if manifest
+            .as_ref()
+            .is_some_and(|old| old.origin != new.origin)
+        {
+            *manifest = self.archive.manifest().await?.or(manifest.take());
+        }
         if let Some(old) = manifest {
             self.check_owner(&source, old).await?;
             if new.cluster == old.cluster {
@@ -200,21 +210,34 @@ impl Backup {
         })
     }
 
-    /// Fails unless `source` may replace the manifest `old`.
-    async fn check_owner(&self, source: &Source, old: &Manifest) -> Result<()> {
+    /// Fails unless `source` may replace the manifest `old`. If that changes the generation, returns
+    /// when the archive was last written.
+    async fn check_owner(&self, source: &Source, old: &Manifest) -> Result<Option<Time>> {
         let (candidate, origin) = (self.candidate(source), old.origin.as_ref());
         candidate.check_cluster(old.cluster)?;
         if old.cluster != source.cluster || !candidate.has_other_generation(origin) {
-            return Ok(());
+            return Ok(None);
         }
         let written = self.archive.idle().await?.time;
         candidate.check_generation(old.cluster, origin, written)?;
+        Ok(Some(written))
+    }
+
+    /// Fails if another generation owns the archive and its backup still runs. Only a process that
+    /// starts has to find that out, because one that runs is that backup.
+    async fn wait_for_owner(&self, old: &Manifest) -> Result<()> {
+        let client = self.dialer.connect().await.map_err(SourceError::from)?;
+        let listed = tenants::list(&client).await.map_err(SourceError::from)?;
+        let source = identify(&client, listed.cluster_id).await?;
+        let Some(written) = self.check_owner(&source, old).await? else {
+            return Ok(());
+        };
         // A backup that still runs records the idle instances within this time.
         let period = self
             .interval
             .saturating_mul(IDLE_INTERVALS + 2 * INTERVALS_PER_LIST);
         let wait = period.saturating_sub(Time::now().since(written));
-        if !candidate.has_started && !wait.is_zero() {
+        if !wait.is_zero() {
             progress::note(
                 "the archive has another generation; waiting to see whether its backup still runs",
             );
@@ -307,7 +330,13 @@ impl Backup {
                 ..Part::default()
             };
             let part = parts.entry(tenant.name().to_owned()).or_insert_with(new);
-            part.generation = listing.generation;
+            if listing.generation.is_some() && part.generation != listing.generation {
+                if let Some(run) = part.run.take() {
+                    run.abort.abort();
+                }
+                part.status.set_active(false);
+                (part.generation, part.archived, part.failed_at) = (listing.generation, None, None);
+            }
             if part.version != tenant.version {
                 (part.version, part.changed_at) = (tenant.version.clone(), Some(Instant::now()));
             }

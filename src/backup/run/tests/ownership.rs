@@ -93,6 +93,7 @@ fn only_a_new_backup_of_something_else_waits_for_the_owner() {
             recipients: &None,
             new_cluster: None,
             has_started,
+            is_part: false,
         };
         let last = Header {
             is_final,
@@ -202,4 +203,11 @@ async fn only_the_heir_of_a_generation_continues_its_archive() {
         backup.take_over = Some(copy.id);
         assert!(is_new(first_step(&backup, &copy).await));
     }
+    // The backup of a tenant waits until the manifest names the heir.
+    let heir = origin.restored(100_000, 5, true);
+    backup.status = Arc::new(Status::part_of(&backup.status));
+    backup.take_over = Some(CLUSTER);
+    assert!(is_refused(first_step(&backup, &heir).await));
+    backup.take_over = Some(heir.id);
+    assert!(is_new(first_step(&backup, &heir).await));
 }

@@ -1,0 +1,77 @@
+//! Recovers a cluster with tenants several times in a row, while one backup keeps running.
+
+use super::*;
+use crate::revisions::with_14_digits;
+use std::fs;
+
+/// Writes a value as the tenant `one`, and checks that its revision is new.
+async fn write_above(site: &TenantServer, seen: &mut i64, value: &'static str) {
+    let (mut client, mut header) = (site.client("one").await, None);
+    eventually("a write", async || {
+        let response = client.kv.put(put(value, value.into())).await;
+        header = response.ok().and_then(|it| it.into_inner().header);
+        header.is_some()
+    })
+    .await;
+    let revision = header.unwrap().revision;
+    assert!(revision > *seen, "{value}: from {seen} to {revision}");
+    *seen = revision;
+}
+
+#[tokio::test]
+async fn backup_follows_each_generation_and_its_manifest_changes_first() {
+    let archive = tempfile::tempdir().unwrap();
+    let url = archive.path().to_str().unwrap();
+    let peer = format!("http://127.0.0.1:{}", free_port());
+    let flags = format!(
+        "--store=raft --name=a --cluster-size=1 --initial-cluster=a={peer} \
+         --listen-peer-urls={peer} --restore-from={url}"
+    );
+    let mut site = TenantServer::on(flags.split(' ').map(str::to_owned).collect());
+    let mut seen = 0;
+    write_above(&site, &mut seen, "first").await;
+    let command = site.operator(&["backup", "run", url, "--all-tenants", "--interval=300ms"]);
+    let mut backup = Server::run(command, ([127, 0, 0, 1], 0).into());
+    let mut owners = BTreeSet::new();
+    for value in ["second", "third", "fourth"] {
+        write_above(&site, &mut seen, value).await;
+        let mut dump = site.operator(&["dump", "--backup", url, "--tenant", &site.name("one")]);
+        eventually(value, async || {
+            String::from_utf8_lossy(&dump.output().unwrap().stdout).contains(value)
+        })
+        .await;
+        let manifest = fs::read(archive.path().join("tenants.json")).unwrap();
+        let manifest: Value = serde_json::from_slice(&manifest).unwrap();
+        let owner = manifest["origin"]["generation"].to_string();
+        assert!(owners.insert(owner), "{}", backup.log());
+        site.server = None;
+        fs::remove_dir_all(site.directory.path().join("data")).unwrap();
+        site.start();
+    }
+    write_above(&site, &mut seen, "fifth").await;
+    let all = site.client("one").await.kv.range(everything()).await;
+    assert_eq!(all.unwrap().into_inner().count, 5);
+    assert!(backup.terminate().success(), "{}", backup.log());
+    assert_eq!(backup.logged("still runs"), 0, "{}", backup.log());
+}
+
+#[tokio::test]
+async fn each_restore_of_a_tenant_continues_above_the_earlier_ones() {
+    for (site, _fdb) in TenantServer::apart("a tenant's revisions on FoundationDB", &[]) {
+        let (name, mut seen) = (site.name("one"), 0);
+        write_above(&site, &mut seen, "saved").await;
+        site.operate(&["snapshot", "save", "one.db", "--tenant", &name], 0);
+        let bump = "--bump-revision=1000000000";
+        for flag in ["--replace", bump, "--replace", bump] {
+            if flag == bump {
+                site.operate(&["instance", "delete", &name, "--yes"], 0);
+            }
+            site.operate(
+                &["instance", "restore", &name, "--snapshot=one.db", flag],
+                0,
+            );
+            write_above(&site, &mut seen, flag).await;
+            assert_eq!(with_14_digits(seen), seen);
+        }
+    }
+}
