@@ -20,8 +20,8 @@ const IDLE_ENDS: &str = "idle-ends.json";
 /// The instances that were idle at a given time, so that their archives are complete up to that
 /// time although they end earlier.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(super) struct Idle {
-    pub(super) time: Time,
+pub(crate) struct Idle {
+    pub(crate) time: Time,
     pub(super) tenants: BTreeSet<String>,
 }
 
@@ -46,7 +46,7 @@ impl Archive {
         Ok(self.overwrite(MANIFEST, manifest.encode()?).await?)
     }
 
-    pub(super) async fn idle(&self) -> Result<Idle, ArchiveError> {
+    pub(crate) async fn idle(&self) -> Result<Idle, ArchiveError> {
         self.read_json(IDLE).await
     }
 

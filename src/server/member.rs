@@ -128,11 +128,14 @@ pub(super) async fn start(
         true => refetch_members(config, &dialer, known).await,
         false => peer_view,
     };
-    let following = network.clone().follow(raft.id(), peer_view, raft.members());
-    let member = raft.clone();
+    let (links, member) = (network.clone(), raft.clone());
     tokio::spawn(async move {
-        if following.await {
-            member.expel().await;
+        let follow = || Arc::clone(&links).follow(member.id(), peer_view.clone(), member.members());
+        while follow().await {
+            // A forced member reports all others as removed, so a manager compares the histories.
+            if member.management().is_none() {
+                return member.expel().await;
+            }
         }
     });
     let port = PeerPort::open(listeners, &raft, &network, traffic);

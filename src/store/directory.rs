@@ -14,8 +14,9 @@ use super::{
     View,
 };
 use bytes::Bytes;
+use std::collections::BTreeMap;
 
-const ENTRY: &[u8] = b"\x00d";
+pub(super) const ENTRY: &[u8] = b"\x00d";
 const LAST_NUMBER: &[u8] = b"\x00n";
 const PENDING_DELETION: &[u8] = b"\x00x";
 const NUMBER_MAX: u32 = 0xff_ffff;
@@ -185,15 +186,29 @@ impl Store {
     }
 }
 
-/// Returns the state record of the instance `name` in a store that only `get` can read.
-pub(super) fn state_of(
-    name: &str,
-    get: impl Fn(&[u8]) -> Result<Option<Bytes>, StoreError>,
-) -> Result<Option<Bytes>, StoreError> {
-    match get(&[ENTRY, name.as_bytes()].concat())? {
-        Some(number) => get(&[&encode(decode(&number)?)?, STATE_KEY].concat()),
-        None => Ok(None),
+/// The state record of each instance, by name. An instance has none until it is first opened.
+pub(crate) type States = BTreeMap<String, Option<Bytes>>;
+
+/// Returns the instances of a view.
+#[cfg(feature = "backup")]
+pub(crate) async fn states(view: &View) -> Result<States, StoreError> {
+    let mut states = States::new();
+    for (name, prefix) in instances(view).await? {
+        states.insert(name, view.get(&[&prefix, STATE_KEY].concat()).await?);
     }
+    Ok(states)
+}
+
+/// Returns the instances whose entries are among `keys`, in a store that only `get` can read.
+pub(super) fn states_of(keys: &[Bytes], get: Get<'_>) -> Result<States, StoreError> {
+    let mut states = States::new();
+    for key in keys {
+        if let Some((name, number)) = key.strip_prefix(ENTRY).zip(get(key)?) {
+            let state = get(&[&encode(decode(&number)?)?, STATE_KEY].concat())?;
+            states.insert(String::from_utf8_lossy(name).into_owned(), state);
+        }
+    }
+    Ok(states)
 }
 
 /// Reads a record of a store that is not open.

@@ -75,7 +75,7 @@ async fn a_server_without_the_setting_bootstraps_no_empty_cluster() {
 }
 
 /// Starts a cluster with an archive, and stores the key `a` in both.
-async fn backed_up(size: usize) -> (Site, Archive) {
+pub async fn backed_up(size: usize) -> (Site, Archive) {
     let archive = Archive::new();
     fs::create_dir(&archive.url).unwrap();
     let mut site = Site::start(size, size, &["--restore-from", &archive.url]);
@@ -86,7 +86,7 @@ async fn backed_up(size: usize) -> (Site, Archive) {
     (site, archive)
 }
 
-fn back_up(site: &mut Site, archive: &Archive) {
+pub fn back_up(site: &mut Site, archive: &Archive) {
     let mut backup = archive.run(site.group.server(0), &[]);
     assert!(backup.terminate().success(), "{}", backup.log());
 }

@@ -4,8 +4,11 @@
 #[cfg(feature = "backup")]
 mod archive;
 #[cfg(feature = "backup")]
+mod comparison;
+#[cfg(feature = "backup")]
 mod disasters;
 mod drill;
+mod liveness;
 mod recovery;
 mod site;
 

@@ -3,6 +3,7 @@
 
 use super::{FROM, wire};
 use crate::api::transport::dialer::{Dialer, failure};
+use crate::mvcc::keyspace::clock::now_ms;
 use crate::pb::kvtool::raft::v1::{DescribeRequest, Description, raft_client::RaftClient};
 use crate::store::raft::{Facts, History, Management, Member, Members, Raft};
 use prost::Message as _;
@@ -68,6 +69,13 @@ pub(crate) struct Report {
     pub(crate) is_stopping: bool,
     #[prost(bool, tag = "20")]
     pub(crate) is_leaving: bool,
+    /// The next three fields come from [`Management::liveness`]. 0.4.0 sends none of them.
+    #[prost(fixed64, repeated, tag = "21")]
+    pub(crate) contacts: Vec<u64>,
+    #[prost(int64, optional, tag = "22")]
+    pub(crate) served_ms: Option<i64>,
+    #[prost(bool, tag = "23")]
+    pub(crate) is_archive_written: bool,
 }
 
 impl Report {
@@ -80,6 +88,9 @@ impl Report {
         self.is_stopping = management.is_stopping.load(SeqCst);
         self.is_leaving = management.is_leaving.load(SeqCst) || management.is_removing.load(SeqCst);
         (self.least_term, self.least_index) = *management.committed_elsewhere.lock();
+        let mut liveness = management.liveness.lock();
+        (self.contacts, self.served_ms) = (liveness.contacts(now_ms()), Some(liveness.served_ms));
+        self.is_archive_written = liveness.is_archive_written(now_ms());
     }
 }
 
@@ -161,6 +172,11 @@ impl Described {
         response
     }
 
+    /// Returns the member ID with which the server asks the others.
+    pub(crate) fn caller_id(&self) -> u64 {
+        self.waiting().map_or(self.report.id, |it| it.id)
+    }
+
     /// Returns the member that the server wants to become, if it belongs to no cluster.
     pub(crate) fn waiting(&self) -> Option<&Member> {
         let member = self.cluster.members.values().next();
@@ -168,7 +184,11 @@ impl Described {
     }
 }
 
-/// Returns the member ID of a caller that wants a report.
-pub(super) fn caller<T>(request: &Request<T>) -> Option<u64> {
-    u64::from_str_radix(request.metadata().get(FROM)?.to_str().ok()?, 16).ok()
+/// Returns the member ID of a caller that wants a report, and notes that it is alive.
+pub(super) fn caller<T>(request: &Request<T>, management: Option<&Management>) -> Option<u64> {
+    let id = u64::from_str_radix(request.metadata().get(FROM)?.to_str().ok()?, 16).ok()?;
+    if let Some(management) = management {
+        management.liveness.lock().note_contact(id, now_ms());
+    }
+    Some(id)
 }

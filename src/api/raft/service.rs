@@ -181,7 +181,7 @@ impl raft_server::Raft for Service {
         &self,
         request: Request<DescribeRequest>,
     ) -> Result<Response<Description>, Status> {
-        if let Some(caller) = report::caller(&request) {
+        if let Some(caller) = report::caller(&request, self.raft.management()) {
             let described = Described::of(&self.raft).await;
             let described = described.map_err(|reason| Status::unavailable(&*reason))?;
             return Ok(described.response(caller, self.raft.is_disk_full()));

@@ -76,6 +76,7 @@ impl raft_server::Raft for Waiting {
     ) -> Result<Response<Description>, Status> {
         let mut described = self.described.borrow().clone();
         described.report.complete(&self.management);
-        Ok(described.response(caller(&request).unwrap_or_default(), false))
+        let caller = caller(&request, Some(&self.management));
+        Ok(described.response(caller.unwrap_or_default(), false))
     }
 }

@@ -172,6 +172,17 @@ impl Dialer {
         })
     }
 
+    /// Returns whether a process accepts connections at `url`, whatever its certificate.
+    pub(crate) async fn is_listening(&self, url: &str) -> bool {
+        let Ok(target) = Target::parse(url) else {
+            return false;
+        };
+        let addresses = target.resolve().await.unwrap_or_default();
+        let connected =
+            tokio::time::timeout(self.timeout(), target.connect(&addresses, self.local));
+        matches!(connected.await, Ok(Ok(_)))
+    }
+
     /// Opens a connection to `url` for HTTP/1.1. The error describes why that failed.
     pub(crate) async fn stream(&self, url: &str) -> Result<Box<dyn Io>, String> {
         let way = self.connector(url).await?;

@@ -3,23 +3,25 @@
 use crate::error::{Error, UsageError};
 use crate::mvcc::snapshot::raise_revision;
 use crate::output::{OutputArgs, progress, table};
-use crate::server::manager::request::{self, Pending, Recovered, Request, Response, is_locked};
-use crate::server::manager::{Choice, Keep};
+use crate::server::manager::request::{Pending, Recovered, Response, is_locked};
+use crate::server::manager::{BUMP_ADVICE, Choice, Keep, Request};
+use crate::store::disk::check_fit;
 use crate::store::local::LOCK;
-use crate::store::raft::Raft;
 use crate::store::raft::force_new_cluster::{Force, force_with};
+use crate::store::raft::{Raft, marker};
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
-use rustix::process::geteuid;
+use rustix::{fs::statvfs, process::geteuid};
 use serde::Serialize;
-use std::fs::File;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// How long a server of 0.3.0 may take to finish its requests and close its directory.
-const RELEASE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the server may leave the request alone, for example while it stops its member.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
+/// How often the command says that it is waiting.
+const NOTE_INTERVAL: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Recover a cluster that has lost its quorum
@@ -28,8 +30,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// compacted, so that no client sees a revision twice and Kubernetes reads everything again.
 ///
 /// With --cluster-size, leave the servers running and add --online. The server then compares all
-/// survivors and the archive of --restore-from, and agrees only if it has the newest log. You can run
-/// the command on all servers, and repeat it. The others join by themselves.
+/// survivors and the archive of --restore-from, and agrees only if it has the newest log. It refuses
+/// on any sign that the missing members are alive. A network partition can hide all such signs, so first
+/// make sure that no other member serves clients. The others join by themselves.
 ///
 /// Without --cluster-size, stop the server first. Afterwards, start it as before and add new members.
 /// If several members survive, run with --dry-run on each, and choose the one with the highest
@@ -69,6 +72,12 @@ pub struct ForceArgs {
     /// A server that gives up its data keeps it in the directory `replaced`.
     #[arg(long, value_name = "HISTORY", requires = "online")]
     keep: Option<Keep>,
+    /// Go on although the missing members seem to be alive
+    ///
+    /// If they are, two clusters accept writes. Use it on one server only, for example if a proxy accepts
+    /// connections for members that are lost.
+    #[arg(long, requires = "online")]
+    even_if_alive: bool,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -83,13 +92,15 @@ struct Report {
 
 pub(crate) fn run(args: &ForceArgs) -> Result<()> {
     let (path, dry_run) = (&args.data_dir, args.dry_run);
-    if args.online {
-        check_access(path)?;
-    }
-    let (recovered, choices) = match args.online && is_locked(path) {
+    let (recovered, choices) = match args.online {
         true => {
-            let keep = args.keep.unwrap_or_default();
-            let Response { outcome, choices } = ask(path, Request { keep, dry_run })?;
+            check_access(path)?;
+            let request = Request {
+                keep: args.keep.unwrap_or_default(),
+                dry_run,
+                even_if_alive: args.even_if_alive,
+            };
+            let Response { outcome, choices } = ask(path, request)?;
             match outcome {
                 Ok(recovered) => (recovered, choices),
                 Err(reason) => {
@@ -126,14 +137,24 @@ fn check_access(path: &Path) -> Result<()> {
             "{shown} belongs to another user: run the command as that user"
         ))
     );
+    // A disk that fills up halfway would leave a member that cannot start.
+    check_fit(&statvfs(path)?, 0).with_context(|| {
+        format!("nothing was changed: free some space in {shown}, or enlarge its disk")
+    })?;
+    ensure!(
+        is_locked(path),
+        UsageError::new(format!(
+            "no server with --cluster-size runs in {shown}, so nothing was compared or changed: \
+             start that server, with 0.4.0 or later"
+        ))
+    );
     Ok(())
 }
 
 /// Waits for the server's response, which takes as long as a restore of the archive.
 fn ask(path: &Path, request: Request) -> Result<Response> {
     let pending = Pending::send(path, request).context("cannot ask the server")?;
-    let bar = progress::counted("waiting for the server", "seconds");
-    let started = Instant::now();
+    let (started, mut noted) = (Instant::now(), Duration::ZERO);
     loop {
         let is_running = is_locked(path);
         if let Some(response) = pending.response()? {
@@ -143,22 +164,24 @@ fn ask(path: &Path, request: Request) -> Result<Response> {
             is_running,
             "the server has exited without a response: see its log"
         );
-        bar.set_position(started.elapsed().as_secs());
+        ensure!(
+            pending.idle_time()? < IDLE_TIMEOUT,
+            "the server has shown no progress for {IDLE_TIMEOUT:?}: see its log"
+        );
+        if started.elapsed() > noted + NOTE_INTERVAL {
+            noted += NOTE_INTERVAL;
+            let work = "waiting for the server, which asks the others and reads any archive";
+            progress::note(format_args!("{work} ({noted:?})"));
+        }
         sleep(POLL_INTERVAL);
     }
 }
 
 fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
-    ensure!(
-        !args.online || args.keep.is_none() && !args.dry_run,
-        UsageError::new(
-            "--keep, and --dry-run with --online, need a running server of this release that has \
-             --cluster-size"
-        )
-    );
-    let _borrowed = args.online.then(|| borrow(&args.data_dir)).transpose()?;
     let options = Force {
         dry_run: args.dry_run,
+        // Clients may have seen later revisions than a marked member has.
+        even_if_alone: marker::is_forked(&args.data_dir) || marker::is_rolled_back(&args.data_dir),
         raise_revision: Some(raise_revision),
         ..Force::default()
     };
@@ -166,25 +189,6 @@ fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
     let forced = forced.context("no new cluster was created")?;
     let alone = "this member has no other members to remove: nothing was changed";
     Ok(forced.context(alone)?.into())
-}
-
-/// Keeps a server of 0.3.0 out of its directory until the returned file is closed.
-fn borrow(path: &Path) -> Result<File> {
-    let borrowed = request::borrow(path).context("cannot ask the server")?;
-    let deadline = Instant::now() + RELEASE_TIMEOUT;
-    while is_locked(&path.join(LOCK)) {
-        if let Some(reason) = request::refusal(path) {
-            bail!("the server has refused, and nothing was changed: {reason}");
-        }
-        ensure!(
-            Instant::now() < deadline,
-            "the server has not released {}, because it lacks --cluster-size or hangs: nothing was \
-             changed",
-            path.display()
-        );
-        sleep(POLL_INTERVAL);
-    }
-    Ok(borrowed)
 }
 
 fn draw_choices(choices: &[Choice]) -> String {
@@ -212,7 +216,9 @@ fn draw(report: &Report) -> String {
     );
     let bump = "The revision is bumped and marked as compacted, so that clients read again.";
     let result = match it.kept {
-        Keep::Cluster => format!("{name} {is} joining the running cluster. {aside}"),
+        Keep::Cluster => {
+            format!("{name} {is} joining the running cluster. {aside}\n{BUMP_ADVICE}.")
+        }
         Keep::Archive => format!(
             "{name} {has} the archive's latest state, as the only member of the cluster \
              {cluster_id}. {aside}\n\

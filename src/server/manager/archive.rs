@@ -1,7 +1,7 @@
-//! Restores `--restore-from` beside the data directory's own store, and checks that it could.
+//! Restores `--restore-from` beside the data directory's own store.
 
-use super::decide::recovery::{Archived, Backup};
-use super::{Manager, explain_restore};
+use super::recover::{RESTORED_ARCHIVE_WAIT, Replaced};
+use super::{Manager, request::while_awaited};
 use crate::backup::restore::{Latest, latest, restore};
 use crate::backup::{Archive, BackupError, CredentialArgs, IdentityArgs, Target};
 use crate::bolt::Database;
@@ -9,7 +9,8 @@ use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{BUMP_MARGIN, revision_after};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{Layout, State};
-use crate::mvcc::snapshot::{Bump, restore_with_progress};
+use crate::mvcc::snapshot::{Bump, restore_with_progress, set_floor};
+use crate::mvcc::tenant::replace::original_of;
 use crate::mvcc::tenant::restore::Settings as TenantSettings;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::server::settings::Backend;
@@ -17,47 +18,55 @@ use crate::server::settings::membership::Restore;
 use crate::server::storage::open_store;
 use crate::server::tenancy_record;
 use crate::store::Store;
+use crate::store::directory::States;
 use crate::store::local::{BlockCache, aside};
 use crate::store::raft::{
-    Abandoned, Facts, Generation, Member, Members, Raft, Stopped, bootstrap_with_state, cluster_id,
-    record_generation,
+    Generation, Member, Members, Stopped, bootstrap_with_state, cluster_id, record_generation,
 };
 use crate::upstream::origin::Origin;
 use crate::upstream::snapshot::{self, database};
 use crate::upstream::tenants::{MANIFEST, Recorded, some_of};
 use anyhow::{Context, Result, bail, ensure};
-use std::convert::Infallible;
-use std::future::pending;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
-
-/// The shortest and the longest pause between two checks. Each check lists the archive.
-const CHECK_PAUSE_MIN: Duration = Duration::from_secs(5);
-const CHECK_PAUSE_MAX: Duration = Duration::from_secs(300);
+use tokio::time::timeout;
 
 /// What an archive holds.
-struct Contents {
-    cluster: u64,
-    origin: Option<Origin>,
-    instances: Vec<Part>,
+pub(super) struct Contents {
+    pub(super) cluster: u64,
+    pub(super) origin: Option<Origin>,
+    pub(super) instances: Vec<Part>,
+    /// The recorded instances that were not read.
+    pub(super) skipped: Vec<String>,
     /// Whether the cluster had tenants at the end, and then its record of how it selects them.
-    tenancy: Option<Option<String>>,
+    pub(super) tenancy: Option<Option<String>>,
+}
+
+impl Contents {
+    /// Returns the instances among `states` of which the archive has no record.
+    pub(super) fn missing(&self, states: &States) -> Vec<String> {
+        let read = self.instances.iter().map(|it| &it.name);
+        let recorded = BTreeSet::from_iter(read.chain(&self.skipped));
+        let is_missing = |name: &&String| !recorded.contains(name) && original_of(name).is_none();
+        states.keys().filter(is_missing).cloned().collect()
+    }
 }
 
 /// The archive of one instance.
-struct Part {
-    name: String,
+#[derive(Default)]
+pub(super) struct Part {
+    pub(super) name: String,
     /// `None` unless the archive has tenants.
     recorded: Option<Recorded>,
     /// `None` if the instance has no backup yet.
-    backup: Option<(Archive, Latest)>,
+    pub(super) backup: Option<(Archive, Latest)>,
     /// Why the archive of a tenant has no usable state.
-    damage: Option<anyhow::Error>,
+    pub(super) damage: Option<anyhow::Error>,
 }
 
-fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
+pub(super) fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
     let credentials = CredentialArgs {
         instance_credentials: options.instance_credentials,
     };
@@ -69,8 +78,13 @@ fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
 }
 
 /// Returns the path of `--restore-from`, if it names a snapshot.
-fn snapshot_of(options: &Restore) -> Option<PathBuf> {
+pub(super) fn snapshot_of(options: &Restore) -> Option<PathBuf> {
     Some(PathBuf::from(options.url.trim_start_matches("file://"))).filter(|it| it.is_file())
+}
+
+pub(super) fn state_of(states: &States, name: &str) -> Result<Option<State>> {
+    let record = states.get(name).cloned().flatten();
+    Ok(record.map(State::decode).transpose()?)
 }
 
 /// Returns the archive that ends last, unless all are empty.
@@ -82,24 +96,31 @@ async fn newest(archives: Vec<Archive>) -> Result<Option<(Archive, Latest)>, Bac
     Ok(found.into_iter().max_by_key(|it| it.1.time))
 }
 
+pub(super) async fn within<T>(wait: Duration, read: impl Future<Output = T>) -> Result<T> {
+    let read = timeout(wait, read).await.ok();
+    read.with_context(|| format!("the archive's store has not responded within {wait:?}"))
+}
+
 impl Manager {
     /// Reads where the archive of each instance that `is_wanted` accepts ends. Returns `None` if no
-    /// backup has ever written to the archive.
-    async fn contents(
+    /// backup has ever written to the archive. Fails if one read takes longer than `wait`.
+    pub(super) async fn contents(
         &self,
         root: &Archive,
+        wait: Duration,
         is_wanted: impl Fn(&Recorded) -> bool,
     ) -> Result<Option<Contents>> {
-        let Some(manifest) = root.manifest().await? else {
+        let Some(manifest) = within(wait, root.manifest()).await?? else {
             ensure!(
-                !root.has_tenants().await?,
+                !within(wait, root.has_tenants()).await??,
                 "{} has the archives of tenants, but no {MANIFEST}: start without --restore-from, and \
                  run `kvtool instance restore` for each tenant",
                 root.url
             );
-            return Ok(latest(root).await?.map(|end| Contents {
+            return Ok(within(wait, latest(root)).await??.map(|end| Contents {
                 cluster: end.cluster,
                 origin: end.origin.clone(),
+                skipped: Vec::new(),
                 tenancy: None,
                 instances: vec![Part {
                     name: self.instance.clone(),
@@ -110,15 +131,16 @@ impl Manager {
             }));
         };
         let (mut instances, mut origin) = (Vec::new(), manifest.origin);
-        let mut tenancy = Some(manifest.tenancy);
+        let (mut skipped, mut tenancy) = (Vec::new(), Some(manifest.tenancy));
         for (name, recorded) in manifest.tenants {
             if !is_wanted(&recorded) {
+                skipped.push(name);
                 continue;
             }
             let mut candidates = vec![root.of_tenant(Some(&name))];
             // While tenants are turned off, the backup writes the server's instance to the root.
             candidates.extend(recorded.is_own.then(|| root.clone()));
-            let (backup, damage) = match newest(candidates).await {
+            let (backup, damage) = match within(wait, newest(candidates)).await? {
                 Err(error) if error.lacks_state() && !recorded.is_own => (None, Some(error.into())),
                 found => {
                     let about = || format!("the instance {}", some_of(&[&name]));
@@ -143,17 +165,26 @@ impl Manager {
             cluster: manifest.cluster,
             origin,
             instances,
+            skipped,
             tenancy,
         }))
     }
 
     /// Builds the store of the only member `own` of a new generation, for `aside::finish_restore`.
     /// Returns `false` if there is nothing to restore.
-    pub(super) async fn restore(&self, own: &Member, abandoned: Vec<Abandoned>) -> Result<bool> {
+    pub(super) async fn restore(
+        &self,
+        own: &Member,
+        replaced: Option<Replaced<'_>>,
+    ) -> Result<bool> {
         let Some(options) = &self.membership.restore else {
             return Ok(false);
         };
-        let mut source = None;
+        let ((pending, abandoned), mut source) = (replaced.unzip(), None);
+        let known = match pending {
+            Some(_) => self.on_disk(|path| Stopped::open(path)?.states()).await?,
+            None => States::new(),
+        };
         if snapshot_of(options).is_none() {
             let (archive, identities) = open(options)?;
             let time_ms = match options.at {
@@ -163,10 +194,18 @@ impl Manager {
             let has_existed = |it: &Recorded| {
                 !it.is_later_than(time_ms) && it.deleted_ms.is_none_or(|at| at > time_ms)
             };
-            let Some(contents) = self.contents(&archive, has_existed).await? else {
+            let contents = self.contents(&archive, RESTORED_ARCHIVE_WAIT, has_existed);
+            let Some(mut contents) = while_awaited(pending, contents).await? else {
                 ensure!(options.at.is_none(), "{} holds no backup", archive.url);
                 return Ok(false);
             };
+            for name in contents.missing(&known) {
+                contents.instances.push(Part {
+                    name,
+                    recorded: Some(Recorded::default()),
+                    ..Part::default()
+                });
+            }
             source = Some((archive, identities, contents));
         }
         let url = source.as_ref().map_or(&options.url, |it| &it.0.url);
@@ -175,7 +214,10 @@ impl Manager {
         let path = self.on_disk(aside::begin_restore).await?;
         let store = open_store(Backend::Local(path.clone()), BlockCache::default()).await?;
         let restored = match &source {
-            Some((_, keys, contents)) => self.load(&store, &path, keys, contents, options).await,
+            Some((_, keys, contents)) => {
+                let loading = self.load(&store, &path, keys, contents, options, &known);
+                while_awaited(pending, loading).await
+            }
             None => self.load_snapshot(&store, options).await,
         };
         restored.and(store.close().await.map_err(|it| Error::from(it).into()))?;
@@ -196,7 +238,7 @@ impl Manager {
                 Generation::first(cluster_id([own.id]), now_ms()),
             ),
         };
-        generation.abandoned = abandoned;
+        generation.abandoned = abandoned.unwrap_or_default();
         let (id, members) = (own.id, Members::initial(cluster, std::slice::from_ref(own)));
         self.on_disk(move |_| {
             record_generation(&path, generation)?;
@@ -206,7 +248,8 @@ impl Manager {
         Ok(true)
     }
 
-    /// Restores all instances of an archive into `store`, whose directory is `path`.
+    /// Restores all instances of an archive into `store`, whose directory is `path`. Clients may
+    /// have seen the revisions of `known`.
     async fn load(
         &self,
         store: &Store,
@@ -214,10 +257,12 @@ impl Manager {
         identities: &IdentityArgs,
         contents: &Contents,
         options: &Restore,
+        known: &States,
     ) -> Result<()> {
         let target = options.at.unwrap_or_default();
         for part in &contents.instances {
-            let loaded = load_part(store, path, identities, part, target).await;
+            let seen = state_of(known, &part.name)?.map_or(0, |it| it.revision);
+            let loaded = load_part(store, path, identities, part, target, seen).await;
             match part.recorded {
                 Some(_) => loaded.with_context(|| {
                     format!("cannot restore the instance {}", some_of(&[&part.name]))
@@ -243,120 +288,6 @@ impl Manager {
         let opened = tokio::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
         load_instance(store, &self.instance, opened.0, 0, &options.url).await
     }
-
-    /// Compares the archive with the end of the stopped member's log. The archive counts as
-    /// unreadable if its store takes longer than `wait`.
-    pub(super) async fn compare_archive(&self, facts: &Facts, wait: Duration) -> Archived {
-        let compare = async |options: &Restore| {
-            let (archive, _) = open(options)?;
-            let contents = self.contents(&archive, |it| it.deleted_ms.is_none());
-            let contents = timeout(wait, contents).await??;
-            let Some(contents) = contents.filter(|it| it.cluster == facts.members.cluster_id)
-            else {
-                return anyhow::Ok(Archived::Nothing);
-            };
-            let names = Vec::from_iter(contents.instances.iter().map(|it| it.name.clone()));
-            let states = self.on_disk(move |path| Stopped::open(path)?.states(&names));
-            let mut backup = Backup {
-                generation: contents.origin.map(|it| it.generation),
-                ..Backup::default()
-            };
-            let mut last = None;
-            for (part, state) in contents.instances.iter().zip(states.await?) {
-                // The damaged archive may have had writes that this server lacks.
-                if let Some(damage) = &part.damage {
-                    bail!("the instance {}: {damage:#}", some_of(&[&part.name]));
-                }
-                let state = state.map(State::decode).transpose()?;
-                let own = state.as_ref().map_or(1, |it| it.revision);
-                let end = part.backup.as_ref().map(|it| &it.1);
-                backup.is_ahead |= end.is_some_and(|it| it.revision > own);
-                backup.is_behind |= end.map_or(1, |it| it.revision) < own;
-                if let Some((end, state)) = end.zip(state) {
-                    backup.is_ahead |= end.auth.is_after(state.auth);
-                    backup.is_behind |= state.auth.is_after(end.auth);
-                    backup.has_later_index |= end.raft_index > facts.last.1;
-                }
-                last = last.max(end.map(|it| (it.time, it.revision, own)));
-            }
-            if let Some((time, revision, own)) = last {
-                backup.end = format!("revision {revision} of {time}, where this server has {own}");
-            }
-            Ok(Archived::Found(backup))
-        };
-        match self.own_archive() {
-            Some(options) => (compare(options).await)
-                .unwrap_or_else(|error| Archived::Unreadable(explain_restore(&error))),
-            None => Archived::Nothing,
-        }
-    }
-
-    /// Returns `--restore-from`, unless it only names the data of which this cluster is a copy.
-    fn own_archive(&self) -> Option<&Restore> {
-        let options = self.membership.restore.as_ref();
-        options.filter(|it| it.at.is_none() && snapshot_of(it).is_none())
-    }
-
-    /// Reports, for as long as the member runs, whether `--restore-from` would bring it back.
-    pub(super) async fn check_archive(&self, raft: &Raft) -> Infallible {
-        let Some(options) = self.own_archive() else {
-            return pending().await;
-        };
-        let mut pause = CHECK_PAUSE_MIN;
-        loop {
-            let Some(generation) = raft.generation() else {
-                sleep(CHECK_PAUSE_MIN).await;
-                continue;
-            };
-            let checked = self.check(options, raft.cluster_id(), &generation).await;
-            let problem = checked.err().map(|error| {
-                let cause = explain_restore(&error);
-                format!("--restore-from would not bring this cluster back: {cause}")
-            });
-            let before = std::mem::replace(&mut *self.status.archive.lock(), problem.clone());
-            match (&problem, before) {
-                (Some(problem), None) => tracing::warn!("{problem}"),
-                (None, Some(_)) => tracing::info!("--restore-from holds a backup of this cluster"),
-                _ => {}
-            }
-            // The first backup usually starts soon after its cluster.
-            pause = if problem.is_some() {
-                pause
-            } else {
-                CHECK_PAUSE_MAX
-            };
-            sleep(pause).await;
-            pause = CHECK_PAUSE_MAX.min(pause * 3 / 2);
-        }
-    }
-
-    async fn check(&self, options: &Restore, cluster: u64, generation: &Generation) -> Result<()> {
-        let (root, identities) = open(options)?;
-        let contents = self.contents(&root, |it| it.is_own).await?;
-        let contents = contents.with_context(|| format!("{} holds no backup", root.url))?;
-        if contents.cluster != cluster {
-            bail!(
-                "{} holds a backup of the cluster {:x}",
-                root.url,
-                contents.cluster
-            );
-        }
-        if let Some(origin) = contents.origin.filter(|it| it.generation != generation.id) {
-            let age = match origin.ancestors.contains(&generation.id) {
-                true => "a later generation, whose writes this cluster lacks",
-                false => "another generation",
-            };
-            bail!(
-                "{} holds a backup of {age} ({:x})",
-                root.url,
-                origin.generation
-            );
-        }
-        for (archive, end) in contents.instances.iter().flat_map(|it| &it.backup) {
-            end.check_keys(archive, &identities.load()?).await?;
-        }
-        Ok(())
-    }
 }
 
 /// Restores one instance. A tenant whose archive lacks the state is suspended instead, because its
@@ -367,6 +298,7 @@ async fn load_part(
     identities: &IdentityArgs,
     part: &Part,
     target: Target,
+    seen: i64,
 ) -> Result<()> {
     let Part { name, recorded, .. } = part;
     let is_tenant = recorded.is_some_and(|it| !it.is_own);
@@ -385,7 +317,7 @@ async fn load_part(
                     let state = state?;
                     let (data, shown) = (database(&file)?.0, state.to_string());
                     let highest = state.revision + state.bump_revision - BUMP_MARGIN;
-                    load_instance(store, name, data, highest, &shown).await?;
+                    load_instance(store, name, data, highest.max(seen), &shown).await?;
                     None
                 }
             }
@@ -398,6 +330,9 @@ async fn load_part(
         TenantSettings::from(recorded.settings())
             .save(store, name)
             .await?;
+    }
+    if lack.is_some() {
+        set_floor(store, &layout, seen).await?;
     }
     match lack {
         Some(reason) if is_tenant => {

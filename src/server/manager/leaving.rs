@@ -2,7 +2,7 @@
 
 use super::decide::departure::{is_connected, may_leave, successor};
 use super::decide::survey::Survey;
-use super::{Manager, POLL_INTERVAL, Warnings};
+use super::{Event, Manager, POLL_INTERVAL, Warnings};
 use crate::api::raft::{Described, Traffic};
 use crate::store::raft::Raft;
 use std::convert::Infallible;
@@ -24,8 +24,9 @@ impl Manager {
             return;
         }
         self.status.is_stopping.store(true, SeqCst);
-        let mut is_needed = self.is_needed.subscribe();
-        if timeout(wait, is_needed.wait_for(|it| !it)).await.is_err() {
+        let mut phase = self.phase.subscribe();
+        let spared = phase.wait_for(|it| !it.is_needed());
+        if timeout(wait, spared).await.is_err() {
             tracing::warn!(
                 "--shutdown-wait has passed, so this server stops although the cluster needs it"
             );
@@ -66,7 +67,7 @@ impl Manager {
                 )
             };
             let Some((false, successor)) = self.decide_among_members(raft, decide).await else {
-                self.is_needed.send_replace(false);
+                self.advance(Event::Spared);
                 return pending().await;
             };
             self.status.is_leaving.store(false, SeqCst);

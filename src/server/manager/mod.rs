@@ -5,22 +5,28 @@
 //!
 //! - `decide`: all decisions, without I/O. The other modules gather the facts and act.
 //! - `start`: joins a cluster, or bootstraps one if no server has data.
-//! - `stopped`: starts a member, sets it aside or recovers the cluster from it.
+//! - `stopped`: starts a member, or sets it aside.
+//! - `recover`: responds to `force-new-cluster --online`.
 //! - `running`: changes the membership, and watches the other servers.
 //! - `leaving`: delays the exit until the cluster can spare the server.
-//! - `archive`: restores `--restore-from`, and checks it.
+//! - `archive`: reads and restores `--restore-from`.
+//! - `archive_check`: compares that archive with the member.
 //! - `request`: how `force-new-cluster --online` reaches the server.
 
 #[cfg(feature = "backup")]
 mod archive;
+#[cfg(feature = "backup")]
+mod archive_check;
 mod decide;
 mod leaving;
+mod recover;
 pub(crate) mod request;
 mod running;
 mod start;
 mod stopped;
 
-pub(crate) use decide::recovery::{Choice, Keep};
+pub(crate) use decide::advice::{BUMP_ADVICE, Choice};
+pub(crate) use decide::recovery::{Keep, Request};
 
 use super::listeners::texts;
 use super::member;
@@ -33,23 +39,26 @@ use crate::api::server::serve_refusals;
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
 use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::clock::now_ms;
 use crate::store::StoreError;
 use crate::store::local::BlockCache;
+use crate::store::raft::liveness::{Liveness, load_served};
 use crate::store::raft::{
-    Contents, Management, Members, Policy, Raft, Stopped, marker, member_id, quorum, replaced,
+    Contents, Management, Members, Policy, Raft, Stopped, marker, member_id, replaced,
 };
 use anyhow::{Result, ensure};
+use decide::phase::{Event, Phase};
 use decide::review::{Verdict, review};
 use decide::survey::{Reply, Survey};
 use futures_util::future::join_all;
 use parking_lot::Mutex;
-use std::collections::HashMap;
+use recover::Subject;
 use std::convert::Infallible;
 use std::fs::File;
 use std::future::pending;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -63,8 +72,6 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(15);
 
 /// How long a member waits for a reply. Resolving a name can take much longer.
 const SURVEY_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a survivor may be silent because it stops its member for `force-new-cluster`.
-const RESTART_TIME: Duration = Duration::from_secs(10);
 
 /// Manages the successive members of one server.
 pub(super) struct Manager {
@@ -81,18 +88,9 @@ pub(super) struct Manager {
     status: Arc<Management>,
     /// The last error from the file with the size.
     size_error: Mutex<Option<String>>,
-    has_bootstrapped: AtomicBool,
     /// The lock that shows `force-new-cluster --online` that this server takes requests.
     directory: Mutex<Option<File>>,
-    /// When each other survivor without a leader last responded.
-    survivors: Mutex<HashMap<String, Instant>>,
-    /// Whether a peer has reported that the last member was removed.
-    was_expelled: AtomicBool,
-    must_stop: AtomicBool,
-    /// Whether a member runs that the cluster may not be able to spare.
-    is_needed: watch::Sender<bool>,
-    /// Whether the server starts a new member once the current one has stopped.
-    restarts: AtomicBool,
+    phase: watch::Sender<Phase>,
 }
 
 impl Manager {
@@ -115,6 +113,7 @@ impl Manager {
         let status = Arc::new(Management {
             site: member_id(first, "", None),
             urls: urls.clone(),
+            liveness: Liveness::new(now_ms()).into(),
             ..Management::default()
         });
         status.size.store(membership.size, Ordering::Relaxed);
@@ -136,14 +135,16 @@ impl Manager {
             is_in_memory,
             status,
             size_error: Mutex::default(),
-            has_bootstrapped: AtomicBool::default(),
             directory: Mutex::default(),
-            survivors: Mutex::default(),
-            was_expelled: AtomicBool::default(),
-            must_stop: AtomicBool::default(),
-            is_needed: watch::Sender::default(),
-            restarts: AtomicBool::default(),
+            phase: watch::Sender::default(),
         }))
+    }
+
+    /// Moves to the next phase, and returns the previous one.
+    fn advance(&self, event: Event) -> Phase {
+        let mut before = Phase::default();
+        (self.phase).send_modify(|it| (before, *it) = (*it, it.after(event)));
+        before
     }
 
     pub(super) fn dialer(&self) -> Dialer {
@@ -167,6 +168,7 @@ impl Manager {
             }
             self.on_disk(replaced::finish).await?;
             let contents = self.on_disk(Contents::of).await?;
+            self.status.liveness.lock().served_ms = load_served(&self.path);
             self.take_requests();
             let identity = match contents {
                 Contents::Member if !self.restarts_itself() => Some(member::Identity::default()),
@@ -200,7 +202,7 @@ impl Manager {
             return Err(error.into());
         }
         let (manager, member, traffic) = (self.clone(), raft.clone(), port.traffic());
-        self.is_needed.send_replace(true);
+        self.advance(Event::Started);
         tokio::spawn(async move {
             tokio::select! {
                 _ = member.failed() => {}
@@ -208,7 +210,10 @@ impl Manager {
                 never = manager.leave(&member) => match never {},
                 never = manager.lead(&member, &traffic) => match never {},
                 never = manager.watch(&member) => match never {},
+                never = manager.note_quorum(&member) => match never {},
+                never = manager.respond_while_running(&member) => match never {},
                 never = manager.check_archive(&member) => match never {},
+                never = manager.watch_backup(Subject::Running(&member)) => match never {},
             }
         });
         Ok((raft, port))
@@ -263,10 +268,11 @@ impl Manager {
     async fn ask<'a>(&self, caller: u64, server: &'a Server) -> Reply<'a> {
         let mut reply = Reply::new(server, Err(String::new()));
         for url in &server.urls {
-            reply = Reply::new(
-                server,
-                Described::fetch(&self.dialer, url, Some(caller)).await,
-            );
+            let outcome = Described::fetch(&self.dialer, url, Some(caller)).await;
+            if let Ok(id @ 1..) = outcome.as_ref().map(Described::caller_id) {
+                self.status.liveness.lock().note_contact(id, now_ms());
+            }
+            reply = Reply::new(server, outcome);
             if reply.is_ok() {
                 break;
             }
@@ -279,18 +285,13 @@ impl Manager {
         self.desired().iter().all(|it| survey.get(it).is_some())
     }
 
-    /// Remembers the survivors of `survey`, and returns whether one has just fallen silent. It may be
-    /// carrying out the same command, so it must not be taken for lost.
-    fn may_be_restarting(&self, survey: &Survey<'_>) -> bool {
-        let mut survivors = self.survivors.lock();
-        for peer in survey.others() {
-            match peer.has_state() && !peer.report.has_leader {
-                true => survivors.insert(peer.server.name.clone(), Instant::now()),
-                false => survivors.remove(&peer.server.name),
-            };
-        }
-        let was_heard = |it: &Server| survivors.get(&it.name).map(Instant::elapsed);
-        (survey.silent.iter()).any(|it| was_heard(it.0).is_some_and(|ago| ago < RESTART_TIME))
+    /// Finds out whether one of the silent servers accepts connections.
+    async fn probe(&self, survey: &mut Survey<'_>) {
+        let urls = survey.missing_urls();
+        let probes =
+            (urls.iter()).map(|it| timeout(SURVEY_TIMEOUT, self.dialer.is_listening(it.1)));
+        let results = join_all(Vec::from_iter(probes)).await;
+        survey.listening = (results.iter().position(|it| *it == Ok(true))).map(|at| urls[at]);
     }
 
     fn note_committed(&self, entry: (u64, u64)) {
@@ -343,11 +344,9 @@ impl Manager {
     /// Waits until the member may serve clients: it votes, and a cluster that it has just
     /// bootstrapped replicates its writes.
     pub(super) async fn ready(&self, raft: &Raft) {
+        let phase = *self.phase.borrow();
         let is_ready = |cluster: &Members| {
-            let needed = match self.has_bootstrapped.load(Ordering::Relaxed) {
-                true => quorum(self.status.size.load(Ordering::Relaxed)),
-                false => 1,
-            };
+            let needed = phase.voters_needed(self.status.size.load(Ordering::Relaxed));
             cluster.voters().any(|it| it.id == raft.id()) && cluster.voters().count() >= needed
         };
         let mut members = raft.members();
@@ -357,7 +356,7 @@ impl Manager {
                 break;
             }
         }
-        self.has_bootstrapped.store(false, Ordering::Relaxed);
+        self.advance(Event::Ready);
         self.connected(raft).await;
     }
 
@@ -378,35 +377,34 @@ impl Manager {
     }
 
     /// Stops the member, so that the server can decide what becomes of it.
-    async fn stop(&self, raft: &Raft) {
+    async fn stop(&self, raft: &Raft) -> Infallible {
         match self.restarts_itself() {
-            true => self.must_stop.store(true, Ordering::Relaxed),
+            true => _ = self.advance(Event::MustStop),
             false => raft.expel().await,
         }
+        pending().await
     }
 
     /// Completes when the server must stop its member, and then start again.
     pub(super) async fn released(&self) {
-        while !self.must_stop.load(Ordering::Relaxed) {
-            sleep(POLL_INTERVAL).await;
-        }
+        let mut phase = self.phase.subscribe();
+        let _ = phase.wait_for(|it| *it == Phase::Stopping).await;
         tracing::warn!("stopping the member, to compare its data with that of the other servers");
     }
 
     /// Prepares the next start, if the server goes on without the stopped member.
     pub(super) fn stopped(&self, raft: &Raft) {
-        self.is_needed.send_replace(false);
         self.status.connected.lock().clear();
         let is_marked = marker::is_forked(&self.path) || marker::is_rolled_back(&self.path);
-        let was_stopped = self.must_stop.swap(false, Ordering::Relaxed);
-        let restarts = self.restarts_itself() && (was_stopped || is_marked || raft.was_removed());
-        (self.was_expelled).store(raft.was_removed(), Ordering::Relaxed);
-        self.restarts.store(restarts, Ordering::Relaxed);
+        match self.restarts_itself() && (is_marked || raft.was_removed()) {
+            true => self.advance(Event::Excluded),
+            false => self.advance(Event::Stopped),
+        };
     }
 
     /// Returns whether the server should start again.
     pub(super) fn restarts(&self) -> bool {
-        self.restarts.swap(false, Ordering::Relaxed)
+        self.advance(Event::Reset) == Phase::Restarting
     }
 
     /// Runs blocking work on the data directory.
@@ -426,17 +424,22 @@ impl Manager {
     async fn restore(
         &self,
         _: &crate::store::raft::Member,
-        _: Vec<crate::store::raft::Abandoned>,
+        _: Option<recover::Replaced<'_>>,
     ) -> Result<bool> {
         Ok(false)
     }
 
     async fn compare_archive(
         &self,
-        _: &crate::store::raft::Facts,
+        _: Subject<'_>,
         _: Duration,
+        _: Option<&request::Pending>,
     ) -> decide::recovery::Archived {
         decide::recovery::Archived::Nothing
+    }
+
+    async fn watch_backup(&self, _: Subject<'_>) -> Infallible {
+        pending().await
     }
 
     async fn check_archive(&self, _: &Raft) -> Infallible {

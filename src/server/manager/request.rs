@@ -2,25 +2,23 @@
 //!
 //! A member without a quorum cannot authenticate anyone, so the request is the file `RELEASE`. The
 //! command writes one line of JSON and keeps the file locked, and the server appends its response.
+//! Until then, the server updates the time of the file to show that it is at work.
 //! A server that takes such requests locks the data directory itself.
 
-use super::decide::recovery::{Choice, Keep};
+use super::decide::{recovery::Plan, survey::Peer};
+use super::{Choice, Keep, Request, explain_restore};
 use crate::store::local::{RELEASE, RELEASE_NEW};
 use crate::store::raft::ForcedCluster;
+use anyhow::{Result, ensure};
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
+use std::time::{Duration, SystemTime};
 
 /// The most that is read of the file, which is far more than any response.
 const FILE_BYTES_MAX: usize = 1 << 20;
-
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct Request {
-    pub(crate) keep: Keep,
-    pub(crate) dry_run: bool,
-}
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Response {
@@ -40,6 +38,34 @@ pub(crate) struct Recovered {
     pub(crate) last_term: u64,
     pub(crate) last_index: u64,
     pub(crate) uncertain: u64,
+}
+
+impl Recovered {
+    /// Returns what `plan` would do with the member `own`.
+    pub(super) fn expected(own: Peer<'_>, plan: &Plan) -> Self {
+        let others = own
+            .cluster
+            .members
+            .keys()
+            .filter(|id| **id != own.report.id);
+        let others = others.map(|id| format!("{id:x}")).collect();
+        let uncertain = own.report.last_index.saturating_sub(own.committed().1);
+        let (kept, removed, uncertain) = match plan {
+            Plan::Force(_) => (Keep::Own, others, uncertain),
+            Plan::Restore(_) => (Keep::Archive, Vec::new(), 0),
+            Plan::Join => (Keep::Cluster, Vec::new(), 0),
+        };
+        Self {
+            kept,
+            cluster_id: format!("{:x}", own.cluster.cluster_id),
+            member_id: format!("{:x}", own.report.id),
+            name: own.server.name.clone(),
+            removed,
+            last_term: own.report.last_term,
+            last_index: own.report.last_index,
+            uncertain,
+        }
+    }
 }
 
 impl From<ForcedCluster> for Recovered {
@@ -101,13 +127,21 @@ impl Pending {
         is_held(&file).then_some(Self { request, file })
     }
 
-    /// Returns whether the command still waits.
-    pub(super) fn is_awaited(&self) -> bool {
-        is_held(&self.file)
+    /// Returns how long the server has not worked on the request.
+    pub(crate) fn idle_time(&self) -> io::Result<Duration> {
+        let modified = self.file.metadata()?.modified()?;
+        Ok(modified.elapsed().unwrap_or_default())
     }
 
-    pub(super) fn respond(mut self, response: &Response) {
-        let line = serde_json::to_string(response).unwrap_or_default() + "\n";
+    /// Fails unless the command still waits.
+    pub(super) fn check_awaited(&self) -> Result<()> {
+        ensure!(is_held(&self.file), "the command was interrupted");
+        Ok(self.file.set_modified(SystemTime::now())?)
+    }
+
+    pub(super) fn respond(mut self, outcome: Result<Recovered>, choices: Vec<Choice>) {
+        let outcome = outcome.map_err(|error| explain_restore(&error));
+        let line = serde_json::to_string(&Response { outcome, choices }).unwrap_or_default() + "\n";
         if let Err(error) = self.file.write_all(line.as_bytes()) {
             tracing::warn!(%error, "cannot respond to force-new-cluster");
         }
@@ -119,20 +153,25 @@ pub(super) fn lock_directory(path: &Path) -> Option<File> {
     File::open(path).ok().filter(|it| it.try_lock().is_ok())
 }
 
-/// Asks a server of 0.3.0 to leave `path`, and keeps any server out until the result is dropped.
-pub(crate) fn borrow(path: &Path) -> io::Result<File> {
-    File::create(path.join(RELEASE)).and_then(|file| file.lock().map(|()| file))
+/// Runs `work`, but fails as soon as the command that it serves, if any, is interrupted.
+#[cfg(feature = "backup")]
+pub(super) async fn while_awaited<T>(
+    pending: Option<&Pending>,
+    work: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let mut work = Box::pin(work);
+    loop {
+        pending.map_or(Ok(()), Pending::check_awaited)?;
+        if let Ok(result) = tokio::time::timeout(super::POLL_INTERVAL, &mut work).await {
+            return result;
+        }
+    }
 }
 
-/// Returns whether a command has the result of [`borrow`].
+/// Returns whether the command of an earlier release keeps the server out of `path`.
 pub(super) fn is_borrowed(path: &Path) -> bool {
     let release = path.join(RELEASE);
     release.metadata().is_ok_and(|it| it.len() == 0) && is_locked(&release)
-}
-
-/// Returns why a server of 0.3.0 has refused [`borrow`].
-pub(crate) fn refusal(path: &Path) -> Option<String> {
-    (fs::read_to_string(path.join(RELEASE)).ok()).filter(|it| !it.is_empty())
 }
 
 /// Returns whether a process has locked this file or directory.

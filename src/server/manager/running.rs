@@ -1,14 +1,15 @@
 //! What a server does while its member runs: the leader changes the membership, and every member
 //! compares itself with the other servers.
 
+use super::decide::advice::diagnose;
 use super::decide::leader::{Leader, Removal, shortfall};
-use super::decide::recovery::{Archived, Backup, choices, diagnose, plan};
 use super::decide::review::{Verdict, committed_elsewhere, review};
 use super::decide::survey::Survey;
-use super::request::{Pending, Response};
 use super::{Manager, POLL_INTERVAL, Warnings};
 use crate::api::raft::{Described, Traffic};
-use crate::store::raft::{Change, NotChanged, Raft, replaced};
+use crate::mvcc::keyspace::clock::now_ms;
+use crate::store::Consistency;
+use crate::store::raft::{Change, NotChanged, Raft, liveness, replaced};
 use std::convert::Infallible;
 use std::future::pending;
 use std::sync::atomic::Ordering::SeqCst;
@@ -17,6 +18,8 @@ use tokio::time::{Instant, sleep};
 
 /// The pause between two surveys while the cluster is as desired.
 const SETTLED_INTERVAL: Duration = Duration::from_secs(5);
+/// How often a member confirms that it has a quorum.
+const QUORUM_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a shortfall may last before the status reports it, and how long a join may take.
 const SHORTFALL_GRACE: Duration = Duration::from_secs(15);
 const JOIN_GRACE: Duration = Duration::from_secs(600);
@@ -93,35 +96,22 @@ impl Manager {
     pub(super) async fn watch(&self, raft: &Raft) -> Infallible {
         let (mut warnings, mut short_since) = (Warnings::default(), None);
         loop {
-            let (desired, request) = (self.desired(), Pending::receive(&self.path));
+            let desired = self.desired();
             let replies = self.survey_in_time(raft.id()).await;
             let Ok(described) = Described::of(raft).await else {
                 return pending().await;
             };
-            let survey = Survey::new(&self.server, &described, &replies);
-            self.may_be_restarting(&survey);
+            let mut survey = Survey::new(&self.server, &described, &replies);
             // The server decides again once the member has stopped, when its log no longer grows.
             if review(&survey, self.is_complete(&survey)) != Verdict::Run {
-                self.stop(raft).await;
-                return pending().await;
+                return self.stop(raft).await;
             }
             if self.is_in_memory {
                 self.pause(raft, described.report.has_leader).await;
                 continue;
             }
-            if let Some(request) = request {
-                // Only a stopped member can be compared with the archive.
-                let archived = Archived::Found(Backup::default());
-                let Err(refusal) = plan(&survey, request.request.keep, &archived) else {
-                    self.stop(raft).await;
-                    return pending().await;
-                };
-                request.respond(&Response {
-                    outcome: Err(refusal),
-                    choices: choices(&survey, &Archived::Nothing),
-                });
-            }
             self.note_committed(committed_elsewhere(&survey));
+            self.probe(&mut survey).await;
             if let Some(history) = &described.report.history {
                 *self.status.replaced.lock() = replaced::not_contained(&self.path, history);
             }
@@ -151,6 +141,21 @@ impl Manager {
         }
     }
 
+    /// Records when the member last had a quorum. Only a read proves that, because a process that
+    /// was frozen still knows a leader.
+    pub(super) async fn note_quorum(&self, raft: &Raft) -> Infallible {
+        loop {
+            let time_ms = now_ms();
+            if raft.has_current_leader() && raft.view(Consistency::Linearizable).await.is_ok() {
+                self.status.liveness.lock().served_ms = time_ms;
+                // The member reports a disk that fails.
+                let save = move |path: &_| Ok(liveness::save_served(path, time_ms));
+                let _ = self.on_disk(save).await;
+            }
+            sleep(QUORUM_INTERVAL).await;
+        }
+    }
+
     /// Waits until the next survey is due.
     async fn pause(&self, raft: &Raft, is_settled: bool) {
         let (due, size) = (Instant::now() + SETTLED_INTERVAL, self.desired().len());
@@ -158,10 +163,8 @@ impl Manager {
         loop {
             self.take_requests();
             sleep(POLL_INTERVAL).await;
-            let is_unchanged = raft.has_current_leader()
-                && self.desired().len() == size
-                && voters() >= size
-                && Pending::receive(&self.path).is_none();
+            let is_unchanged =
+                raft.has_current_leader() && self.desired().len() == size && voters() >= size;
             if !is_settled || !is_unchanged || due <= Instant::now() {
                 return;
             }

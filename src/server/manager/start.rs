@@ -2,8 +2,8 @@
 
 use super::decide::bootstrap::{Step, choose};
 use super::decide::survey::Survey;
-use super::request::{Pending, Response};
-use super::{Manager, POLL_INTERVAL, Warnings};
+use super::request::Pending;
+use super::{Event, Manager, POLL_INTERVAL, Warnings};
 use crate::api::raft::{Described, Report, serve_waiting};
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
@@ -11,9 +11,8 @@ use crate::mvcc::keyspace::clock::now_ms;
 use crate::server::member::Identity;
 use crate::store::local::aside;
 use crate::store::raft::{Generation, Member, Members, cluster_id, record_generation};
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 use std::convert::Infallible;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -93,7 +92,8 @@ impl Manager {
             }
             let described = self.describe_waiting(own, has_data);
             announced.send_replace(described.clone());
-            let survey = Survey::new(&self.server, &described, &replies);
+            let mut survey = Survey::new(&self.server, &described, &replies);
+            self.probe(&mut survey).await;
             let may_bootstrap = !(self.is_in_memory && self.config.joins);
             let problem = match choose(&survey, own.id, desired, may_bootstrap) {
                 // The next round deletes what has been restored.
@@ -113,7 +113,9 @@ impl Manager {
                 Step::Wait(_) if self.is_in_memory => WAITING_IN_MEMORY.to_owned(),
                 Step::Wait(problem) => problem,
                 _ if matches!(restore, Restore::Built) => {
-                    self.finish_restore().await?;
+                    if self.finish_restore().await? {
+                        self.advance(Event::Bootstrapped);
+                    }
                     return Ok(None);
                 }
                 step => match (self.try_restore(own, has_data, &mut restore).await, step) {
@@ -126,10 +128,8 @@ impl Manager {
                 },
             };
             if let Some(pending) = Pending::receive(&self.path) {
-                pending.respond(&Response {
-                    outcome: Err(format!("this server has no member: {problem}")),
-                    choices: Vec::new(),
-                });
+                let refusal = anyhow!("this server has no member: {problem}");
+                pending.respond(Err(refusal), Vec::new());
             }
             self.take_requests();
             *self.status.problem.lock() = Some(problem.clone());
@@ -152,7 +152,7 @@ impl Manager {
             }
             _ => {}
         }
-        let built = self.restore(own, Vec::new()).await.map_err(|error| {
+        let built = self.restore(own, None).await.map_err(|error| {
             let problem = "cannot restore --restore-from, so the cluster does not start";
             format!("{problem}: {}", super::explain_restore(&error))
         });
@@ -167,13 +167,11 @@ impl Manager {
         built
     }
 
-    /// Moves the restored store into place, unless another store has appeared there.
-    pub(super) async fn finish_restore(&self) -> Result<()> {
-        if self.on_disk(aside::finish_restore).await? {
-            self.status.restores.add(1);
-            self.has_bootstrapped.store(true, Ordering::Relaxed);
-        }
-        Ok(())
+    /// Moves the restored store into place. Returns `false` if another store has appeared there.
+    pub(super) async fn finish_restore(&self) -> Result<bool> {
+        let is_moved = self.on_disk(aside::finish_restore).await?;
+        self.status.restores.add(is_moved.into());
+        Ok(is_moved)
     }
 
     async fn bootstrap(&self, own: Member) -> Result<Identity> {
@@ -183,7 +181,7 @@ impl Manager {
         let path = self.path.clone();
         let recorded = tokio::task::spawn_blocking(move || record_generation(&path, generation));
         recorded.await?.map_err(Error::from)?;
-        self.has_bootstrapped.store(true, Ordering::Relaxed);
+        self.advance(Event::Bootstrapped);
         Ok(Identity {
             own: own.id,
             peer_view: Members::initial(cluster, std::slice::from_ref(&own)),

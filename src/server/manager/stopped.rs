@@ -1,20 +1,18 @@
 //! What a server does with a member that does not run: it asks the other servers whether the member
-//! may start, and carries out `force-new-cluster --online`.
+//! may start.
 
-use super::decide::recovery::{Keep, Plan, choices, diagnose, is_rolled_back, plan};
+use super::decide::advice::diagnose;
+use super::decide::recovery::is_rolled_back;
 use super::decide::review::{Reason, Verdict, committed_elsewhere, review};
 use super::decide::survey::Survey;
-use super::request::{Pending, Recovered, Request, Response};
-use super::{Manager, POLL_INTERVAL, Warnings};
+use super::request::Pending;
+use super::{Manager, POLL_INTERVAL, Subject, Warnings};
 use crate::api::raft::Described;
 use crate::api::transport::listener::Listener;
-use crate::mvcc::snapshot::raise_revision;
 use crate::server::member::Identity;
 use crate::store::local::aside;
-use crate::store::raft::force_new_cluster::{Force, force};
-use crate::store::raft::{Facts, Member, Stopped, marker, replaced};
-use anyhow::{Context, Result, anyhow, ensure};
-use std::sync::atomic::Ordering;
+use crate::store::raft::{Facts, Stopped, marker, replaced};
+use anyhow::Result;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -30,16 +28,14 @@ impl Manager {
     /// at its data directory again.
     pub(super) async fn review_member(&self, listeners: &[Listener]) -> Result<Option<Identity>> {
         // Opening the member reports the error, or repairs the state. A marker still stops it.
-        let Ok(mut facts) = self.on_disk(Stopped::facts).await else {
+        let Ok(facts) = self.on_disk(Stopped::facts).await else {
             return Ok(Some(Identity::default()));
         };
         self.check_owner(&facts.members, facts.id)?;
-        if self.was_expelled.swap(false, Ordering::Relaxed) {
-            self.mark(&mut facts, Verdict::Outdated);
-        }
         let described = watch::Sender::new(Described::of_member(facts.clone(), &self.path));
         tokio::select! {
-            reviewed = self.await_verdict(facts, &described) => reviewed,
+            reviewed = self.await_verdict(facts.clone(), &described) => reviewed,
+            never = self.watch_backup(Subject::Stopped(&facts)) => match never {},
             never = self.announce(listeners, &described) => match never {},
         }
     }
@@ -52,36 +48,32 @@ impl Manager {
         let (mut warnings, directory) = (Warnings::default(), aside::identity(&self.path));
         loop {
             self.take_requests();
-            let pending = Pending::receive(&self.path);
             let replies = self.survey_in_time(facts.id).await;
             if aside::identity(&self.path) != directory || self.was_forced(&facts).await {
                 return Ok(None);
             }
-            let mut described = Described::of_member(facts.clone(), &self.path);
-            described.report.complete(&self.status);
-            let survey = Survey::new(&self.server, &described, &replies);
-            let must_wait = self.may_be_restarting(&survey);
-            if let Some(pending) = pending {
-                if !must_wait && self.recover(&survey, &facts, pending).await {
-                    return Ok(None);
-                }
-            } else {
-                match review(&survey, self.is_complete(&survey)) {
-                    Verdict::Run if self.is_behind_archive(&survey, &facts).await => {
-                        tracing::warn!("--restore-from has writes that this data directory lacks");
-                        self.mark(&mut facts, Verdict::Outdated);
-                    }
-                    Verdict::Run => {
-                        self.note_committed(committed_elsewhere(&survey));
-                        return Ok(Some(Identity::default()));
-                    }
-                    Verdict::SetAside(reason) => {
-                        return self.set_aside(reason).await.map(|()| None);
-                    }
-                    verdict => self.mark(&mut facts, verdict),
-                }
-                announced.send_replace(Described::of_member(facts.clone(), &self.path));
+            if let Some(pending) = Pending::receive(&self.path) {
+                self.respond_while_stopped(&facts, pending).await;
+                return Ok(None);
             }
+            let described = self.describe(Subject::Stopped(&facts)).await?;
+            let mut survey = Survey::new(&self.server, &described, &replies);
+            match review(&survey, self.is_complete(&survey)) {
+                Verdict::Run if self.is_behind_archive(&survey, &facts).await => {
+                    tracing::warn!("--restore-from has writes that this data directory lacks");
+                    self.mark(&mut facts, Verdict::Outdated);
+                }
+                Verdict::Run => {
+                    self.note_committed(committed_elsewhere(&survey));
+                    return Ok(Some(Identity::default()));
+                }
+                Verdict::SetAside(reason) => {
+                    return self.set_aside(reason).await.map(|()| None);
+                }
+                verdict => self.mark(&mut facts, verdict),
+            }
+            announced.send_replace(Described::of_member(facts.clone(), &self.path));
+            self.probe(&mut survey).await;
             let problem = diagnose(&survey);
             self.status.problem.lock().clone_from(&problem);
             warnings.note(problem);
@@ -91,8 +83,9 @@ impl Manager {
 
     /// A sole voter may have no server to ask whether its directory is an old copy.
     async fn is_behind_archive(&self, survey: &Survey<'_>, facts: &Facts) -> bool {
+        let archived = self.compare_archive(Subject::Stopped(facts), ARCHIVE_WAIT, None);
         facts.members.voters().map(|it| it.id).eq([facts.id])
-            && is_rolled_back(survey.own, &self.compare_archive(facts, ARCHIVE_WAIT).await)
+            && is_rolled_back(survey.own, &archived.await)
     }
 
     /// Returns whether the offline command has changed a member that waits, and removed its markers.
@@ -117,7 +110,7 @@ impl Manager {
         }
     }
 
-    async fn set_aside(&self, reason: Reason) -> Result<()> {
+    pub(super) async fn set_aside(&self, reason: Reason) -> Result<()> {
         tracing::warn!(
             kept = %self.path.join("replaced").display(),
             %reason,
@@ -125,79 +118,5 @@ impl Manager {
              when it is no longer needed"
         );
         self.on_disk(replaced::set_aside).await
-    }
-
-    /// Responds to the command. Returns whether the data directory may have changed.
-    async fn recover(&self, survey: &Survey<'_>, facts: &Facts, pending: Pending) -> bool {
-        let (request, archived) = (
-            pending.request,
-            self.compare_archive(facts, Duration::MAX).await,
-        );
-        let choices = choices(survey, &archived);
-        if !pending.is_awaited() {
-            return false;
-        }
-        let plan = plan(survey, request.keep, &archived);
-        let acts = plan.is_ok() && !request.dry_run;
-        let outcome = match plan {
-            Ok(plan) => (self.carry_out(plan, facts, request).await)
-                .map_err(|it| super::explain_restore(&it)),
-            Err(refusal) => Err(refusal),
-        };
-        pending.respond(&Response { outcome, choices });
-        acts
-    }
-
-    async fn carry_out(&self, plan: Plan, facts: &Facts, request: Request) -> Result<Recovered> {
-        let mut recovered = Recovered {
-            cluster_id: format!("{:x}", facts.members.cluster_id),
-            member_id: format!("{:x}", facts.id),
-            name: self.server.name.clone(),
-            last_term: facts.last.0,
-            last_index: facts.last.1,
-            ..Recovered::default()
-        };
-        match plan {
-            Plan::Force(abandoned) => {
-                let options = Force {
-                    dry_run: request.dry_run,
-                    even_if_alone: true,
-                    raise_revision: Some(raise_revision),
-                    abandoned,
-                };
-                let forced = self.on_disk(move |path| force(path, options)).await?;
-                recovered = forced.context("the member has not been forced")?.into();
-            }
-            Plan::Restore(abandoned) => {
-                recovered.kept = Keep::Archive;
-                if !request.dry_run {
-                    let own = Member {
-                        id: rand::random_range(1..=u64::MAX),
-                        peer_urls: self.server.urls.clone(),
-                        ..Member::default()
-                    };
-                    let directory = aside::identity(&self.path);
-                    ensure!(
-                        self.restore(&own, abandoned).await?,
-                        "the archive holds no backup"
-                    );
-                    let changed = || anyhow!("the data directory has changed during the restore");
-                    ensure!(aside::identity(&self.path) == directory, changed());
-                    self.set_aside(Reason::Abandoned).await?;
-                    self.finish_restore().await?;
-                    recovered.member_id = format!("{:x}", own.id);
-                }
-            }
-            Plan::Join => {
-                recovered.kept = Keep::Cluster;
-                if !request.dry_run {
-                    self.set_aside(Reason::Abandoned).await?;
-                }
-            }
-        }
-        if !request.dry_run {
-            tracing::warn!(kept = ?recovered.kept, "carried out force-new-cluster");
-        }
-        Ok(recovered)
     }
 }

@@ -1,6 +1,7 @@
 //! What a server with `--cluster-size` reports to its peers, its clients and its metrics.
 
 use super::driver::DriverRequest;
+use super::liveness::Liveness;
 use super::{Facts, Generation, Raft};
 use crate::stats::Counter;
 use parking_lot::Mutex;
@@ -39,6 +40,7 @@ pub(crate) struct Management {
     pub(crate) committed_elsewhere: Mutex<(u64, u64)>,
     /// The members to which this one can send, including itself.
     pub(crate) connected: Mutex<Vec<u64>>,
+    pub(crate) liveness: Mutex<Liveness>,
     /// Whether the server has got a signal, and waits until the cluster can spare it.
     pub(crate) is_stopping: AtomicBool,
     /// Whether it may exit at any moment, so that no other server can count on it.

@@ -35,6 +35,7 @@
 //! - `snapshot`, `stage`: snapshots for members that need entries already compacted from the log.
 //! - `membership`: changes of membership and leadership, and a member's own removal.
 //! - `management`: what a cluster that manages its own membership reports about that.
+//! - `liveness`: when a server has last seen that the others were alive.
 //! - `failure`: the reasons for which a member stops or does not start.
 //!
 //! ADR 13 explains why the order of writes, sends and applies is safe.
@@ -50,6 +51,7 @@ mod failure;
 pub(crate) mod force_new_cluster;
 mod fork;
 mod history;
+pub(crate) mod liveness;
 mod log;
 mod logger;
 mod management;

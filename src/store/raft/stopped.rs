@@ -7,8 +7,9 @@ use super::history::History;
 use super::log::Log;
 use super::wal::Wal;
 use super::{Committed, LOG, Members, Payload, marker, position};
+use crate::store::directory::{self, ENTRY, States};
 use crate::store::local::{BlockCache, Engine, Local, POINT_KEY};
-use crate::store::{StoreError, directory};
+use crate::store::{StoreError, apply::Base};
 use bytes::Bytes;
 use raft::eraftpb::{Entry, EntryType};
 use std::path::Path;
@@ -101,11 +102,14 @@ impl Stopped {
         })
     }
 
-    /// Returns the state record of each of these instances that exists, as it is at the end of the log.
-    pub(crate) fn states(&self, names: &[String]) -> Result<Vec<Option<Bytes>>, StoreError> {
+    /// Returns the instances as they are at the end of the log.
+    pub(crate) fn states(&self) -> Result<States, StoreError> {
         let outcome = self.evaluate(self.unapplied()?.into_iter().map(to_committed).collect())?;
-        let state_of = |name: &String| directory::state_of(name, |key| self.get(&outcome, key));
-        names.iter().map(state_of).collect()
+        let (start, end) = (Bytes::from(ENTRY), [ENTRY, &[0xff]].concat().into());
+        let changed = outcome.changes.keys().cloned().map(Ok);
+        let keys: Result<Vec<_>, _> = self.engine.keys(&start, &end).chain(changed).collect();
+        let keys = keys.map_err(|error| self.fault(&error))?;
+        directory::states_of(&keys, &|key| self.get(&outcome, key))
     }
 
     /// Returns all entries after the applied one.

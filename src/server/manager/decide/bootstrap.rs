@@ -1,6 +1,6 @@
 //! Decides whether a server without a member joins a cluster, starts one or waits.
 
-use super::recovery::diagnose;
+use super::advice::diagnose;
 use super::survey::{Peer, Survey, names};
 use crate::server::settings::membership::Server;
 use crate::store::raft::Members;

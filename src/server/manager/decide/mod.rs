@@ -6,11 +6,15 @@
 //! - `review`: whether a member may run.
 //! - `leader`: the membership changes, and what a cluster with a leader still lacks.
 //! - `departure`: whether the cluster can spare a server that is to stop.
-//! - `recovery`: the advice for a cluster without a quorum, and what the advised command does.
+//! - `recovery`: what `force-new-cluster --online` does, or why it refuses.
+//! - `advice`: the messages that explain those decisions.
+//! - `phase`: the state machine of a server.
 
+pub(super) mod advice;
 pub(super) mod bootstrap;
 pub(super) mod departure;
 pub(super) mod leader;
+pub(super) mod phase;
 pub(super) mod recovery;
 pub(super) mod review;
 #[cfg(test)]

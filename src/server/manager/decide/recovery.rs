@@ -1,9 +1,7 @@
-//! The advice for a server without a leader, and what the advised command does. No server repairs a
-//! lost quorum by itself.
+//! Decides what `force-new-cluster --online` does. No server repairs a lost quorum by itself.
 
-use super::survey::{Peer, Survey, names};
-use crate::server::settings::membership::Server;
-use crate::store::raft::{Abandoned, Relation, quorum};
+use super::survey::{Peer, Survey};
+use crate::store::raft::{Abandoned, Relation};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 
@@ -20,6 +18,15 @@ pub(crate) enum Keep {
     Archive,
     /// That of the cluster that runs on other servers; this server joins it
     Cluster,
+}
+
+/// The options of the command.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct Request {
+    pub(crate) keep: Keep,
+    pub(crate) dry_run: bool,
+    #[serde(default)]
+    pub(crate) even_if_alive: bool,
 }
 
 /// What the archive of `--restore-from` holds, compared with the server's own log.
@@ -40,6 +47,10 @@ pub(in crate::server) struct Backup {
     pub(in crate::server) is_behind: bool,
     /// Whether the backup has seen entries after the end of the log. They may have changed leases.
     pub(in crate::server) has_later_index: bool,
+    /// The server's instances of which the archive has no backup.
+    pub(in crate::server) missing: Vec<String>,
+    /// The time of the latest state.
+    pub(in crate::server) time_ms: i64,
     /// Describes the latest state.
     pub(in crate::server) end: String,
 }
@@ -55,13 +66,27 @@ pub(in crate::server) enum Plan {
     Join,
 }
 
-/// A history that the operator could keep.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Choice {
-    /// The name of a server, or `archive`.
-    pub(crate) source: String,
-    pub(crate) has: String,
-    pub(crate) loses: String,
+/// Why the command changes nothing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::server) enum Refusal<'a> {
+    /// The responding servers have a quorum, with or without this one.
+    HasQuorum,
+    Alive(Sign<'a>),
+    NothingToJoin,
+    NotNewest,
+    SurvivorsForked,
+    ArchiveForked,
+    ArchiveUnreadable(&'a str),
+    NoBackup,
+}
+
+/// What shows that the missing members, or their cluster, may be alive.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::server) enum Sign<'a> {
+    /// The server with this name accepts connections at this URL.
+    Listening(&'a str, &'a str),
+    ArchiveWritten,
+    RecentContact,
 }
 
 /// Orders two survivors, so that the one with the newer history is greater.
@@ -79,7 +104,7 @@ fn by_age(one: &Peer<'_>, other: &Peer<'_>) -> Ordering {
 }
 
 /// Returns whether the log of `keeper` lacks entries that `other` has committed.
-fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
+pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
     let is_in_log = match keeper.compare(other) {
         Relation::Contains => true,
         Relation::Forked => false,
@@ -93,151 +118,93 @@ fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
 }
 
 /// Returns the survivors of the same cluster that have committed entries which `keeper` lacks.
-fn forks(survey: &Survey<'_>, keeper: Peer<'_>) -> Option<String> {
-    let is_related = |it: &Peer<'_>| it.cluster.cluster_id == keeper.cluster.cluster_id;
-    names((survey.survivors().filter(is_related)).filter(|it| lacks(keeper, *it)))
+pub(super) fn forks<'a>(survey: &Survey<'a>, keeper: Peer<'a>) -> impl Iterator<Item = Peer<'a>> {
+    let is_related = move |it: &Peer<'_>| it.cluster.cluster_id == keeper.cluster.cluster_id;
+    (survey.survivors().filter(is_related)).filter(move |it| lacks(keeper, *it))
 }
 
-fn command(peer: Peer<'_>, flags: &str) -> String {
-    let (directory, name) = (
-        peer.report.data_dir.replace('\'', r"'\''"),
-        &peer.server.name,
-    );
-    format!("`kvtool force-new-cluster --online --data-dir '{directory}'{flags}` on {name}")
+/// Returns the survivor with the newest log.
+pub(super) fn newest<'a>(survey: &Survey<'a>) -> Option<Peer<'a>> {
+    survey.survivors().max_by(by_age)
 }
 
-/// Says why the server has no leader, and what the operator can do. Returns `None` if the server
-/// only has to wait.
-pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
-    let (own, survivors) = (survey.own, survey.survivors());
-    let working = || (survivors.clone()).filter(|it| !it.is_out() && survey.has_quorum(*it));
-    let Some(others) = names(working()) else {
-        return Some(lost_quorum(survey, survivors.max_by(by_age)?));
-    };
+/// Returns whether the server's member belongs to a cluster that has a quorum.
+pub(super) fn is_in_quorum(survey: &Survey<'_>) -> bool {
+    let own = survey.own;
     // A cluster that an earlier release has forced or restored has no generation of its own.
-    let is_own_cluster = |it: Peer<'_>| {
-        it.is_on_side_of(own)
-            && (!it.report.has_leader || it.cluster.members.contains_key(&own.id()))
-    };
-    let is_excluded = own.is_out() || !working().any(is_own_cluster);
-    (own.has_state() && is_excluded).then(|| {
-        format!(
-            "the data in {} is not from the cluster that runs on {others}, and may have writes \
-             that this cluster lacks. To join it and keep the data in `replaced`, run {}. To \
-             continue with this data instead, run {}",
-            own.report.data_dir,
-            command(own, " --keep cluster"),
-            command(own, " --keep own"),
-        )
-    })
+    let includes =
+        |it: Peer<'_>| !it.report.has_leader || it.cluster.members.contains_key(&own.id());
+    !own.is_out() && (survey.working()).any(|it| it.is_on_side_of(own) && includes(it))
 }
 
-fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
-    let votes = |server: &Server| best.cluster.voters().any(|it| server.hosts(it));
-    let voters = best.cluster.voters().count();
-    let running = survey.side_of(best).filter(|it| votes(it.server)).count();
-    let mut text = match running < quorum(voters) {
-        true => format!(
-            "the cluster has no quorum, because only {running} of {voters} members are running"
-        ),
-        false => "the cluster has no quorum of members that have all committed entries".to_owned(),
+/// Returns whether any responding server is, or has just been, in contact with one that is silent.
+pub(in crate::server) fn has_recent_contact(survey: &Survey<'_>) -> bool {
+    let responding = Vec::from_iter(survey.responding().flat_map(|it| [it.caller_id(), it.id()]));
+    let is_missing = |id: &u64| *id == 0 || !responding.contains(id);
+    let has_contact = |it: Peer<'_>| {
+        let connected = (it.cluster.members.keys()).filter(|id| it.report.connected.contains(id));
+        it.report.contacts.iter().chain(connected).any(is_missing)
     };
-    let empty = || (survey.responding()).filter(|it| votes(it.server) && !it.has_state());
-    let is_other = |it: &Peer<'_>| it.is_out() || !it.is_on_side_of(best);
-    let silent = survey.silent.iter().filter(|it| votes(it.0));
-    let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
-    for (names, phrase) in [
-        (names(empty()), "the data is gone on"),
-        (
-            names(survey.survivors().filter(is_other)),
-            "the data is outdated or has forked on",
-        ),
-        (
-            Some(silent.clone()).filter(|it| !it.is_empty()),
-            "there is no response from",
-        ),
-    ] {
-        text.extend(names.map(|names| format!("; {phrase} {names}")));
-    }
-    // A member that is healthy, but has other certificates, is silent too.
-    let cause = survey.silent.iter().find(|it| votes(it.0));
-    text.extend(cause.map(|(server, cause)| format!(" ({}: {cause})", server.name)));
-    let advice = match (
-        silent.is_empty(),
-        voters >= quorum(voters) + empty().count(),
-    ) {
-        (false, true) => "Bring those members back. Only if they are lost for good, run",
-        (false, false) => {
-            "A member that does not respond may have newer data. If it cannot be started, run"
-        }
-        (true, _) => "Unless the data can be brought back, run",
-    };
-    match forks(survey, best) {
-        None => format!(
-            "{text}. {advice} {}, which has the newest log of the servers that respond. The command \
-             restores the archive of --restore-from if that is newer, and bumps the revision",
-            command(best, "")
-        ),
-        Some(forks) => format!(
-            "{text}. {advice} {}, which gives up writes that {forks} has. With --dry-run, the \
-             command compares the servers",
-            command(best, " --keep own")
-        ),
+    !survey.silent.is_empty() && survey.responding().any(has_contact)
+}
+
+/// Returns why survivors without a quorum must not take the others for lost.
+pub(super) fn sign_of_life<'a>(survey: &Survey<'a>) -> Option<Sign<'a>> {
+    let is_archive_written = survey.survivors().any(|it| it.report.is_archive_written);
+    match survey.listening {
+        Some((server, url)) => Some(Sign::Listening(&server.name, url)),
+        None if is_archive_written => Some(Sign::ArchiveWritten),
+        None => has_recent_contact(survey).then_some(Sign::RecentContact),
     }
 }
 
 /// Decides what `force-new-cluster --online` does on this server, or why it refuses. At most one of
 /// the servers that can reach each other agrees, unless the operator insists on `Keep::Own`.
-pub(in crate::server) fn plan(
-    survey: &Survey<'_>,
-    keep: Keep,
-    archived: &Archived,
-) -> Result<Plan, String> {
+pub(in crate::server) fn plan<'a>(
+    survey: &Survey<'a>,
+    request: Request,
+    archived: &'a Archived,
+) -> Result<Plan, Refusal<'a>> {
     let own = survey.own;
-    let advice =
-        || diagnose(survey).unwrap_or("the cluster has a quorum, or is electing a leader".into());
-    if !own.has_state() || !own.is_out() && survey.has_quorum(own) && diagnose(survey).is_none() {
-        return Err(advice());
-    }
-    let works = |it: Peer<'_>| !it.is_out() && survey.has_quorum(it);
-    let is_best = (survey.survivors().max_by(by_age)).is_some_and(|it| it.server == own.server);
     let others = || survey.others().filter(|it| it.has_state());
-    let is_related = |it: &Peer<'_>| it.cluster.cluster_id == own.cluster.cluster_id;
-    let restore = || Ok(Plan::Restore(abandon(survey, others().filter(is_related))));
-    match (keep, archived) {
-        (Keep::Own, _) => Ok(Plan::Force(abandon(survey, others()))),
-        (Keep::Cluster, _) if others().any(works) => Ok(Plan::Join),
-        _ if keep == Keep::Cluster || !is_best || others().any(works) => Err(advice()),
-        (Keep::Newest, _) if forks(survey, own).is_some() => Err(advice()),
-        (_, Archived::Unreadable(cause)) => Err(format!(
-            "the archive may be newer than this server, but cannot be read ({cause}): repair it, \
-             or run {}",
-            command(own, " --keep own")
-        )),
-        (Keep::Archive, Archived::Found(_)) => restore(),
-        (Keep::Archive, Archived::Nothing) => {
-            Err("--restore-from has no backup of this cluster".into())
+    let has_rival = survey.working().any(|it| it.server != own.server);
+    let sign = sign_of_life(survey).filter(|_| !has_rival && !request.even_if_alive);
+    let is_newest = newest(survey).is_some_and(|it| it.server == own.server);
+    let has_forks = forks(survey, own).next().is_some();
+    let takes_archive = match (request.keep, sign, archived) {
+        _ if !own.has_state() => return Err(Refusal::NotNewest),
+        _ if is_in_quorum(survey) => return Err(Refusal::HasQuorum),
+        (Keep::Cluster, ..) if has_rival => return Ok(Plan::Join),
+        (Keep::Cluster, ..) => return Err(Refusal::NothingToJoin),
+        (_, Some(sign), _) => return Err(Refusal::Alive(sign)),
+        (Keep::Own, ..) => return Ok(Plan::Force(abandon(survey, others()))),
+        _ if has_rival => return Err(Refusal::HasQuorum),
+        _ if !is_newest => return Err(Refusal::NotNewest),
+        (Keep::Newest, ..) if has_forks => return Err(Refusal::SurvivorsForked),
+        (.., Archived::Unreadable(cause)) => return Err(Refusal::ArchiveUnreadable(cause)),
+        (Keep::Archive, _, Archived::Nothing) => return Err(Refusal::NoBackup),
+        (Keep::Archive, _, Archived::Found(_)) => true,
+        (Keep::Newest, _, Archived::Nothing) => false,
+        (Keep::Newest, _, Archived::Found(it)) => {
+            is_newer(it, own).ok_or(Refusal::ArchiveForked)?
         }
-        (_, Archived::Nothing) => Ok(Plan::Force(Vec::new())),
-        (_, Archived::Found(backup)) => match is_newer(backup, own) {
-            Some(true) => restore(),
-            Some(false) => Ok(Plan::Force(Vec::new())),
-            None => Err(format!(
-                "the archive and this server may each have writes that the other lacks: run {}, \
-                 or {}",
-                command(own, " --keep archive"),
-                command(own, " --keep own")
-            )),
-        },
-    }
+    };
+    let related = others().filter(|it| it.cluster.cluster_id == own.cluster.cluster_id);
+    Ok(match takes_archive {
+        true => Plan::Restore(abandon(survey, related)),
+        false => Plan::Force(Vec::new()),
+    })
 }
 
 /// Returns `None` if neither history is known to replace the other.
-fn is_newer(backup: &Backup, own: Peer<'_>) -> Option<bool> {
+pub(super) fn is_newer(backup: &Backup, own: Peer<'_>) -> Option<bool> {
     match backup.generation.zip(own.generation()) {
-        Some((archived, own)) if own.ancestors.contains(&archived) => Some(false),
+        Some((archived, own)) if own.ancestors.contains(&archived) => {
+            let has_gone_on = backup.is_ahead || backup.time_ms > own.started_ms;
+            (!has_gone_on).then_some(false)
+        }
         Some((archived, own)) if archived != own.id => None,
-        _ if backup.is_behind => (!backup.is_ahead).then_some(false),
+        _ if backup.is_behind || !backup.missing.is_empty() => (!backup.is_ahead).then_some(false),
         _ => Some(backup.is_ahead || backup.has_later_index),
     }
 }
@@ -272,51 +239,4 @@ fn abandon<'a>(survey: &Survey<'a>, peers: impl Iterator<Item = Peer<'a>>) -> Ve
         }
     }
     abandoned
-}
-
-/// Says what each survivor and the archive have, and what is lost by continuing with them.
-pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Vec<Choice> {
-    let loses = |parts: &[Option<String>]| match Vec::from_iter(parts.iter().flatten().cloned()) {
-        parts if parts.is_empty() => "nothing that the others have".to_owned(),
-        parts => parts.join("; "),
-    };
-    let (own, name) = (survey.own, &survey.own.server.name);
-    let backup = match archived {
-        Archived::Found(backup) => Some((backup, is_newer(backup, own))),
-        _ => None,
-    };
-    let of_survivor = |peer: Peer<'_>| {
-        let silent = survey
-            .silent
-            .iter()
-            .filter(|it| it.0.member_in(&peer.cluster).is_some());
-        let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
-        let ahead = survey.survivors().filter(|it| lacks(peer, *it));
-        let is_behind_archive = backup.is_some_and(|(_, is_newer)| is_newer != Some(false))
-            && (peer.server == own.server || !lacks(own, peer));
-        let (term, index) = peer.last();
-        let generation = peer
-            .generation()
-            .map_or(peer.cluster.cluster_id, |it| it.id);
-        Choice {
-            source: peer.server.name.clone(),
-            has: format!("generation {generation:x}, up to index {index} of term {term}"),
-            loses: loses(&[
-                names(ahead).map(|names| format!("entries that {names} committed")),
-                is_behind_archive.then(|| "writes that the archive has".into()),
-                (!silent.is_empty()).then(|| {
-                    format!("possibly writes on {silent}, from which there is no response")
-                }),
-            ]),
-        }
-    };
-    let of_archive = backup.map(|(backup, is_newer)| Choice {
-        source: "archive".into(),
-        has: backup.end.clone(),
-        loses: loses(&[
-            (backup.is_behind || is_newer.is_none()).then(|| format!("writes that {name} has")),
-            forks(survey, own).map(|names| format!("possibly entries that {names} committed")),
-        ]),
-    });
-    Vec::from_iter(survey.survivors().map(of_survivor).chain(of_archive))
 }

@@ -2,7 +2,7 @@
 //! member runs.
 
 use super::survey::{Peer, Survey};
-use crate::store::raft::Relation;
+use crate::store::raft::{Member, Relation, quorum};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::server) enum Verdict {
@@ -89,6 +89,7 @@ fn outranks(survey: &Survey<'_>, other: Peer<'_>, own: Peer<'_>) -> bool {
         (
             !one.is_out(),
             one.abandons(rival),
+            has_outlived(survey, one, rival),
             // A server that starts must not stop a cluster that works.
             survey.has_leader(one),
             one.succeeds(rival),
@@ -99,9 +100,38 @@ fn outranks(survey: &Survey<'_>, other: Peer<'_>, own: Peer<'_>) -> bool {
             one.server.name.clone(),
         )
     };
-    !other.is_out()
-        && (survey.has_quorum(other) || other.succeeds(own) || other.abandons(own))
-        && rank(other, own) > rank(own, other)
+    let has_claim = survey.has_quorum(other)
+        || other.succeeds(own)
+        || other.abandons(own)
+        || has_outlived(survey, other, own);
+    !other.is_out() && has_claim && rank(other, own) > rank(own, other)
+}
+
+/// Returns whether the side of `old` has gone on serving although `forced` has taken it for lost.
+fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
+    let side = || survey.side_of(old);
+    // 0.4.0 lacks this rule, and both sides must agree on which of them stops.
+    let is_shared = side()
+        .chain([forced])
+        .all(|it| it.report.served_ms.is_some());
+    let forced_ms = forced.generation().map(|it| it.started_ms);
+    let has_served = side().any(|it| it.report.served_ms > forced_ms);
+    let is_serving = survey.has_leader(old) && survey.can_elect(old);
+    let has_other_entries = side().any(|it| !forced.can_replace(it));
+    // An old copy has no claim once the servers of its quorum vote in the new generation.
+    let has_left = |it: &Member| {
+        forced
+            .cluster
+            .voters()
+            .any(|new| new.peer_urls == it.peer_urls)
+    };
+    let remaining = old.cluster.voters().filter(|it| !has_left(it)).count();
+    let is_intact = remaining >= quorum(old.cluster.voters().count());
+    is_shared
+        && forced.succeeds(old)
+        && (has_served || is_serving)
+        && has_other_entries
+        && is_intact
 }
 
 /// Returns the newest entry that a server on the member's side has committed.

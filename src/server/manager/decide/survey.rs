@@ -5,6 +5,7 @@
 use crate::api::raft::Described;
 use crate::server::settings::membership::Server;
 use crate::store::raft::{Generation, Relation, quorum};
+use std::collections::BTreeSet;
 use std::ops::Deref;
 
 /// What a server has responded, or why it has not.
@@ -65,7 +66,7 @@ impl<'a> Peer<'a> {
     }
 
     /// Returns the term and the index of the last entry that the member knows to be committed.
-    pub(super) fn committed(self) -> (u64, u64) {
+    pub(in crate::server) fn committed(self) -> (u64, u64) {
         match &self.report.history {
             Some(history) => (history.term(), history.committed),
             None => (0, self.report.applied.unwrap_or(0)),
@@ -137,6 +138,8 @@ pub(in crate::server) struct Survey<'a> {
     /// Includes `own`. It is sorted by name, so that all servers break a tie alike.
     responding: Vec<Peer<'a>>,
     pub(in crate::server) silent: Vec<(&'a Server, &'a str)>,
+    /// One of the [`Self::missing_urls`] that accepts connections, once they have been tried.
+    pub(in crate::server) listening: Option<(&'a Server, &'a str)>,
 }
 
 impl<'a> Survey<'a> {
@@ -158,6 +161,7 @@ impl<'a> Survey<'a> {
             own,
             responding,
             silent,
+            listening: None,
         }
     }
 
@@ -189,6 +193,33 @@ impl<'a> Survey<'a> {
 
     /// Returns whether the side of `peer` has a leader, or the votes to elect one.
     pub(super) fn has_quorum(&self, peer: Peer<'a>) -> bool {
+        self.has_leader(peer) || self.can_elect(peer)
+    }
+
+    /// Returns the members that may run and have a quorum.
+    pub(super) fn working(&self) -> impl Iterator<Item = Peer<'a>> + Clone {
+        (self.survivors()).filter(|it| !it.is_out() && self.has_quorum(*it))
+    }
+
+    /// Returns the peer and client URLs of the silent servers, if the survivors have no quorum.
+    pub(in crate::server) fn missing_urls(&self) -> Vec<(&'a Server, &'a str)> {
+        let members = self
+            .survivors()
+            .flat_map(|it| it.described.cluster.members.values());
+        let is_lost = self.survivors().next().is_some() && self.working().next().is_none();
+        let mut missing = Vec::new();
+        for &(server, _) in self.silent.iter().filter(|_| is_lost) {
+            let (own, others): (Vec<_>, Vec<_>) = members.clone().partition(|it| server.hosts(it));
+            // A URL of several members, such as a load balancer's, says nothing about one of them.
+            let mut urls = BTreeSet::from_iter(own.into_iter().flat_map(|it| &it.client_urls));
+            urls.retain(|url| !others.iter().any(|it| it.client_urls.contains(url)));
+            missing.extend(server.urls.iter().chain(urls).map(|url| (server, &**url)));
+        }
+        missing
+    }
+
+    /// Returns whether the responding members on the side of `peer` can elect a leader.
+    pub(super) fn can_elect(&self, peer: Peer<'a>) -> bool {
         let side = Vec::from_iter(self.side_of(peer));
         let can_win = |candidate: &Peer<'_>| {
             let would_vote = |id| {
@@ -201,7 +232,7 @@ impl<'a> Survey<'a> {
             voters().any(|id| id == candidate.id() && would_vote(id))
                 && voters().filter(|id| would_vote(*id)).count() >= quorum(voters().count())
         };
-        side.iter().any(|it| it.report.has_leader) || side.iter().any(can_win)
+        side.iter().any(can_win)
     }
 }
 

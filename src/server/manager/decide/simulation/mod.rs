@@ -3,26 +3,33 @@
 //!
 //! - `store`: a model of a member's log and state.
 //! - `raft`: a model of elections and replication.
-//! - `servers`: what the manager and the operator do, with the assertions.
+//! - `servers`: what the manager and the backup do.
+//! - `operator`: the commands of an operator who follows the advice, with or without care.
+//! - `network`: partitions, one-way links and refused handshakes.
+//! - `clients`: the revisions and writes that clients remember.
 //!
 //! This file has the faults. `KVTOOL_SIM_SEEDS=10000` runs more seeds, and `KVTOOL_SIM_SEED=17` prints
 //! the steps of one.
 
+mod clients;
+mod network;
+mod operator;
 mod raft;
 mod servers;
 mod store;
 
+use super::phase::{Event, Phase};
 use crate::server::settings::membership::Server;
-use crate::store::raft::Generation;
+use crate::store::raft::{Generation, liveness::Liveness};
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::BTreeSet;
-use store::{Store, Writes};
+use store::{Revisions, Store, Writes};
 
 const SEEDS: u64 = 300;
 const FAULTS: usize = 12;
 /// The most rounds that a cluster may take to form, or to recover once the faults have ended.
-const ROUNDS_MAX: usize = 60;
+const ROUNDS_MAX: usize = 150;
 
 #[derive(Clone, Default)]
 struct Disk {
@@ -53,6 +60,12 @@ struct Running {
 #[derive(Clone, Default)]
 struct Host {
     process: Process,
+    phase: Phase,
+    liveness: Liveness,
+    /// Whether a firewall drops the connections that this host opens.
+    cannot_dial: bool,
+    /// Whether its certificate has expired, so that all handshakes fail.
+    is_expired: bool,
     disk: Disk,
     /// The real volume, while it is not mounted.
     unmounted: Option<Disk>,
@@ -69,7 +82,7 @@ struct Archive {
     cluster: u64,
     generation: Generation,
     writes: Writes,
-    revision: u64,
+    revisions: Revisions,
     written_ms: i64,
 }
 
@@ -83,6 +96,10 @@ struct World {
     has_restore_from: bool,
     archive: Option<Archive>,
     is_archive_missing: bool,
+    is_archive_slow: bool,
+    /// The writes that the backup leaves out, because it lacks `--all-tenants`.
+    unarchived: Writes,
+    clients: clients::Clients,
     writes: u32,
     /// The last command that a server has advised, which the operator may run much later.
     advice: Option<(usize, super::recovery::Keep)>,
@@ -112,6 +129,9 @@ impl World {
             has_restore_from: false,
             archive: None,
             is_archive_missing: false,
+            is_archive_slow: false,
+            unarchived: 0,
+            clients: clients::Clients::default(),
             writes: 0,
             advice: None,
             released: 0,
@@ -136,13 +156,19 @@ impl World {
         }
     }
 
+    fn advance(&mut self, number: usize, events: &[Event]) {
+        let phase = &mut self.hosts[number].phase;
+        *phase = events.iter().copied().fold(*phase, Phase::after);
+    }
+
     fn any_host(&mut self) -> usize {
         self.random.random_range(0..self.hosts.len())
     }
 
     /// Applies one fault to each of a random set of hosts.
-    fn fault(&mut self) {
-        let (kind, chosen) = (self.random.random_range(0..16), self.random.random::<u8>());
+    fn fault(&mut self, spares_disks: bool) {
+        let kinds = if spares_disks { 8..19 } else { 0..19 };
+        let (kind, chosen) = (self.random.random_range(kinds), self.random.random::<u8>());
         let count = self.hosts.len();
         for number in (0..count).filter(|it| chosen >> it & 1 == 1) {
             let (other, coin) = (self.any_host(), self.random.random_bool(0.5));
@@ -177,13 +203,25 @@ impl World {
                     host.address = if coin { other } else { number };
                     "has a name that may be stale"
                 }
-                11 => {
+                11 if !spares_disks => {
                     host.size = other + 1;
                     "gets another size"
                 }
                 12 => {
                     self.is_archive_missing = coin;
                     self.drill();
+                    continue;
+                }
+                13 => {
+                    host.cannot_dial = coin;
+                    "may be unable to open connections"
+                }
+                14 => {
+                    host.is_expired = coin;
+                    "has a certificate that may have expired"
+                }
+                15 => {
+                    self.is_archive_slow = coin;
                     continue;
                 }
                 _ => {
@@ -206,7 +244,7 @@ impl World {
 
     /// Lets a random part of the system take one step.
     fn step(&mut self, may_start: u8) {
-        self.now_ms += 1000;
+        self.tick();
         let number = self.any_host();
         match self.random.random_range(0..12) {
             0..=4 if may_start >> number & 1 == 1 || !self.is_down(number) => self.manage(number),
@@ -223,15 +261,16 @@ impl World {
 
     /// Ends all faults, and lets the servers and the operator work until the cluster is healthy.
     fn recover(&mut self, size: usize) {
-        self.is_archive_missing = false;
+        (self.is_archive_missing, self.is_archive_slow) = (false, false);
         let all = 0..self.hosts.len();
         for number in all.clone() {
             self.mount(number);
             let host = &mut self.hosts[number];
             (host.network, host.address, host.size) = (0, number, size);
+            (host.cannot_dial, host.is_expired) = (false, false);
         }
         for round in 0..ROUNDS_MAX {
-            self.now_ms += 1000;
+            self.tick();
             all.clone().for_each(|number| self.manage(number));
             all.clone().for_each(|number| self.run_raft(number, false));
             if self.is_healthy(size) {
@@ -246,12 +285,21 @@ impl World {
 
     fn run(&mut self, size: usize) {
         self.has_restore_from = self.random.random_bool(0.5);
+        let [spares_disks, lacks_tenants] = [0.4, 0.3].map(|it| self.random.random_bool(it));
+        self.unarchived = if lacks_tenants {
+            store::TENANT_WRITES
+        } else {
+            0
+        };
         for _ in 0..FAULTS {
             let may_start = self.random.random::<u8>() | self.random.random::<u8>();
-            (0..self.random.random_range(0..48)).for_each(|_| self.step(may_start));
-            self.fault();
+            (0..self.random.random_range(0..64)).for_each(|_| self.step(may_start));
+            self.fault(spares_disks);
         }
         self.recover(size);
+        if spares_disks {
+            self.check_clients();
+        }
     }
 }
 
@@ -295,6 +343,9 @@ fn the_rules_of_recovery_hold_under_random_faults() {
         "restores the archive",
         "is forced",
         "has forked",
+        "takes the archive",
+        "sees a sign of life",
+        "outlives a forced member",
         "is set aside",
     ];
     assert!(

@@ -2,7 +2,7 @@
 //! real ones.
 
 use super::store::{Content, Store, Writes};
-use super::{Process, Running, World};
+use super::{Event, Process, Running, World};
 use crate::store::raft::{Change, Relation, quorum};
 use rand::RngExt;
 
@@ -39,10 +39,6 @@ impl World {
             && self.store(number).is_voter(self.store(number).facts.id)
     }
 
-    pub(super) fn can_reach(&self, from: usize, to: usize) -> bool {
-        self.hosts[from].network == self.hosts[to].network && !self.is_down(to)
-    }
-
     /// Returns the hosts that accept the Raft messages of the member on `number`.
     pub(super) fn peers(&self, number: usize) -> Vec<usize> {
         let own = &self.store(number).facts.members;
@@ -66,6 +62,7 @@ impl World {
             &mut facts.is_outdated
         }) = true;
         self.hosts[number].process = Process::Stopped;
+        self.advance(number, &[Event::Excluded, Event::Reset]);
         self.note(number, "is stopped by a peer's message");
     }
 
@@ -79,8 +76,7 @@ impl World {
             self.store(number).facts.id,
             self.peers(number),
         );
-        let mut views = peers.iter().chain([&number]);
-        if views.any(|it| self.store(*it).facts.members.was_removed(id)) {
+        if self.store(number).facts.members.was_removed(id) {
             return self.stop(number, false);
         }
         if !self.has_leader(number) {
@@ -186,8 +182,11 @@ impl World {
         let leader = self.store(number).clone();
         let theirs = self.store_mut(peer);
         if is_snapshot {
-            let id = theirs.facts.id;
-            *theirs = leader;
+            let (id, served_ms) = (theirs.facts.id, theirs.served_ms);
+            *theirs = Store {
+                served_ms,
+                ..leader
+            };
             (theirs.facts.id, theirs.snapshot) = (id, theirs.committed());
         } else {
             let committed = leader.committed();

@@ -1,20 +1,19 @@
-//! What the manager, the backup and the operator do in the simulation. The assertions compare their
+//! What the manager and the backup do in the simulation. The assertions compare their
 //! decisions with the true contents of the disks.
 
 use super::super::bootstrap::{Step, choose};
 use super::super::leader::{Leader, Removal, shortfall};
-use super::super::recovery::{Archived, Backup, Keep, Plan, diagnose, plan};
 use super::super::review::{Reason, Verdict, committed_elsewhere, review};
 use super::super::survey::{Reply, Survey};
-use super::store::{Store, Writes};
-use super::{Archive, Process, Running, World};
+use super::store::Store;
+use super::{Archive, Event, Liveness, Phase, Process, Running, World};
 use crate::api::raft::{Described, Report};
 use crate::store::raft::{Abandoned, Change, Generation, Member, Relation};
 use rand::RngExt;
 use std::path::Path;
 
 /// A server's description of itself, and the replies of the others.
-struct Asked(usize, Described, Vec<Reply<'static>>);
+pub(super) struct Asked(usize, Described, Vec<Reply<'static>>);
 
 impl World {
     fn member(&self, number: usize, id: u64) -> Member {
@@ -27,7 +26,7 @@ impl World {
         }
     }
 
-    fn new_id(&mut self) -> u64 {
+    pub(super) fn new_id(&mut self) -> u64 {
         self.random.random_range(1..1 << 40)
     }
 
@@ -52,18 +51,23 @@ impl World {
         (report.desired, report.urls) = (host.size as u64, self.servers[number].urls.clone());
         (report.least_term, report.least_index) =
             self.running(number).map_or((0, 0), |it| it.least);
+        let mut liveness = host.liveness.clone();
+        liveness.served_ms = host.disk.store.as_ref().map_or(0, |it| it.served_ms);
+        (report.contacts, report.served_ms) =
+            (liveness.contacts(self.now_ms), Some(liveness.served_ms));
+        report.is_archive_written = liveness.is_archive_written(self.now_ms);
         described
     }
 
-    fn ask(&self, number: usize) -> Asked {
-        let caller = match &self.hosts[number].process {
-            Process::Waiting(id, _) => *id,
-            _ => self.store(number).facts.id,
-        };
+    pub(super) fn ask(&self, number: usize) -> Asked {
+        self.ask_without(number, &[])
+    }
+
+    fn ask_without(&self, number: usize, ignored: &[usize]) -> Asked {
+        let caller = self.caller_id(number);
         let ask = |other: usize| {
             let address = self.hosts[other].address;
-            let described = self
-                .can_reach(number, address)
+            let described = (self.can_call(number, address) && !ignored.contains(&other))
                 .then(|| self.describe(address, caller));
             Reply::new(&self.servers[other], described.ok_or(String::new()))
         };
@@ -71,18 +75,23 @@ impl World {
         Asked(number, self.describe(number, 0), replies.collect())
     }
 
-    fn survey<'a>(&self, Asked(number, own, replies): &'a Asked) -> Survey<'a> {
-        Survey::new(&self.servers[*number], own, replies)
+    pub(super) fn survey<'a>(&self, Asked(number, own, replies): &'a Asked) -> Survey<'a> {
+        let mut survey = Survey::new(&self.servers[*number], own, replies);
+        survey.listening = survey.missing_urls().into_iter().find(|(server, _)| {
+            let other = self.servers.iter().position(|it| it == *server).unwrap();
+            self.can_connect(*number, self.hosts[other].address)
+        });
+        survey
     }
 
     /// Returns the other hosts whose own replies the server `number` gets.
-    fn heard(&self, number: usize) -> impl Iterator<Item = usize> + Clone {
+    pub(super) fn heard(&self, number: usize) -> impl Iterator<Item = usize> + Clone {
         (0..self.hosts.len()).filter(move |it| {
-            *it != number && self.hosts[*it].address == *it && self.can_reach(number, *it)
+            *it != number && self.hosts[*it].address == *it && self.can_call(number, *it)
         })
     }
 
-    fn heard_stores(&self, number: usize) -> impl Iterator<Item = &Store> + Clone {
+    pub(super) fn heard_stores(&self, number: usize) -> impl Iterator<Item = &Store> + Clone {
         (self.heard(number)).filter_map(|it| self.hosts[it].disk.store.as_ref())
     }
 
@@ -94,6 +103,8 @@ impl World {
     /// Starts the server if it is down, and runs one round of its manager.
     pub(super) fn manage(&mut self, number: usize) {
         if self.is_down(number) {
+            let host = &mut self.hosts[number];
+            (host.phase, host.liveness) = (Phase::default(), Liveness::new(self.now_ms));
             self.restart(number);
             // The other servers may see this one before it has seen them.
             if self.random.random_bool(0.3) {
@@ -102,6 +113,7 @@ impl World {
         }
         let (before, asked) = (self.stored(), self.ask(number));
         let survey = self.survey(&asked);
+        self.check_forced_members(number, &survey);
         match self.hosts[number].process {
             Process::Waiting(id, _) => self.find_cluster(number, id, &survey),
             Process::Stopped => self.review_member(number, &survey),
@@ -114,7 +126,34 @@ impl World {
         );
     }
 
-    fn restart(&mut self, number: usize) {
+    /// Asserts that a member which has gone on serving does not stop for one that was forced.
+    fn check_forced_members(&mut self, number: usize, survey: &Survey<'_>) {
+        let own = self.hosts[number].disk.store.as_ref();
+        let Some(own) = own.filter(|it| it.facts.members.voters().count() > 2) else {
+            return;
+        };
+        let is_forced = |it: &Store| {
+            it.generation().is_some_and(|new| {
+                new.ancestors.contains(&own.generation().unwrap().id)
+                    && new.abandoned.is_empty()
+                    && new.started_ms < own.served_ms
+            }) && it.facts.members.voters().count() == 1
+                && own.writes & !it.writes != 0
+        };
+        let is_forced = |it: &usize| self.hosts[*it].disk.store.as_ref().is_some_and(is_forced);
+        let forced = Vec::from_iter(self.heard(number).filter(is_forced));
+        let without = || self.verdict(&self.survey(&self.ask_without(number, &forced)), number);
+        if !forced.is_empty() && without() == Verdict::Run {
+            assert_eq!(
+                self.verdict(survey, number),
+                Verdict::Run,
+                "rule 9: a forced member wins"
+            );
+            self.note(number, "outlives a forced member");
+        }
+    }
+
+    pub(super) fn restart(&mut self, number: usize) {
         self.hosts[number].process = match self.hosts[number].disk.store {
             Some(_) => Process::Stopped,
             None => Process::Waiting(self.new_id(), None),
@@ -124,6 +163,7 @@ impl World {
     fn start(&mut self, number: usize, store: Store) {
         self.hosts[number].disk.store = Some(store);
         self.hosts[number].process = Process::Running(Running::default());
+        self.advance(number, &[Event::Started]);
     }
 
     fn find_cluster(&mut self, number: usize, id: u64, survey: &Survey<'_>) {
@@ -150,6 +190,7 @@ impl World {
         if let Process::Waiting(_, Some(restored)) = &self.hosts[number].process {
             self.hosts[number].disk.store = Some(*restored.clone());
             self.restart(number);
+            self.advance(number, &[Event::Bootstrapped]);
             self.note(number, "restores the archive");
         } else if self.has_restore_from && (self.is_archive_missing || self.archive.is_some()) {
             let restored = self.restore(number, id, Vec::new()).map(Box::new);
@@ -160,17 +201,23 @@ impl World {
                 "rule 3: a server keeps the store of a cluster"
             );
             let (own, generation) = (self.member(number, id), Generation::first(id, self.now_ms));
+            self.advance(number, &[Event::Bootstrapped]);
             self.start(number, Store::bootstrapped(own, id, generation));
             self.note(number, "bootstraps");
         }
     }
 
-    fn restore(&mut self, number: usize, id: u64, abandoned: Vec<Abandoned>) -> Option<Store> {
+    pub(super) fn restore(
+        &mut self,
+        number: usize,
+        id: u64,
+        abandoned: Vec<Abandoned>,
+    ) -> Option<Store> {
         let archive = self.archive.clone().filter(|_| !self.is_archive_missing)?;
         let mut generation = (archive.generation).restored(self.new_id(), self.now_ms, true);
         generation.abandoned = abandoned;
         let mut store = Store::bootstrapped(self.member(number, id), archive.cluster, generation);
-        (store.writes, store.revision) = (archive.writes, self.now_ms as u64);
+        (store.writes, store.revisions) = (archive.writes, self.raise(archive.revisions));
         Some(store)
     }
 
@@ -188,11 +235,12 @@ impl World {
                     let lacked = self.store(other).writes & !own.all_writes() & !self.released;
                     let is_chosen = own.generation().is_some_and(|it| !it.abandoned.is_empty());
                     assert!(
-                        lacked == 0 || is_chosen,
+                        lacked == 0 || is_chosen || has_served_since(own, self.store(other)),
                         "rule 4: an outdated copy takes writes"
                     );
                 }
                 self.hosts[number].process = Process::Running(Running::default());
+                self.advance(number, &[Event::Started]);
                 self.note_committed(number, survey);
             }
             Verdict::SetAside(reason) => {
@@ -213,7 +261,7 @@ impl World {
         }
     }
 
-    fn set_aside(&mut self, number: usize) {
+    pub(super) fn set_aside(&mut self, number: usize) {
         let disk = &mut self.hosts[number].disk;
         let store = disk.store.take().unwrap();
         disk.replaced.retain(|older| !contains(&store, older));
@@ -253,6 +301,7 @@ impl World {
                 self.has_leader(it)
                     || theirs.is_some_and(|it| {
                         it.generation().is_some_and(|it| !it.abandoned.is_empty())
+                            || has_served_since(it, own)
                             || it.facts.members.was_removed(own.facts.id)
                             || it.generation() == own.generation() && contains(it, own)
                     })
@@ -264,6 +313,7 @@ impl World {
                 "rule 4: a copy stops a working cluster"
             );
             self.hosts[number].process = Process::Stopped;
+            self.advance(number, &[Event::MustStop, Event::Stopped, Event::Reset]);
             return self.note(number, "stops its member");
         }
         let is_rival = |it: &usize| {
@@ -339,7 +389,7 @@ impl World {
     }
 
     pub(super) fn back_up(&mut self, number: usize) {
-        if !self.has_leader(number) || self.is_archive_missing {
+        if !self.has_quorum(number) || self.is_archive_missing {
             return;
         }
         let own = self.store(number);
@@ -359,8 +409,8 @@ impl World {
         self.archive = Some(Archive {
             cluster,
             generation: generation.clone(),
-            writes: own.writes,
-            revision: own.revision,
+            writes: own.writes & !self.unarchived,
+            revisions: own.revisions,
             written_ms: self.now_ms,
         });
     }
@@ -384,155 +434,13 @@ impl World {
         }
     }
 
-    /// Reads the status of a server and runs a command that it names. A careless operator may run an
-    /// old one, and may run it on all servers at once.
-    pub(super) fn follow_advice(&mut self, number: usize, is_careless: bool) {
-        if !is_careless {
-            self.advice = None;
-        }
-        if !self.is_down(number) && !self.has_leader(number) {
-            let asked = self.ask(number);
-            let (survey, desired) = (
-                self.survey(&asked),
-                &self.servers[..self.hosts[number].size],
-            );
-            if let (Process::Waiting(id, _), false) = (&self.hosts[number].process, is_careless)
-                && let Step::RestoreOnly(_) = choose(&survey, *id, desired, true)
-            {
-                self.hosts
-                    .iter_mut()
-                    .for_each(|it| it.disk.replaced.clear());
-            }
-            self.read_advice(&diagnose(&survey).unwrap_or_default(), is_careless);
-        }
-        let Some((named, keep)) = self.advice else {
-            return;
-        };
-        let is_everywhere = is_careless && self.random.random_bool(0.5);
-        let hosts = (0..self.hosts.len()).filter(|it| *it == named || is_everywhere);
-        let hosts = hosts.filter(|it| !self.is_down(*it) && self.hosts[*it].disk.store.is_some());
-        let plans = Vec::from_iter(hosts.map(|it| (it, self.plan(it, keep))));
-        let agreeing = || plans.iter().filter(|it| it.1.is_ok()).map(|it| it.0);
-        let hears = |one, other| self.heard(one).any(|it| it == other);
-        let is_double = agreeing().any(|one| agreeing().any(|it| hears(one, it) && hears(it, one)));
-        assert!(
-            keep != Keep::Newest || !is_double,
-            "two servers agree to the same command"
-        );
-        for (number, plan) in plans {
-            match plan {
-                Ok(plan) => self.carry_out(number, plan, keep),
-                Err(refusal) if number == named && !is_careless => {
-                    self.advice = None;
-                    self.read_advice(&refusal, false);
-                    let Some((number, keep)) = self.advice else {
-                        return;
-                    };
-                    if let Ok(plan) = self.plan(number, keep) {
-                        self.carry_out(number, plan, keep);
-                    }
-                }
-                Err(_) => {}
-            }
-        }
-    }
-
-    /// Remembers one of the commands in `text`. A careful operator takes the first.
-    fn read_advice(&mut self, text: &str, is_careless: bool) {
-        let commands = Vec::from_iter(text.split("--data-dir '/").skip(1));
-        let choice = if is_careless {
-            self.random.random_range(0..2)
-        } else {
-            0
-        };
-        if let Some(command) = commands.get(choice).or(commands.first()) {
-            let (directory, flags) = command.split('`').next().unwrap().split_once('\'').unwrap();
-            let keep = flags.strip_prefix(" --keep ").unwrap_or("newest");
-            let keep = clap::ValueEnum::from_str(keep, false).unwrap();
-            self.advice = Some((directory.parse().unwrap(), keep));
-        }
-    }
-
-    /// Also returns the writes that the responding members of the same cluster have committed.
-    fn plan(&self, number: usize, keep: Keep) -> Result<(Plan, Writes), String> {
-        let own = self.store(number);
-        let is_related = |it: &&Store| it.facts.members.cluster_id == own.facts.members.cluster_id;
-        let known = self.heard_stores(number).chain([own]).filter(is_related);
-        let known = known.fold(0, |writes, it| writes | it.writes);
-        let revision = own.revision + u64::from((own.all_writes() & !own.writes).count_ones());
-        let archived = match &self.archive {
-            _ if !self.has_restore_from => Archived::Nothing,
-            _ if self.is_archive_missing => Archived::Unreadable(String::new()),
-            Some(archive) if archive.cluster == own.facts.members.cluster_id => {
-                Archived::Found(Backup {
-                    generation: Some(archive.generation.id),
-                    is_ahead: archive.revision > revision,
-                    is_behind: archive.revision < revision,
-                    ..Backup::default()
-                })
-            }
-            _ => Archived::Nothing,
-        };
-        Ok((
-            plan(&self.survey(&self.ask(number)), keep, &archived)?,
-            known,
-        ))
-    }
-
-    fn carry_out(&mut self, number: usize, (plan, mut known): (Plan, Writes), keep: Keep) {
-        let (own, id) = (self.store(number).clone(), self.new_id());
-        let archive = self.archive.as_ref().filter(|_| self.has_restore_from);
-        let archive =
-            archive.filter(|it| Some(&it.generation.id) == own.generation().map(|it| &it.id));
-        // Revisions cannot tell apart the branches that old copies have made within a generation.
-        let archived = archive.map(|it| it.writes);
-        let has_forked =
-            archived.is_some_and(|it| it & !own.all_writes() != 0 && own.all_writes() & !it != 0);
-        known |= archived.unwrap_or(0);
-        match plan {
-            Plan::Join => self.set_aside(number),
-            Plan::Force(abandoned) if own.facts.members.members.contains_key(&own.facts.id) => {
-                let now_ms = self.now_ms;
-                let mut generation =
-                    (own.generation().unwrap()).forced(id, now_ms, own.facts.last.1);
-                generation.abandoned = abandoned;
-                self.store_mut(number).force(generation);
-                self.store_mut(number).revision = now_ms as u64;
-                self.note(number, "is forced");
-            }
-            Plan::Force(_) => return,
-            Plan::Restore(abandoned) => {
-                let restored = self.restore(number, id, abandoned);
-                self.set_aside(number);
-                // The server may crash between the two moves.
-                if self.random.random_bool(0.1) {
-                    return;
-                }
-                self.hosts[number].disk.store = restored;
-                self.note(number, "takes the archive");
-            }
-        }
-        self.restart(number);
-        let kept = self.hosts[number]
-            .disk
-            .store
-            .as_ref()
-            .map_or(0, |it| it.writes);
-        let lost = known & !kept & !self.released;
-        assert!(
-            keep != Keep::Newest || has_forked || lost == 0,
-            "rule 6: the newest is lost"
-        );
-        self.released |= lost;
-    }
-
     /// Returns whether `status --check` passes on the first `size` servers, and no other one runs.
     pub(super) fn is_healthy(&self, size: usize) -> bool {
         let leaders = Vec::from_iter((0..self.hosts.len()).filter(|it| self.leads(*it)));
         let [leader] = leaders[..] else {
             return false;
         };
-        (0..size).all(|it| self.has_leader(it))
+        (0..size).all(|it| self.has_leader(it) && self.is_ready(it))
             && self.store(leader).facts.members.members.len() == size
             && shortfall(&self.survey(&self.ask(leader)), &self.servers[..size]).is_none()
     }
@@ -544,4 +452,11 @@ fn contains(store: &Store, other: &Store) -> bool {
         return true;
     };
     (store.facts.history.as_ref()).is_some_and(|it| it.compare(theirs) == Relation::Contains)
+}
+
+/// Returns whether `old` has had a quorum after a recovery has replaced its generation by that of `new`.
+fn has_served_since(old: &Store, new: &Store) -> bool {
+    let generations = old.generation().zip(new.generation());
+    generations
+        .is_some_and(|(own, new)| new.ancestors.contains(&own.id) && new.started_ms < old.served_ms)
 }

@@ -4,6 +4,15 @@ use crate::store::raft::{Change, Committed, Facts, Generation, History, Member, 
 
 /// A set of client writes, with one bit for each.
 pub(super) type Writes = u128;
+/// Every fourth write goes to a tenant, and the others to the server's own instance.
+pub(super) const TENANT_WRITES: Writes = Writes::MAX / 15 * 8;
+/// The revisions of the server's own instance and of the tenant.
+pub(super) type Revisions = [i64; 2];
+
+pub(super) fn after_writes([own, tenant]: Revisions, writes: Writes) -> Revisions {
+    let count = |mask: Writes| i64::from((writes & mask).count_ones());
+    [own + count(!TENANT_WRITES), tenant + count(TENANT_WRITES)]
+}
 
 #[derive(Clone, PartialEq)]
 pub(super) struct Entry {
@@ -27,9 +36,11 @@ pub(super) struct Store {
     pub(super) log: Vec<Entry>,
     /// The index of the last snapshot that the member has received. It cannot send earlier entries.
     pub(super) snapshot: usize,
-    /// The applied writes, with those from the archive, and the revision after them.
+    /// The applied writes, with those from the archive, and the revisions after them.
     pub(super) writes: Writes,
-    pub(super) revision: u64,
+    pub(super) revisions: Revisions,
+    /// When the member last had a quorum.
+    pub(super) served_ms: i64,
 }
 
 impl Store {
@@ -84,7 +95,8 @@ impl Store {
             let payload = match content {
                 Content::Nothing => Payload::Nothing,
                 Content::Write(number) => {
-                    (self.writes, self.revision) = (self.writes | 1 << number, self.revision + 1);
+                    self.writes |= 1 << number;
+                    self.revisions = after_writes(self.revisions, 1 << number);
                     Payload::Data(number.to_be_bytes().to_vec().into())
                 }
                 Content::Change(change) => {

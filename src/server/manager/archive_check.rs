@@ -1,0 +1,215 @@
+//! Compares `--restore-from` with the server's member.
+
+use super::archive::{Contents, open, snapshot_of, state_of, within};
+use super::decide::recovery::{Archived, Backup};
+use super::request::{Pending, while_awaited};
+use super::{Manager, Subject, explain_restore};
+use crate::server::settings::membership::Restore;
+use crate::store::directory::{self, States};
+use crate::store::raft::{Generation, Raft, Stopped};
+use crate::store::{Consistency, View};
+use crate::upstream::tenants::some_of;
+use anyhow::{Context, Result, bail, ensure};
+use std::convert::Infallible;
+use std::future::pending;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The shortest and the longest pause between two checks. Each check lists the archive.
+const CHECK_PAUSE_MIN: Duration = Duration::from_secs(5);
+const CHECK_PAUSE_MAX: Duration = Duration::from_secs(300);
+/// How long a check waits for each read.
+const CHECK_WAIT: Duration = Duration::from_secs(60);
+
+/// Compares an archive with the instances of a member whose log ends at `last_index`.
+fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Backup> {
+    // The member may have missed the deletion of such a tenant, or the archive its new creation.
+    let has_deleted = contents.skipped.iter().any(|it| states.contains_key(it));
+    let mut backup = Backup {
+        generation: contents.origin.as_ref().map(|it| it.generation),
+        missing: contents.missing(states),
+        is_ahead: has_deleted,
+        is_behind: has_deleted,
+        ..Backup::default()
+    };
+    let mut last = None;
+    for part in &contents.instances {
+        // The damaged archive may have had writes that this server lacks.
+        if let Some(damage) = &part.damage {
+            bail!("the instance {}: {damage:#}", some_of(&[&part.name]));
+        }
+        let state = state_of(states, &part.name)?;
+        let own = state.as_ref().map_or(1, |it| it.revision);
+        let end = part.backup.as_ref().map(|it| &it.1);
+        backup.is_ahead |= end.is_some_and(|it| it.revision > own);
+        backup.is_behind |= end.map_or(1, |it| it.revision) < own;
+        if let Some((end, state)) = end.zip(state) {
+            backup.is_ahead |= end.auth.is_after(state.auth);
+            backup.is_behind |= state.auth.is_after(end.auth);
+            backup.has_later_index |= end.raft_index > last_index;
+        }
+        last = last.max(end.map(|it| (it.time, it.revision, own)));
+    }
+    if let Some((time, revision, own)) = last {
+        backup.time_ms = time.millis();
+        backup.end = format!("revision {revision} of {time}, where this server has {own}");
+    }
+    Ok(backup)
+}
+
+/// Returns the instances as a running member has applied them.
+async fn applied(raft: &Raft) -> Result<States> {
+    let view = View::Local(raft.view(Consistency::Serializable).await?);
+    Ok(directory::states(&view).await?)
+}
+
+impl Manager {
+    /// Compares the archive with the end of a stopped member's log, or with the state of a running
+    /// one. The archive counts as unreadable if a read takes longer than `wait`.
+    pub(super) async fn compare_archive(
+        &self,
+        subject: Subject<'_>,
+        wait: Duration,
+        pending: Option<&Pending>,
+    ) -> Archived {
+        let compare = async |options: &Restore| {
+            let ((archive, _), own) = (open(options)?, self.describe(subject).await?);
+            let contents = self.contents(&archive, wait, |it| it.deleted_ms.is_none());
+            let contents = match pending {
+                Some(_) => while_awaited(pending, contents).await?,
+                // A server that starts must not wait for each of many tenants.
+                None => within(wait, contents).await??,
+            };
+            let Some(contents) = contents.filter(|it| it.cluster == own.cluster.cluster_id) else {
+                return anyhow::Ok(Archived::Nothing);
+            };
+            let states = match subject {
+                Subject::Running(raft) => applied(raft).await?,
+                Subject::Stopped(_) => self.on_disk(|it| Stopped::open(it)?.states()).await?,
+            };
+            let backup = compare(&contents, &states, own.report.last_index)?;
+            self.note_archived(backup.time_ms);
+            Ok(Archived::Found(backup))
+        };
+        match self.own_archive() {
+            Some(options) => (compare(options).await)
+                .unwrap_or_else(|error| Archived::Unreadable(explain_restore(&error))),
+            None => Archived::Nothing,
+        }
+    }
+
+    /// Follows the time of the archive's latest state, whenever the member has no leader.
+    pub(super) async fn watch_backup(&self, subject: Subject<'_>) -> Infallible {
+        loop {
+            sleep(CHECK_PAUSE_MIN).await;
+            // An archive that cannot be read is no sign of life, and the command reports it.
+            self.note_archived(self.archive_time(subject).await.unwrap_or(0));
+        }
+    }
+
+    async fn archive_time(&self, subject: Subject<'_>) -> Option<i64> {
+        let (options, own) = (self.own_archive()?, self.describe(subject).await.ok()?);
+        let (root, _) = (!own.report.has_leader).then(|| open(options))?.ok()?;
+        let contents = self.contents(&root, CHECK_WAIT, |it| it.is_own).await;
+        let contents = (contents.ok()?).filter(|it| it.cluster == own.cluster.cluster_id)?;
+        let idle = within(CHECK_WAIT, root.idle()).await.ok()?;
+        let ends = contents.instances.iter().flat_map(|it| &it.backup);
+        let times = ends.map(|it| it.1.time).chain(idle.map(|it| it.time));
+        times.max().map(|it| it.millis())
+    }
+
+    fn note_archived(&self, time_ms: i64) {
+        let mut liveness = self.status.liveness.lock();
+        liveness.archived_ms = time_ms.max(liveness.archived_ms);
+    }
+
+    /// Returns `--restore-from`, unless it only names the data of which this cluster is a copy.
+    fn own_archive(&self) -> Option<&Restore> {
+        let options = self.membership.restore.as_ref();
+        options.filter(|it| it.at.is_none() && snapshot_of(it).is_none())
+    }
+
+    /// Reports, for as long as the member runs, whether `--restore-from` would bring it back.
+    pub(super) async fn check_archive(&self, raft: &Raft) -> Infallible {
+        let Some(options) = self.own_archive() else {
+            return pending().await;
+        };
+        let mut pause = CHECK_PAUSE_MIN;
+        loop {
+            let Some(generation) = raft.generation() else {
+                sleep(CHECK_PAUSE_MIN).await;
+                continue;
+            };
+            let states = applied(raft).await.unwrap_or_default();
+            if states.len() > 1 {
+                // The backup needs a moment to record a new tenant.
+                sleep(CHECK_PAUSE_MIN).await;
+            }
+            let checked = self.check(options, raft.cluster_id(), &generation, &states);
+            let problem = checked.await.err().map(|error| {
+                let cause = explain_restore(&error);
+                format!("--restore-from would not bring this cluster back: {cause}")
+            });
+            let before = std::mem::replace(&mut *self.status.archive.lock(), problem.clone());
+            match (&problem, &before) {
+                (Some(problem), None) => tracing::warn!("{problem}"),
+                (None, Some(_)) => tracing::info!("--restore-from holds a backup of this cluster"),
+                _ => {}
+            }
+            // The first backup usually starts soon after its cluster.
+            pause = match (problem, before) {
+                (Some(_), None) => CHECK_PAUSE_MIN,
+                (Some(_), Some(_)) => CHECK_PAUSE_MAX.min(pause * 3 / 2),
+                (None, _) => CHECK_PAUSE_MAX,
+            };
+            // The first tenant ends the pause, because the backup may lack --all-tenants.
+            let due = Instant::now() + pause;
+            while Instant::now() < due
+                && (states.len() > 1 || applied(raft).await.unwrap_or_default().len() <= 1)
+            {
+                sleep(CHECK_PAUSE_MIN).await;
+            }
+        }
+    }
+
+    async fn check(
+        &self,
+        options: &Restore,
+        cluster: u64,
+        generation: &Generation,
+        states: &States,
+    ) -> Result<()> {
+        let (root, identities) = open(options)?;
+        let contents = self.contents(&root, CHECK_WAIT, |it| it.is_own).await?;
+        let contents = contents.with_context(|| format!("{} holds no backup", root.url))?;
+        if contents.cluster != cluster {
+            bail!(
+                "{} holds a backup of the cluster {:x}",
+                root.url,
+                contents.cluster
+            );
+        }
+        let missing = contents.missing(states);
+        if let Some(origin) = contents.origin.filter(|it| it.generation != generation.id) {
+            let age = match origin.ancestors.contains(&generation.id) {
+                true => "a later generation, whose writes this cluster lacks",
+                false => "another generation",
+            };
+            bail!(
+                "{} holds a backup of {age} ({:x})",
+                root.url,
+                origin.generation
+            );
+        }
+        for (archive, end) in contents.instances.iter().flat_map(|it| &it.backup) {
+            within(CHECK_WAIT, end.check_keys(archive, &identities.load()?)).await??;
+        }
+        ensure!(
+            missing.is_empty(),
+            "{} lacks the tenants {}: run the backup with --all-tenants",
+            root.url,
+            some_of(&missing)
+        );
+        Ok(())
+    }
+}

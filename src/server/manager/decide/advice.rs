@@ -1,0 +1,196 @@
+//! Explains the decisions of `recovery` to the operator.
+
+use super::recovery::{
+    Archived, Refusal, Sign, forks, is_in_quorum, is_newer, lacks, newest, sign_of_life,
+};
+use super::survey::{Peer, Survey, names};
+use crate::server::settings::membership::Server;
+use crate::store::raft::{liveness::CONTACT_TIME, quorum};
+use crate::upstream::tenants::some_of;
+use serde::{Deserialize, Serialize};
+
+/// The clients of a server that has stopped may have seen higher revisions than its cluster has.
+pub(crate) const BUMP_ADVICE: &str = "If clients have used this server, run `kvtool compact \
+    --bump-revision 1000000000` on the cluster, with --all-tenants if it has tenants";
+
+/// A history that the operator could keep.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Choice {
+    /// The name of a server, or `archive`.
+    pub(crate) source: String,
+    pub(crate) has: String,
+    pub(crate) loses: String,
+}
+
+fn command(peer: Peer<'_>, flags: &str) -> String {
+    let (directory, name) = (
+        peer.report.data_dir.replace('\'', r"'\''"),
+        &peer.server.name,
+    );
+    format!("`kvtool force-new-cluster --online --data-dir '{directory}'{flags}` on {name}")
+}
+
+/// Says why the server has no leader, and what the operator can do. Returns `None` if the server
+/// only has to wait.
+pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
+    let own = survey.own;
+    let Some(others) = names(survey.working()) else {
+        return Some(lost_quorum(survey, newest(survey)?));
+    };
+    (own.has_state() && !is_in_quorum(survey)).then(|| {
+        format!(
+            "the data in {} is not from the cluster that runs on {others}, and may have writes \
+             that this cluster lacks. To join it and keep the data in `replaced`, run {}. \
+             {BUMP_ADVICE}. To continue with this data instead, run {}",
+            own.report.data_dir,
+            command(own, " --keep cluster"),
+            command(own, " --keep own"),
+        )
+    })
+}
+
+fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
+    let votes = |server: &Server| best.cluster.voters().any(|it| server.hosts(it));
+    let voters = best.cluster.voters().count();
+    let running = survey.side_of(best).filter(|it| votes(it.server)).count();
+    let mut text = match running < quorum(voters) {
+        true => format!(
+            "the cluster has no quorum, because only {running} of {voters} members are running"
+        ),
+        false => "the cluster has no quorum of members that have all committed entries".to_owned(),
+    };
+    let empty = || (survey.responding()).filter(|it| votes(it.server) && !it.has_state());
+    let is_other = |it: &Peer<'_>| it.is_out() || !it.is_on_side_of(best);
+    let silent = survey.silent.iter().filter(|it| votes(it.0));
+    let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
+    for (names, phrase) in [
+        (names(empty()), "the data is gone on"),
+        (
+            names(survey.survivors().filter(is_other)),
+            "the data is outdated or has forked on",
+        ),
+        (
+            Some(silent.clone()).filter(|it| !it.is_empty()),
+            "there is no response from",
+        ),
+    ] {
+        text.extend(names.map(|names| format!("; {phrase} {names}")));
+    }
+    // A member that is healthy, but has other certificates, is silent too.
+    let cause = survey.silent.iter().find(|it| votes(it.0));
+    text.extend(cause.map(|(server, cause)| format!(" ({}: {cause})", server.name)));
+    if let Some(sign) = sign_of_life(survey).map(explain_sign) {
+        return format!("{text}. The other members may still be serving, because {sign}");
+    }
+    let advice = match (
+        silent.is_empty(),
+        voters >= quorum(voters) + empty().count(),
+    ) {
+        (false, true) => "Bring those members back. Only if they are lost for good, run",
+        (false, false) => {
+            "A member that does not respond may have newer data. If it cannot be started, run"
+        }
+        (true, _) => "Unless the data can be brought back, run",
+    };
+    match names(forks(survey, best)) {
+        None => format!(
+            "{text}. {advice} {}, which has the newest log of the servers that respond. The command \
+             restores the archive of --restore-from if that is newer, and bumps the revision",
+            command(best, "")
+        ),
+        Some(forks) => format!(
+            "{text}. {advice} {}, which gives up writes that {forks} has. With --dry-run, the \
+             command compares the servers",
+            command(best, " --keep own")
+        ),
+    }
+}
+
+/// Says why the command has changed nothing.
+pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> String {
+    use Refusal::*;
+    let state =
+        diagnose(survey).unwrap_or("the cluster has a quorum, or is electing a leader".into());
+    let [own, archive] = [" --keep own", " --keep archive"].map(|it| command(survey.own, it));
+    match refusal {
+        HasQuorum | NothingToJoin | NotNewest | SurvivorsForked => state,
+        Alive(_) => format!("{state}. Add --even-if-alive only if no other member can be serving"),
+        ArchiveForked => format!(
+            "the archive and this server may each have writes that the other lacks: run {archive}, \
+             or {own}"
+        ),
+        ArchiveUnreadable(cause) => format!(
+            "the archive may be newer than this server, but cannot be read ({cause}): repair it, \
+             or run {own}"
+        ),
+        NoBackup => "--restore-from has no backup of this cluster".into(),
+    }
+}
+
+fn explain_sign(sign: Sign<'_>) -> String {
+    match sign {
+        Sign::Listening(name, url) => format!(
+            "{name} accepts connections at {url}: check the peer certificates and the firewall, or \
+             stop that server if it hangs"
+        ),
+        Sign::ArchiveWritten => {
+            "their backup still writes to --restore-from: check the network".into()
+        }
+        Sign::RecentContact => format!(
+            "they have not yet been silent for {CONTACT_TIME:?}: if this lasts, check the network \
+             and DNS in both directions"
+        ),
+    }
+}
+
+/// Says what each survivor and the archive have, and what is lost by continuing with them.
+pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Vec<Choice> {
+    let loses = |parts: &[Option<String>]| match Vec::from_iter(parts.iter().flatten().cloned()) {
+        parts if parts.is_empty() => "nothing that the others have".to_owned(),
+        parts => parts.join("; "),
+    };
+    let (own, name) = (survey.own, &survey.own.server.name);
+    let backup = match archived {
+        Archived::Found(backup) => Some((backup, is_newer(backup, own))),
+        _ => None,
+    };
+    let is_unread = matches!(archived, Archived::Unreadable(_));
+    let of_survivor = |peer: Peer<'_>| {
+        let silent = survey
+            .silent
+            .iter()
+            .filter(|it| it.0.member_in(&peer.cluster).is_some());
+        let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
+        let ahead = survey.survivors().filter(|it| lacks(peer, *it));
+        let is_behind_archive = backup.is_some_and(|(_, is_newer)| is_newer != Some(false))
+            && (peer.server == own.server || !lacks(own, peer));
+        let (term, index) = peer.last();
+        let generation = peer
+            .generation()
+            .map_or(peer.cluster.cluster_id, |it| it.id);
+        Choice {
+            source: peer.server.name.clone(),
+            has: format!("generation {generation:x}, up to index {index} of term {term}"),
+            loses: loses(&[
+                names(ahead).map(|names| format!("entries that {names} committed")),
+                is_behind_archive.then(|| "writes that the archive has".into()),
+                is_unread.then(|| "possibly writes in the archive, which was not read".into()),
+                (!silent.is_empty()).then(|| {
+                    format!("possibly writes on {silent}, from which there is no response")
+                }),
+            ]),
+        }
+    };
+    let of_archive = backup.map(|(backup, is_newer)| Choice {
+        source: "archive".into(),
+        has: backup.end.clone(),
+        loses: loses(&[
+            (backup.is_behind || is_newer.is_none()).then(|| format!("writes that {name} has")),
+            (!backup.missing.is_empty())
+                .then(|| format!("the tenants {}", some_of(&backup.missing))),
+            names(forks(survey, own))
+                .map(|names| format!("possibly entries that {names} committed")),
+        ]),
+    });
+    Vec::from_iter(survey.survivors().map(of_survivor).chain(of_archive))
+}

@@ -1,0 +1,148 @@
+//! Responds to `force-new-cluster --online`. A running member stops only for a plan that is to be
+//! carried out. The server then decides again, because only now is its log final.
+
+use super::decide::advice::{Choice, choices, explain};
+use super::decide::recovery::{Archived, Keep, Plan, Refusal, has_recent_contact, plan};
+use super::decide::{review::Reason, survey::Survey};
+use super::request::{Pending, Recovered};
+use super::{Event, Manager, POLL_INTERVAL};
+use crate::api::raft::Described;
+use crate::mvcc::snapshot::raise_revision;
+use crate::store::local::aside;
+use crate::store::raft::force_new_cluster::{Force, force};
+use crate::store::raft::{Abandoned, Facts, Member, Raft, liveness::CONTACT_TIME};
+use anyhow::{Context, Error, Result, bail, ensure};
+use std::convert::Infallible;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// How long the command waits for each read of the archive, depending on how much it needs it.
+const UNUSED_ARCHIVE_WAIT: Duration = Duration::from_secs(3);
+const COMPARED_ARCHIVE_WAIT: Duration = Duration::from_secs(15);
+pub(super) const RESTORED_ARCHIVE_WAIT: Duration = Duration::from_secs(300);
+
+/// The member that the server compares with the others.
+#[derive(Clone, Copy)]
+pub(super) enum Subject<'a> {
+    Running(&'a Raft),
+    Stopped(&'a Facts),
+}
+
+/// The command for which a restore replaces the stopped member, and the data that it gives up.
+pub(super) type Replaced<'a> = (&'a Pending, Vec<Abandoned>);
+
+impl Manager {
+    /// Fails if a running member has stopped.
+    pub(super) async fn describe(&self, subject: Subject<'_>) -> Result<Described> {
+        let mut described = match subject {
+            Subject::Running(raft) => Described::of(raft).await.map_err(Error::msg)?,
+            Subject::Stopped(facts) => Described::of_member(facts.clone(), &self.path),
+        };
+        described.report.complete(&self.status);
+        Ok(described)
+    }
+
+    pub(super) async fn respond_while_running(&self, raft: &Raft) -> Infallible {
+        loop {
+            if let Some(pending) = Pending::receive(&self.path) {
+                let (subject, mut table) = (Subject::Running(raft), Vec::new());
+                let archived = self.archived(subject, &pending).await;
+                match self.decide(subject, &pending, &archived, &mut table).await {
+                    Ok(_) if !pending.request.dry_run => return self.stop(raft).await,
+                    decided => pending.respond(decided.map(|it| it.1), table),
+                }
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    pub(super) async fn respond_while_stopped(&self, facts: &Facts, pending: Pending) {
+        let mut table = Vec::new();
+        let outcome = self.recover(facts, &pending, &mut table).await;
+        pending.respond(outcome, table);
+    }
+
+    async fn archived(&self, subject: Subject<'_>, pending: &Pending) -> Archived {
+        let wait = match pending.request.keep {
+            Keep::Own | Keep::Cluster => UNUSED_ARCHIVE_WAIT,
+            Keep::Newest => COMPARED_ARCHIVE_WAIT,
+            Keep::Archive => RESTORED_ARCHIVE_WAIT,
+        };
+        self.compare_archive(subject, wait, Some(pending)).await
+    }
+
+    /// Returns the plan and its expected result, and fills `table`. Fails with the refusal.
+    async fn decide(
+        &self,
+        subject: Subject<'_>,
+        pending: &Pending,
+        archived: &Archived,
+        table: &mut Vec<Choice>,
+    ) -> Result<(Plan, Recovered)> {
+        let (begin, id) = (Instant::now(), self.describe(subject).await?.report.id);
+        loop {
+            let may_wait = begin.elapsed() < CONTACT_TIME;
+            let replies = self.survey_in_time(id).await;
+            let described = self.describe(subject).await?;
+            let mut survey = Survey::new(&self.server, &described, &replies);
+            self.probe(&mut survey).await;
+            pending.check_awaited()?;
+            *table = choices(&survey, archived);
+            match plan(&survey, pending.request, archived) {
+                // The others may just have failed, or may be restarting for the same command.
+                Err(Refusal::Alive(_)) if may_wait && has_recent_contact(&survey) => {}
+                Err(refusal) => bail!(explain(&survey, refusal)),
+                Ok(plan) => {
+                    let expected = Recovered::expected(survey.own, &plan);
+                    return Ok((plan, expected));
+                }
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn recover(
+        &self,
+        facts: &Facts,
+        pending: &Pending,
+        table: &mut Vec<Choice>,
+    ) -> Result<Recovered> {
+        const CHANGED: &str = "the data directory has changed during the command";
+        let (subject, directory) = (Subject::Stopped(facts), aside::identity(&self.path));
+        let archived = self.archived(subject, pending).await;
+        let (plan, mut recovered) = self.decide(subject, pending, &archived, table).await?;
+        ensure!(aside::identity(&self.path) == directory, CHANGED);
+        match plan {
+            _ if pending.request.dry_run => return Ok(recovered),
+            Plan::Force(abandoned) => {
+                let options = Force {
+                    dry_run: false,
+                    even_if_alone: true,
+                    raise_revision: Some(raise_revision),
+                    abandoned,
+                };
+                let forced = self.on_disk(move |path| force(path, options)).await?;
+                recovered = forced.context("the member has not been forced")?.into();
+            }
+            Plan::Restore(abandoned) => {
+                let own = Member {
+                    id: rand::random_range(1..=u64::MAX),
+                    peer_urls: self.server.urls.clone(),
+                    ..Member::default()
+                };
+                let is_built = self.restore(&own, Some((pending, abandoned))).await?;
+                ensure!(is_built, "the archive holds no backup");
+                // The other members may have come back during the restore.
+                self.decide(subject, pending, &archived, table).await?;
+                ensure!(aside::identity(&self.path) == directory, CHANGED);
+                self.set_aside(Reason::Abandoned).await?;
+                self.finish_restore().await?;
+                recovered.member_id = format!("{:x}", own.id);
+            }
+            Plan::Join => self.set_aside(Reason::Abandoned).await?,
+        }
+        self.advance(Event::Reset);
+        tracing::warn!(kept = ?recovered.kept, "carried out force-new-cluster");
+        Ok(recovered)
+    }
+}
