@@ -30,6 +30,9 @@ pub(crate) struct IdentityArgs {
     /// Decrypt the archive with the age secret keys in this file (repeatable)
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) identity: Vec<PathBuf>,
+    /// The flag that errors name.
+    #[arg(skip = "--identity")]
+    pub(crate) flag: &'static str,
 }
 
 /// The public keys of a backup. There are none if it is not encrypted.
@@ -43,7 +46,10 @@ pub(crate) struct Recipients {
 }
 
 /// The secret keys of a reader.
-pub(crate) struct Identities(Vec<Box<dyn Identity + Send + Sync>>);
+pub(crate) struct Identities {
+    keys: Vec<Box<dyn Identity + Send + Sync>>,
+    flag: &'static str,
+}
 
 /// Returns the lines of a key file, without comments. Fails if there are none.
 fn key_lines(path: &Path) -> Result<Vec<String>, UsageError> {
@@ -126,13 +132,14 @@ impl IdentityArgs {
             };
             keys.extend(found);
         }
-        Ok(Identities(keys))
+        let flag = self.flag;
+        Ok(Identities { keys, flag })
     }
 }
 
 impl Identities {
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.keys.is_empty()
     }
 
     /// Reverses [`Recipients::encode`].
@@ -144,11 +151,12 @@ impl Identities {
         if !is_encrypted {
             return Ok(Box::new(zstd::Decoder::new(input)?));
         }
-        let keys = self.0.iter().map(|key| &**key as &dyn Identity);
+        let keys = self.keys.iter().map(|key| &**key as &dyn Identity);
+        let flag = self.flag;
         match Decryptor::new(input)?.decrypt(keys) {
             Err(DecryptError::NoMatchingKeys) => bail!(UsageError::new(match self.is_empty() {
-                true => "the archive is encrypted: give the secret key with --identity FILE",
-                false => "no key of --identity can decrypt this part of the archive",
+                true => format!("the archive is encrypted: give the secret key with {flag} FILE"),
+                false => format!("no key of {flag} can decrypt this part of the archive"),
             })),
             decrypted => Ok(Box::new(zstd::Decoder::new(decrypted?)?)),
         }

@@ -72,6 +72,7 @@ pub(super) fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
     };
     let identities = IdentityArgs {
         identity: Vec::from_iter(options.identity.clone()),
+        flag: "--restore-identity",
     };
     identities.load()?;
     Ok((Archive::open(&options.url, credentials)?, identities))

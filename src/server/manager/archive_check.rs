@@ -3,7 +3,7 @@
 use super::archive::{Contents, open, snapshot_of, state_of, within};
 use super::decide::recovery::{Archived, Backup};
 use super::request::{Pending, while_awaited};
-use super::{Manager, Subject, explain_restore};
+use super::{Manager, Subject};
 use crate::server::settings::membership::Restore;
 use crate::store::directory::{self, States};
 use crate::store::raft::{Generation, Raft, Stopped};
@@ -93,7 +93,7 @@ impl Manager {
         };
         match self.own_archive() {
             Some(options) => (compare(options).await)
-                .unwrap_or_else(|error| Archived::Unreadable(explain_restore(&error))),
+                .unwrap_or_else(|error| Archived::Unreadable(format!("{error:#}"))),
             None => Archived::Nothing,
         }
     }
@@ -147,8 +147,7 @@ impl Manager {
             }
             let checked = self.check(options, raft.cluster_id(), &generation, &states);
             let problem = checked.await.err().map(|error| {
-                let cause = explain_restore(&error);
-                format!("--restore-from would not bring this cluster back: {cause}")
+                format!("--restore-from would not bring this cluster back: {error:#}")
             });
             let before = std::mem::replace(&mut *self.status.archive.lock(), problem.clone());
             match (&problem, &before) {

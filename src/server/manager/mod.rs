@@ -495,11 +495,6 @@ pub(super) async fn check_sole_voter(
     Ok(())
 }
 
-/// Returns the message of an error from an archive, with the server's flag in place of the command's.
-fn explain_restore(error: &anyhow::Error) -> String {
-    format!("{error:#}").replace(" --identity", " --restore-identity")
-}
-
 /// Logs a problem once it has lasted for a while, and then from time to time.
 #[derive(Default)]
 struct Warnings {

@@ -6,7 +6,7 @@
 //! A server that takes such requests locks the data directory itself.
 
 use super::decide::{recovery::Plan, survey::Peer};
-use super::{Choice, Keep, Request, explain_restore};
+use super::{Choice, Keep, Request};
 use crate::store::local::{RELEASE, RELEASE_NEW};
 use crate::store::raft::ForcedCluster;
 use anyhow::{Result, ensure};
@@ -140,7 +140,7 @@ impl Pending {
     }
 
     pub(super) fn respond(mut self, outcome: Result<Recovered>, choices: Vec<Choice>) {
-        let outcome = outcome.map_err(|error| explain_restore(&error));
+        let outcome = outcome.map_err(|error| format!("{error:#}"));
         let line = serde_json::to_string(&Response { outcome, choices }).unwrap_or_default() + "\n";
         if let Err(error) = self.file.write_all(line.as_bytes()) {
             tracing::warn!(%error, "cannot respond to force-new-cluster");

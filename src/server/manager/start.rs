@@ -154,7 +154,7 @@ impl Manager {
         }
         let built = self.restore(own, None).await.map_err(|error| {
             let problem = "cannot restore --restore-from, so the cluster does not start";
-            format!("{problem}: {}", super::explain_restore(&error))
+            format!("{problem}: {error:#}")
         });
         *restore = match &built {
             Ok(true) => Restore::Built,
