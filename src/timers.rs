@@ -32,6 +32,10 @@ pub(crate) const BACKUP_SNAPSHOT_PAUSE: Timer = Pause(10);
 pub(crate) const SHARD_CLEANUP_INTERVAL: Timer = Pause(30);
 /// How long FoundationDB's status is reused, for which the cluster controller asks every process.
 pub(crate) const FDB_STATUS_INTERVAL: Timer = Pause(5);
+/// The pause between two surveys while a managed cluster is as desired.
+pub(crate) const SURVEY_INTERVAL: Timer = Pause(5);
+/// The pause after `--restore-from` has failed.
+pub(crate) const RESTORE_PAUSE: Timer = Pause(10);
 
 /// The time after which a standby's unfinished switch is aborted.
 pub(crate) const SWITCH_TIMEOUT: Timer = Timeout(20);

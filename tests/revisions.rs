@@ -12,10 +12,11 @@
 //! | `resync` of the side that a forced promotion has replaced | `standby::resync` |
 #![allow(clippy::unwrap_used)]
 
-use crate::backup::{Archive, eventually};
+use crate::backup::Archive;
 use crate::support::client::Client;
 use crate::support::keyspace::{everything, revision, watch};
 use crate::support::server::{Server, free_port};
+use crate::support::wait::block_until;
 use kvtool::pb::etcdserverpb::{PutRequest, WatchCreateRequest};
 use std::fs;
 use std::process::{Command, Output};
@@ -116,7 +117,7 @@ impl Site {
 
     fn wait_until_healthy(&self, number: usize) {
         let dump = self.at(number, "dump --prefix=none");
-        eventually("a read", || self.output(&dump).status.success());
+        block_until("a read", || self.output(&dump).status.success());
     }
 
     fn member(&self, number: usize) -> String {
@@ -197,7 +198,7 @@ impl Site {
                 self.restore(0, "");
                 (0..2).for_each(|it| self.serve(it, &format!("{both} --cluster-size=2")));
                 let force = "force-new-cluster --online --data-dir=m0";
-                eventually(force, || self.output(force).status.success());
+                block_until(force, || self.output(force).status.success());
             }
             Way::SnapshotRestoreOnEachMember => {
                 (0..2).for_each(|it| self.restore(it, &bumped));
@@ -312,7 +313,7 @@ async fn standby_exceeds_a_revision_that_it_has_seen_but_not_copied() {
     site.follow();
     site.run(&site.at(1, &format!("compact {LONG_BUMP}")));
     let seen = revision(&Client::connect(&site.endpoint(1)).await.unwrap()).await;
-    eventually("the standby sees the revision", || {
+    block_until("the standby sees the revision", || {
         let status = site.output(&site.at(0, "status -ojson")).stdout;
         let status: serde_json::Value = serde_json::from_slice(&status).unwrap();
         status[0]["standby"]["lag_revisions"].as_i64() > Some(seen / 2)

@@ -11,7 +11,7 @@ mod s3;
 mod stores;
 mod timelines;
 
-pub use archive::{Archive, eventually, start_from};
+pub use archive::{Archive, start_from};
 
 use crate::snapshots::{WRITES, assert_same, describe_keyspace, fill, text, write};
 use crate::support::client::Client;

@@ -1,9 +1,10 @@
 //! Starts empty clusters from a backup archive.
 
-use super::site::{Site, copy, eventually, kvtool};
+use super::site::{Site, copy, kvtool};
 use crate::backup::{Archive, OTHER_SECRET_KEY, PUBLIC_KEY, SECRET_KEY};
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
+use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::{AuthRoleAddRequest, AuthRoleListRequest, RangeRequest};
 use std::fs;
 use tonic::Code;

@@ -2,10 +2,11 @@
 
 use super::archive::{back_up, backed_up};
 use super::liveness::{assert_done, assert_refused};
-use super::site::{KVTOOL, Site, copy, eventually, kvtool};
+use super::site::{KVTOOL, Site, copy, kvtool};
 use crate::support::ca::CertificateAuthority;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Server, free_port};
+use crate::support::wait::eventually;
 use std::fs;
 use std::net::TcpListener;
 use std::process::Command;

@@ -3,9 +3,10 @@
 //! - `KVTOOL_MANAGED_DISASTERS`: the number of rounds.
 //! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the faults but not their timing.
 
-use super::site::{Site, copy, eventually, kvtool};
+use super::site::{Site, copy, kvtool};
 use crate::backup::Archive;
 use crate::support::random::Random;
+use crate::support::wait::eventually;
 use crate::support::{env_number, note};
 use std::fs;
 

@@ -1,11 +1,12 @@
 //! A recovery does not overrule members that are alive, and changes nothing if it refuses.
 
-use super::site::{KVTOOL, Site, eventually, kvtool};
+use super::site::{KVTOOL, Site, kvtool};
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
 use crate::support::mount::Mount;
 use crate::support::raft_cluster::{Host, RaftCluster};
 use crate::support::server::free_port;
+use crate::support::wait::eventually;
 use std::fs;
 use std::net::TcpListener;
 use std::process::Command;

@@ -15,7 +15,8 @@ mod site;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
 use crate::support::raft_cluster::{Host, RaftCluster};
-use site::{KVTOOL, Site, eventually};
+use crate::support::wait::eventually;
+use site::{KVTOOL, Site};
 use std::fs;
 use std::process::Command;
 

@@ -1,8 +1,9 @@
 //! Recovers clusters whose servers have different histories, and starts none by mistake.
 
-use super::site::{KVTOOL, Site, copy, eventually, kvtool};
+use super::site::{KVTOOL, Site, copy, kvtool};
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
+use crate::support::wait::eventually;
 use std::fs;
 use std::process::Command;
 

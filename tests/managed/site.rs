@@ -2,33 +2,14 @@
 
 use crate::support::client::Client;
 use crate::support::raft_cluster::RaftCluster;
+use crate::support::wait::{eventually, until_some};
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 use tempfile::TempDir;
-use tokio::time::{sleep, timeout};
 
 pub const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
-const TIMEOUT: Duration = Duration::from_secs(120);
-
-/// Repeats `attempt` until it has a result.
-async fn retry<T>(what: &str, mut attempt: impl AsyncFnMut() -> Option<T>) -> T {
-    let retrying = async {
-        loop {
-            match attempt().await {
-                Some(result) => return result,
-                None => sleep(Duration::from_millis(100)).await,
-            }
-        }
-    };
-    timeout(TIMEOUT, retrying).await.expect(what)
-}
-
-pub async fn eventually(what: &str, mut is_true: impl AsyncFnMut() -> bool) {
-    retry(what, async || is_true().await.then_some(())).await;
-}
 
 /// Runs kvtool, and returns whether it has succeeded and what it has printed.
 pub fn kvtool(arguments: &[&str]) -> (bool, String) {
@@ -101,7 +82,7 @@ impl Site {
 
     /// Waits until exactly the desired servers vote and serve, and returns their member IDs.
     pub async fn settle(&self) -> Vec<u64> {
-        retry("the cluster returns to its size", async || {
+        until_some("the cluster returns to its size", async || {
             let mut views = Vec::new();
             for number in 0..self.size {
                 let mut members = self.members(number).await?;
@@ -129,7 +110,7 @@ impl Site {
             key: key.into(),
             ..PutRequest::default()
         };
-        retry("a put", async || {
+        until_some("a put", async || {
             self.client(number)
                 .await?
                 .kv
@@ -157,12 +138,12 @@ impl Site {
                 .await
                 .ok()
         };
-        let kvs = retry("a read", read).await.into_inner().kvs;
+        let kvs = until_some("a read", read).await.into_inner().kvs;
         Vec::from_iter(kvs.iter().map(|kv| String::from_utf8_lossy(&kv.key))).join(" ")
     }
 
     pub async fn move_leader(&self, target_id: u64) {
-        retry("the leader moves", async || {
+        until_some("the leader moves", async || {
             let leader = self.group.leader(&Vec::from_iter(0..self.size)).await;
             self.client(leader)
                 .await?

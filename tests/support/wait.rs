@@ -23,6 +23,11 @@ pub async fn retry<T, E: Debug>(mut attempt: impl AsyncFnMut() -> Result<T, E>) 
     panic!("timed out: {last:?}");
 }
 
+/// Repeats `attempt` until it has a result.
+pub async fn until_some<T>(what: &str, mut attempt: impl AsyncFnMut() -> Option<T>) -> T {
+    retry(async || attempt().await.ok_or(what)).await
+}
+
 /// Waits until a condition holds.
 pub async fn eventually(what: &str, mut holds: impl AsyncFnMut() -> bool) {
     retry(async || holds().await.then_some(()).ok_or(what)).await;

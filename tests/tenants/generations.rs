@@ -8,7 +8,7 @@ use std::fs;
 async fn write_above(site: &TenantServer, seen: &mut i64, value: &'static str) {
     let (mut client, mut header) = (site.client("one").await, None);
     eventually("a write", async || {
-        let response = client.kv.put(put(value, value.into())).await;
+        let response = client.kv.put(put_request(value, value.to_owned())).await;
         header = response.ok().and_then(|it| it.into_inner().header);
         header.is_some()
     })

@@ -10,14 +10,13 @@ use crate::api::raft::{Described, Traffic};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::store::Consistency;
 use crate::store::raft::{Change, NotChanged, Raft, liveness, replaced};
+use crate::timers;
 use std::convert::Infallible;
 use std::future::pending;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// The pause between two surveys while the cluster is as desired.
-const SETTLED_INTERVAL: Duration = Duration::from_secs(5);
 /// How often a member confirms that it has a quorum.
 const QUORUM_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a shortfall may last before the status reports it, and how long a join may take.
@@ -158,7 +157,10 @@ impl Manager {
 
     /// Waits until the next survey is due.
     async fn pause(&self, raft: &Raft, is_settled: bool) {
-        let (due, size) = (Instant::now() + SETTLED_INTERVAL, self.desired().len());
+        let (due, size) = (
+            Instant::now() + timers::SURVEY_INTERVAL.get(),
+            self.desired().len(),
+        );
         let voters = || raft.members().borrow().voters().count();
         loop {
             self.take_requests();

@@ -11,14 +11,11 @@ use crate::mvcc::keyspace::clock::now_ms;
 use crate::server::member::Identity;
 use crate::store::local::aside;
 use crate::store::raft::{Generation, Member, Members, cluster_id, record_generation};
+use crate::timers;
 use anyhow::{Result, anyhow};
 use std::convert::Infallible;
-use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
-
-/// The pause after a restore has failed.
-const RESTORE_PAUSE: Duration = Duration::from_secs(10);
 
 const WAITING_IN_MEMORY: &str = "waiting for the leader to add this server, or for all servers in \
     --initial-cluster to start: if a majority has restarted, the group is lost, and restarting the \
@@ -147,7 +144,7 @@ impl Manager {
     ) -> Result<bool, String> {
         match restore {
             _ if has_data => return Ok(false),
-            Restore::Failed(at, problem) if at.elapsed() < RESTORE_PAUSE => {
+            Restore::Failed(at, problem) if at.elapsed() < timers::RESTORE_PAUSE.get() => {
                 return Err(problem.clone());
             }
             _ => {}
