@@ -188,6 +188,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l auto-compaction-
 revision\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l auto-compaction-retention -d 'History to keep; 0 disables auto-compaction [default: 0]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l watch-progress-notify-interval -d 'Interval of watch progress notifications [default: 10m]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l watch-extra-progress-interval -d 'Least time between extra progress notifications [default: 5ms]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l log-level -d 'Minimum log level [default: info]' -r -f -a "debug\t''
 info\t''
 warn\t''
@@ -856,6 +857,7 @@ json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l dry-run -d 'Show the result without changing anything'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l online -d 'Let the running server do it, which needs --cluster-size'
+complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l even-if-alive -d 'Go on although the missing members seem to be alive'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
