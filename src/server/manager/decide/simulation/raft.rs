@@ -47,7 +47,9 @@ impl World {
             *it != number
                 && self.can_reach(number, *it)
                 && theirs.is_some_and(|it| {
-                    it.members.cluster_id == own.cluster_id && own.members.contains_key(&it.id)
+                    it.members.cluster_id == own.cluster_id
+                        && own.members.contains_key(&it.id)
+                        && !it.members.was_removed(self.store(number).facts.id)
                 })
         };
         (0..self.hosts.len()).filter(accepts).collect()
