@@ -5,7 +5,7 @@ use super::liveness::{assert_done, assert_refused};
 use super::site::{KVTOOL, Site, copy, kvtool};
 use crate::support::ca::CertificateAuthority;
 use crate::support::raft_cluster::RaftCluster;
-use crate::support::server::{Server, free_port};
+use crate::support::server::Server;
 use crate::support::wait::eventually;
 use std::fs;
 use std::net::TcpListener;
@@ -102,7 +102,7 @@ async fn tenants_that_the_archive_lacks_are_reported_and_never_served_empty() {
     let start_with_tenants = |site: &mut Site| {
         site.group.kill(0);
         let (common, plain) = (site.group.command(0), site.group.endpoint(0));
-        let secure = format!("https://127.0.0.1:{}", free_port());
+        let secure = plain.replace("http:", "https:");
         let mut command = Command::new(KVTOOL);
         command.args(
             common

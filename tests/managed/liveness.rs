@@ -5,7 +5,7 @@ use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
 use crate::support::mount::Mount;
 use crate::support::raft_cluster::{Host, RaftCluster};
-use crate::support::server::free_port;
+use crate::support::server::{Server, free_port};
 use crate::support::wait::eventually;
 use std::fs;
 use std::net::TcpListener;
@@ -106,8 +106,8 @@ async fn the_requests_and_the_client_port_of_a_silent_server_prevent_a_recovery(
     let mut command = Command::new(KVTOOL);
     command.args(common.get_args().map(|it| hide(it.to_str().unwrap())));
     command.args(["--initial-advertise-peer-urls", &peer_url]);
-    site.group.start_as(1, command);
-    assert!(site.group.server(1).wait_for_log("no quorum"));
+    let hidden = Server::run(command, ([127, 0, 0, 1], port).into());
+    assert!(hidden.wait_for_log("no quorum"));
     assert_refused(site.force(0, &[]), "in both directions");
 
     let _client_port = TcpListener::bind(("127.0.0.1", port)).unwrap();

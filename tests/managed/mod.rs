@@ -112,10 +112,10 @@ async fn a_new_size_adds_and_removes_members() {
     assert_eq!(site.settle().await, members);
 
     // The one server that would stay cannot remove the others by itself either.
-    site.restart_with_own_size(0, 1);
-    site.settle().await;
     site.group.kill(2);
     site.group.start(2);
+    site.settle().await;
+    site.restart_with_own_size(0, 1);
     site.settle().await;
     site.move_leader(members[0]).await;
     assert!(site.group.server(0).wait_for_log("are in effect on m1, m2"));
