@@ -52,7 +52,10 @@ pub(in crate::server) fn review(survey: &Survey<'_>, is_complete: bool) -> Verdi
         return Verdict::SetAside(Reason::Abandoned);
     }
     if !superiors.is_empty() {
-        return match superiors.iter().any(|it| it.can_replace(own)) {
+        // An earlier generation has lower revisions, which the operator may have to raise.
+        let started = |it: Peer<'_>| it.generation().map(|it| it.started_ms);
+        let is_heir = |it: &Peer<'_>| it.can_replace(own) && started(*it) >= started(own);
+        return match superiors.iter().any(is_heir) {
             true => Verdict::SetAside(Reason::Contained),
             false => Verdict::Forked,
         };
