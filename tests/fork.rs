@@ -85,13 +85,12 @@ fn failed_start(cluster: &RaftCluster, number: usize) -> (Option<i32>, String) {
     (server.wait_exit().code(), server.log())
 }
 
-fn force_new_cluster(cluster: &mut RaftCluster, number: usize) {
+fn force_new_cluster(cluster: &RaftCluster, number: usize) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
     command.args(["force-new-cluster", "--data-dir"]);
     let output = command.arg(cluster.directory(number)).output();
     let output = output.expect("kvtool runs");
     assert!(output.status.success(), "{output:?}");
-    cluster.start(number);
 }
 
 /// Members 0 and 1 acknowledge "old". While member 0 is frozen, member 1 is rolled back and
@@ -176,7 +175,8 @@ async fn member_forked_across_terms_stops_and_keeps_its_writes() {
     let (mut cluster, _) = forked_cluster(false).await;
     cluster.kill(1);
     cluster.kill(2);
-    force_new_cluster(&mut cluster, 0);
+    force_new_cluster(&cluster, 0);
+    cluster.start(0);
     assert_reads(&cluster, 0, "old").await;
 }
 
@@ -200,6 +200,20 @@ async fn rolled_back_member_stays_out_after_a_restart() {
         code == Some(EXIT_DATA) && log.contains("ROLLED_BACK"),
         "{log}"
     );
-    force_new_cluster(&mut cluster, 1);
+    force_new_cluster(&cluster, 1);
+    cluster.start(1);
     assert_reads(&cluster, 1, "base").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn forced_member_does_not_start_beside_a_majority_that_serves() {
+    let mut cluster = RaftCluster::new(3, &[]);
+    cluster.start_all();
+    put(&cluster, 0, "base", 1).await;
+    cluster.kill(0);
+    force_new_cluster(&cluster, 0);
+    put(&cluster, 1, "majority", 1).await;
+    let (_, log) = failed_start(&cluster, 0);
+    assert!(log.contains("have gone on without it"), "{log}");
+    assert_reads(&cluster, 2, "majority").await;
 }

@@ -239,3 +239,21 @@ async fn a_running_server_reports_a_key_that_cannot_read_the_archive() {
     site.wait_for_status(0, "no key of --restore-identity can decrypt")
         .await;
 }
+
+#[tokio::test]
+async fn an_old_volume_of_a_single_member_waits_if_the_archive_has_a_later_generation() {
+    let (mut site, archive) = backed_up(1).await;
+    let (directory, old) = (site.group.directory(0).to_owned(), site.file("old"));
+    site.group.kill(0);
+    fs::rename(&directory, &old).unwrap();
+    site.group.start(0);
+    site.put("b").await;
+    back_up(&mut site, &archive);
+    site.group.wipe(0);
+    fs::rename(old, directory).unwrap();
+    site.group.start(0);
+    site.wait_for_status(0, "force-new-cluster").await;
+    let (is_done, text) = site.force(0, &["--keep=archive"]);
+    assert!(is_done, "{text}");
+    assert_eq!(site.keys(0).await, "a b");
+}

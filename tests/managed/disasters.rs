@@ -28,6 +28,9 @@ fn follow_advice(site: &Site) {
         let Some((_, command)) = status.split_once("`kvtool force-new-cluster --online ") else {
             continue;
         };
+        if status.contains("--bump-revision") {
+            (0..SERVERS).find(|it| *it != number && site.bump(*it).0);
+        }
         let words = Vec::from_iter(command.split('`').next().unwrap().split(' '));
         let words = Vec::from_iter(words.iter().map(|it| it.trim_matches('\'')));
         match words.contains(&"--keep") {

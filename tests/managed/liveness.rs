@@ -49,14 +49,17 @@ async fn a_member_with_an_expired_certificate_neither_recovers_nor_stops_the_maj
     }
 
     assert_done(site.force(0, &["--even-if-alive"]));
-    site.put("forced").await;
+    let seen = site.put("forced").await.revision;
     site.put_through(1, "majority").await;
     authority.issue_files(files[1].path());
     site.wait_for_status(0, "--keep cluster").await;
+    assert_refused(site.force(0, &["--keep=cluster"]), "--bump-revision");
+    assert_done(site.bump(1));
     assert_done(site.force(0, &["--keep=cluster"]));
     site.settle().await;
     assert_eq!(site.keys(0).await, "majority");
     assert!(site.replaced(0).contains("forced"));
+    assert!(site.put("later").await.revision > seen);
     for number in 1..3 {
         assert_eq!(site.group.server(number).logged("stopping the member"), 0);
     }

@@ -198,6 +198,17 @@ impl Site {
         })
     }
 
+    /// Raises the revision through a server.
+    pub fn bump(&self, number: usize) -> (bool, String) {
+        let endpoint = format!("--endpoints={}", self.group.endpoint(number));
+        kvtool(&[
+            "compact",
+            "--bump-revision=1000000000",
+            "--dial-timeout=30s",
+            &endpoint,
+        ])
+    }
+
     /// Returns the dumps of the stores that a server has set aside.
     pub fn replaced(&self, number: usize) -> String {
         let entries = fs::read_dir(self.group.directory(number)).unwrap();

@@ -76,6 +76,9 @@ pub(crate) struct Report {
     pub(crate) served_ms: Option<i64>,
     #[prost(bool, tag = "23")]
     pub(crate) is_archive_written: bool,
+    /// [`Management::revision`], which 0.4.0 does not send either.
+    #[prost(int64, optional, tag = "24")]
+    pub(crate) revision: Option<i64>,
 }
 
 impl Report {
@@ -88,6 +91,7 @@ impl Report {
         self.is_stopping = management.is_stopping.load(SeqCst);
         self.is_leaving = management.is_leaving.load(SeqCst) || management.is_removing.load(SeqCst);
         (self.least_term, self.least_index) = *management.committed_elsewhere.lock();
+        self.revision = *management.revision.lock();
         let mut liveness = management.liveness.lock();
         (self.contacts, self.served_ms) = (liveness.contacts(now_ms()), Some(liveness.served_ms));
         self.is_archive_written = liveness.is_archive_written(now_ms());

@@ -217,7 +217,11 @@ fn draw(report: &Report) -> String {
     let bump = "The revision is bumped and marked as compacted, so that clients read again.";
     let result = match it.kept {
         Keep::Cluster => {
-            format!("{name} {is} joining the running cluster. {aside}\n{BUMP_ADVICE}.")
+            format!(
+                "{name} {is} joining the running cluster. {aside}\nIf you have not done so yet, \
+                 {BUMP_ADVICE}.\nIf the backup has followed this server, the archive still has the \
+                 history that you gave up: start the backup with the --take-over that it prints."
+            )
         }
         Keep::Archive => format!(
             "{name} {has} the archive's latest state, as the only member of the cluster \

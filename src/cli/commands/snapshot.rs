@@ -376,9 +376,13 @@ async fn restore_file(
         changes: restored.changes,
         leases: restored.leases,
     };
+    let raised = match bump.by {
+        0 => "",
+        _ => ", which the first start raises further",
+    };
     args.output.print(&report, |report| {
         format!(
-            "restored {} keys with {} changes and {} leases, up to revision {}",
+            "restored {} keys with {} changes and {} leases, up to revision {}{raised}",
             report.keys, report.changes, report.leases, report.revision
         )
     })

@@ -24,14 +24,19 @@ pub(crate) fn revision_after(known: i64, bump: i64, now_ms: i64) -> i64 {
     // Repeated bumps must not use up the revisions.
     let excess = (bump - BUMP_MARGIN).min(i64::MAX / 2 - known).max(0);
     let highest = known + excess;
-    let by_clock = match highest < LONG {
-        true => (now_ms - EPOCH_MS).saturating_mul(REVISIONS_PER_MS),
-        // 0.3.0 and 0.4.0 count microseconds, so an instance that they have raised keeps that clock.
-        false => now_ms.saturating_mul(1000).saturating_add(BUMP_MARGIN),
-    };
+    let by_clock = clock_revision(highest, now_ms);
     match by_clock > highest {
         true => by_clock,
         false => highest.saturating_add(BUMP_MARGIN),
+    }
+}
+
+/// Returns the revision for a time, on the clock of an instance that is at `revision`.
+pub(crate) fn clock_revision(revision: i64, time_ms: i64) -> i64 {
+    match revision < LONG {
+        true => (time_ms - EPOCH_MS).saturating_mul(REVISIONS_PER_MS),
+        // 0.3.0 and 0.4.0 count microseconds, so an instance that they have raised keeps that clock.
+        false => time_ms.saturating_mul(1000).saturating_add(BUMP_MARGIN),
     }
 }
 

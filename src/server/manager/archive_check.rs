@@ -87,7 +87,9 @@ impl Manager {
                 Subject::Running(raft) => applied(raft).await?,
                 Subject::Stopped(_) => self.on_disk(|it| Stopped::open(it)?.states()).await?,
             };
-            let backup = compare(&contents, &states, own.report.last_index)?;
+            let mut backup = compare(&contents, &states, own.report.last_index)?;
+            let origin = contents.origin.filter(|it| it.site == self.status.site);
+            backup.ancestors = origin.map(|it| it.ancestors).unwrap_or_default();
             self.note_archived(backup.time_ms);
             Ok(Archived::Found(backup))
         };

@@ -77,7 +77,6 @@ const SURVEY_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) struct Manager {
     server: Server,
     /// The server's own instance.
-    #[cfg(feature = "backup")]
     instance: String,
     path: PathBuf,
     config: ClusterConfig,
@@ -123,7 +122,6 @@ impl Manager {
         };
         Some(Arc::new(Self {
             server: Server { name, urls },
-            #[cfg(feature = "backup")]
             instance: settings.instance.clone(),
             path,
             dialer: member::dialer(config),
@@ -161,6 +159,7 @@ impl Manager {
         self.desired();
         self.status.shortfall.lock().take();
         self.status.no_space.lock().take();
+        self.status.revision.lock().take();
         *self.status.committed_elsewhere.lock() = (0, 0);
         let mut identity = loop {
             while request::is_borrowed(&self.path) {
@@ -467,6 +466,10 @@ pub(super) async fn check_sole_voter(
     };
     let (id, described) = (facts.id, Described::of_member(facts, path));
     let generation = |it: &Described| it.report.history.as_ref().map(|it| it.generation.id);
+    let is_serving_ancestor = |it: &Described| {
+        let both = described.report.history.as_ref().zip(generation(it));
+        it.report.has_leader && both.is_some_and(|(own, id)| own.generation.ancestors.contains(&id))
+    };
     let mut asking = Vec::new();
     for server in servers.iter().filter(|it| *it != own) {
         let described = &described;
@@ -476,9 +479,10 @@ pub(super) async fn check_sole_voter(
                 dialer.timeout(),
                 Described::fetch(dialer, &server.urls[0], Some(id)),
             );
-            // The operator chooses between generations, with force-new-cluster.
+            // force-new-cluster chooses between generations, but not against one that has a leader.
             let reply = reply.await.ok().and_then(Result::ok);
-            let reply = reply.filter(|it| generation(it) == generation(described));
+            let reply = reply
+                .filter(|it| generation(it) == generation(described) || is_serving_ancestor(it));
             Reply::new(server, reply.ok_or(String::new()))
         });
     }
@@ -488,7 +492,8 @@ pub(super) async fn check_sole_voter(
         is_current || described.report.is_forked || described.report.is_outdated,
         UsageError::new(format!(
             "{} is an outdated copy, because the other servers in --initial-cluster have gone on \
-             without it: remove this member, empty its data directory and add it again",
+             without it: remove this member, empty its data directory and add it again. If you have \
+             run force-new-cluster to keep only this member, stop the other servers first",
             path.display()
         ))
     );

@@ -20,6 +20,8 @@ use tokio::time::{Instant, sleep};
 const UNUSED_ARCHIVE_WAIT: Duration = Duration::from_secs(3);
 const COMPARED_ARCHIVE_WAIT: Duration = Duration::from_secs(15);
 pub(super) const RESTORED_ARCHIVE_WAIT: Duration = Duration::from_secs(300);
+/// How long it waits for the other servers to report a revision that has just been raised.
+const REVISION_WAIT: Duration = Duration::from_secs(5);
 
 /// The member that the server compares with the others.
 #[derive(Clone, Copy)]
@@ -91,6 +93,7 @@ impl Manager {
             match plan(&survey, pending.request, archived) {
                 // The others may just have failed, or may be restarting for the same command.
                 Err(Refusal::Alive(_)) if may_wait && has_recent_contact(&survey) => {}
+                Err(Refusal::RevisionBehind) if begin.elapsed() < REVISION_WAIT => {}
                 Err(refusal) => bail!(explain(&survey, refusal)),
                 Ok(plan) => {
                     let expected = Recovered::expected(survey.own, &plan);

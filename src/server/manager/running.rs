@@ -7,9 +7,9 @@ use super::decide::review::{Verdict, committed_elsewhere, review};
 use super::decide::survey::Survey;
 use super::{Manager, POLL_INTERVAL, Warnings};
 use crate::api::raft::{Described, Traffic};
-use crate::mvcc::keyspace::clock::now_ms;
-use crate::store::Consistency;
+use crate::mvcc::keyspace::{Layout, State, clock::now_ms, standby::StandbyRecord};
 use crate::store::raft::{Change, NotChanged, Raft, liveness, replaced};
+use crate::store::{Consistency, Store, View};
 use crate::timers;
 use std::convert::Infallible;
 use std::future::pending;
@@ -145,14 +145,30 @@ impl Manager {
     pub(super) async fn note_quorum(&self, raft: &Raft) -> Infallible {
         loop {
             let time_ms = now_ms();
-            if raft.has_current_leader() && raft.view(Consistency::Linearizable).await.is_ok() {
-                self.status.liveness.lock().served_ms = time_ms;
+            if raft.has_current_leader()
+                && let Ok(view) = raft.view(Consistency::Linearizable).await
+            {
+                let revision = self.revision_in(raft, &View::Local(view)).await;
+                *self.status.revision.lock() = revision;
+                self.status.liveness.lock().note_quorum(time_ms);
+                let served_ms = self.status.liveness.lock().served_ms;
                 // The member reports a disk that fails.
-                let save = move |path: &_| Ok(liveness::save_served(path, time_ms));
+                let save = move |path: &_| Ok(liveness::save_served(path, served_ms));
                 let _ = self.on_disk(save).await;
             }
             sleep(QUORUM_INTERVAL).await;
         }
+    }
+
+    /// Returns the revision of the server's own instance, unless that follows a source.
+    async fn revision_in(&self, raft: &Raft, view: &View) -> Option<i64> {
+        let store = Store::Raft(raft.clone());
+        let layout = Layout::new(store.find_instance(&self.instance).await.ok()??);
+        let standby = StandbyRecord::load(view, &layout).await.ok()?;
+        let state = State::decode(view.get(&layout.state()).await.ok()??).ok()?;
+        standby
+            .is_none_or(|it| it.is_promoted())
+            .then_some(state.revision)
     }
 
     /// Waits until the next survey is due.

@@ -10,6 +10,8 @@ use std::time::Duration;
 
 /// A running server asks each listed one at least this often.
 pub(crate) const CONTACT_TIME: Duration = Duration::from_secs(15);
+/// A quorum that is back within this time has only held an election.
+const ELECTION_MS: i64 = 10_000;
 const CONTACTS_MAX: usize = 64;
 /// The backup of an idle cluster writes at least this often.
 const BACKUP_INTERVAL_MS: i64 = 75_000;
@@ -23,7 +25,9 @@ pub(crate) struct Liveness {
     started_ms: i64,
     /// The last request or response of each member ID.
     contacts: BTreeMap<u64, i64>,
-    /// When a quorum last confirmed a linearizable read of this member, or 0.
+    /// The first and the last time at which the latest quorum confirmed a read of this member.
+    quorum_ms: (i64, i64),
+    /// When the member last had a quorum that [counts as serving](Self::note_quorum), or 0.
     pub(crate) served_ms: i64,
     /// The time of the archive's latest state, at which the backup's source had a quorum.
     pub(crate) archived_ms: i64,
@@ -36,6 +40,19 @@ impl Liveness {
             started_ms: now_ms,
             contacts: [(0, now_ms)].into(),
             ..Self::default()
+        }
+    }
+
+    /// Records that a quorum has confirmed a read. After an outage, it counts as serving only once it
+    /// has had the time to meet a member that was forced during that outage.
+    pub(crate) fn note_quorum(&mut self, now_ms: i64) {
+        let is_recent = |at_ms: i64| now_ms - at_ms < ELECTION_MS;
+        let (first_ms, last_ms) = self.quorum_ms;
+        let first_ms = if is_recent(last_ms) { first_ms } else { now_ms };
+        self.quorum_ms = (first_ms, now_ms);
+        let has_lasted = now_ms - first_ms >= CONTACT_TIME.as_millis() as i64;
+        if self.served_ms == 0 || is_recent(self.served_ms) || has_lasted {
+            self.served_ms = now_ms;
         }
     }
 
@@ -56,7 +73,7 @@ impl Liveness {
     pub(crate) fn is_archive_written(&self, now_ms: i64) -> bool {
         let cut_off_ms = self
             .started_ms
-            .max(self.served_ms)
+            .max(self.quorum_ms.1)
             .saturating_add(BACKUP_LAG_MS);
         self.archived_ms > cut_off_ms.max(now_ms - BACKUP_INTERVAL_MS)
     }

@@ -41,6 +41,8 @@ pub(crate) struct Management {
     /// The members to which this one can send, including itself.
     pub(crate) connected: Mutex<Vec<u64>>,
     pub(crate) liveness: Mutex<Liveness>,
+    /// The revision of the server's own instance at its last quorum. A standby has none.
+    pub(crate) revision: Mutex<Option<i64>>,
     /// Whether the server has got a signal, and waits until the cluster can spare it.
     pub(crate) is_stopping: AtomicBool,
     /// Whether it may exit at any moment, so that no other server can count on it.

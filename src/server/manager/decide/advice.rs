@@ -10,8 +10,8 @@ use crate::upstream::tenants::some_of;
 use serde::{Deserialize, Serialize};
 
 /// The clients of a server that has stopped may have seen higher revisions than its cluster has.
-pub(crate) const BUMP_ADVICE: &str = "If clients have used this server, run `kvtool compact \
-    --bump-revision 1000000000` on the cluster, with --all-tenants if it has tenants";
+pub(crate) const BUMP_ADVICE: &str = "run `kvtool compact --bump-revision 1000000000` on the \
+    cluster, with --all-tenants if it has tenants";
 
 /// A history that the operator could keep.
 #[derive(Debug, Serialize, Deserialize)]
@@ -40,8 +40,8 @@ pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
     (own.has_state() && !is_in_quorum(survey)).then(|| {
         format!(
             "the data in {} is not from the cluster that runs on {others}, and may have writes \
-             that this cluster lacks. To join it and keep the data in `replaced`, run {}. \
-             {BUMP_ADVICE}. To continue with this data instead, run {}",
+             that this cluster lacks. To join it and keep the data in `replaced`, {BUMP_ADVICE}, \
+             and then {}. To continue with this data instead, run {}",
             own.report.data_dir,
             command(own, " --keep cluster"),
             command(own, " --keep own"),
@@ -115,6 +115,10 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> S
     match refusal {
         HasQuorum | NothingToJoin | NotNewest | SurvivorsForked => state,
         Alive(_) => format!("{state}. Add --even-if-alive only if no other member can be serving"),
+        RevisionBehind => format!(
+            "this server's clients may have seen higher revisions than the cluster has: \
+             {BUMP_ADVICE}, and repeat this command"
+        ),
         ArchiveForked => format!(
             "the archive and this server may each have writes that the other lacks: run {archive}, \
              or {own}"
@@ -188,6 +192,8 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
             (backup.is_behind || is_newer.is_none()).then(|| format!("writes that {name} has")),
             (!backup.missing.is_empty())
                 .then(|| format!("the tenants {}", some_of(&backup.missing))),
+            (!survey.silent.is_empty())
+                .then(|| "possibly writes on servers that do not respond".into()),
             names(forks(survey, own))
                 .map(|names| format!("possibly entries that {names} committed")),
         ]),

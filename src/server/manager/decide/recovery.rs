@@ -1,6 +1,7 @@
 //! Decides what `force-new-cluster --online` does. No server repairs a lost quorum by itself.
 
 use super::survey::{Peer, Survey};
+use crate::mvcc::keyspace::bump::clock_revision;
 use crate::store::raft::{Abandoned, Relation};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
@@ -42,6 +43,8 @@ pub(in crate::server) enum Archived {
 pub(in crate::server) struct Backup {
     /// `None` if an earlier release has written the archive.
     pub(in crate::server) generation: Option<u64>,
+    /// The ancestors of that generation, unless it is a copy that ran on other servers.
+    pub(in crate::server) ancestors: Vec<u64>,
     /// Whether the keys or the users of an instance are newer in the archive, and whether any are older.
     pub(in crate::server) is_ahead: bool,
     pub(in crate::server) is_behind: bool,
@@ -73,6 +76,8 @@ pub(in crate::server) enum Refusal<'a> {
     HasQuorum,
     Alive(Sign<'a>),
     NothingToJoin,
+    /// This server's clients may have seen higher revisions than the cluster has.
+    RevisionBehind,
     NotNewest,
     SurvivorsForked,
     ArchiveForked,
@@ -90,12 +95,14 @@ pub(in crate::server) enum Sign<'a> {
 }
 
 /// Orders two survivors, so that the one with the newer history is greater.
-fn by_age(one: &Peer<'_>, other: &Peer<'_>) -> Ordering {
+fn by_age(survey: &Survey<'_>, one: &Peer<'_>, other: &Peer<'_>) -> Ordering {
     let generation = |it: &Peer<'_>| {
         // A volume from another installation has members at other addresses.
         let is_at_home = (it.server.member_in(&it.cluster)).is_some_and(|own| own.id == it.id());
         let started = it.generation().map(|it| (it.started_ms, it.id));
-        (is_at_home, started, it.cluster.cluster_id)
+        let mut members = survey.survivors().filter(|one| one.has_generation_of(*it));
+        let has_lost = members.all(|one| one.report.is_forked);
+        (is_at_home, !has_lost, started, it.cluster.cluster_id)
     };
     match one.has_generation_of(*other) {
         true => one.last().cmp(&other.last()),
@@ -125,7 +132,9 @@ pub(super) fn forks<'a>(survey: &Survey<'a>, keeper: Peer<'a>) -> impl Iterator<
 
 /// Returns the survivor with the newest log.
 pub(super) fn newest<'a>(survey: &Survey<'a>) -> Option<Peer<'a>> {
-    survey.survivors().max_by(by_age)
+    survey
+        .survivors()
+        .max_by(|one, other| by_age(survey, one, other))
 }
 
 /// Returns whether the server's member belongs to a cluster that has a quorum.
@@ -158,6 +167,21 @@ pub(super) fn sign_of_life<'a>(survey: &Survey<'a>) -> Option<Sign<'a>> {
     }
 }
 
+/// Returns whether a recovery has raised this server's revision, and nothing has raised that of the
+/// working cluster since.
+fn would_go_back(survey: &Survey<'_>) -> bool {
+    let own = survey.own;
+    let raised = own.generation().filter(|it| !it.ancestors.is_empty());
+    let raised_ms = raised.map_or(0, |it| it.started_ms);
+    let is_earlier = |it: &Peer<'_>| {
+        it.cluster.cluster_id == own.cluster.cluster_id
+            && it.generation().is_some_and(|it| it.started_ms < raised_ms)
+    };
+    let earlier = survey.working().filter(is_earlier);
+    let revision = earlier.filter_map(|it| it.report.revision).max();
+    revision.is_some_and(|it| it < clock_revision(it, raised_ms))
+}
+
 /// Decides what `force-new-cluster --online` does on this server, or why it refuses. At most one of
 /// the servers that can reach each other agrees, unless the operator insists on `Keep::Own`.
 pub(in crate::server) fn plan<'a>(
@@ -174,6 +198,7 @@ pub(in crate::server) fn plan<'a>(
     let takes_archive = match (request.keep, sign, archived) {
         _ if !own.has_state() => return Err(Refusal::NotNewest),
         _ if is_in_quorum(survey) => return Err(Refusal::HasQuorum),
+        (Keep::Cluster, ..) if would_go_back(survey) => return Err(Refusal::RevisionBehind),
         (Keep::Cluster, ..) if has_rival => return Ok(Plan::Join),
         (Keep::Cluster, ..) => return Err(Refusal::NothingToJoin),
         (_, Some(sign), _) => return Err(Refusal::Alive(sign)),
@@ -210,11 +235,14 @@ pub(super) fn is_newer(backup: &Backup, own: Peer<'_>) -> Option<bool> {
 }
 
 /// Returns whether the archive shows that a sole voter is an old copy. Nothing is committed without
-/// such a member, so no backup of its generation can be ahead of it.
+/// such a member, so no backup of its generation can be ahead of it, and no later generation can
+/// have taken its place.
 pub(in crate::server) fn is_rolled_back(own: Peer<'_>, archived: &Archived) -> bool {
-    let generation = own.generation().map(|it| it.id);
-    matches!(archived, Archived::Found(backup)
-        if backup.generation == generation && backup.is_ahead && backup.has_later_index)
+    let (Archived::Found(backup), Some(own)) = (archived, own.generation()) else {
+        return false;
+    };
+    let is_ahead = backup.generation == Some(own.id) && backup.is_ahead && backup.has_later_index;
+    is_ahead || backup.ancestors.contains(&own.id)
 }
 
 /// Returns the data that the operator gives up with `peers`. A cluster with a quorum goes on

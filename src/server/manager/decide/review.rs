@@ -4,6 +4,9 @@
 use super::survey::{Peer, Survey};
 use crate::store::raft::{Member, Relation, quorum};
 
+/// How far the time of its last quorum may lag on a member that is serving.
+const SERVED_LAG_MS: i64 = 5000;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::server) enum Verdict {
     Run,
@@ -117,24 +120,24 @@ fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
     let is_shared = side()
         .chain([forced])
         .all(|it| it.report.served_ms.is_some());
-    let forced_ms = forced.generation().map(|it| it.started_ms);
+    let can_elect = survey.can_elect(old);
+    let lag_ms = if can_elect && survey.has_leader(old) {
+        SERVED_LAG_MS
+    } else {
+        0
+    };
+    let forced_ms = forced.generation().map(|it| it.started_ms - lag_ms);
     let has_served = side().any(|it| it.report.served_ms > forced_ms);
-    let is_serving = survey.has_leader(old) && survey.can_elect(old);
-    let has_other_entries = side().any(|it| !forced.can_replace(it));
-    // An old copy has no claim once the servers of its quorum vote in the new generation.
+    // A quorum may commit at any moment, so what it has now must not decide.
+    let has_a_stake = survey.has_leader(old) || side().any(|it| !forced.can_replace(it));
+    // An old copy has no claim once the servers of its quorum belong to the new generation.
     let has_left = |it: &Member| {
-        forced
-            .cluster
-            .voters()
-            .any(|new| new.peer_urls == it.peer_urls)
+        let mut members = forced.cluster.members.values();
+        members.any(|new| new.peer_urls == it.peer_urls && !(new.is_learner && can_elect))
     };
     let remaining = old.cluster.voters().filter(|it| !has_left(it)).count();
     let is_intact = remaining >= quorum(old.cluster.voters().count());
-    is_shared
-        && forced.succeeds(old)
-        && (has_served || is_serving)
-        && has_other_entries
-        && is_intact
+    is_shared && forced.succeeds(old) && has_served && has_a_stake && is_intact
 }
 
 /// Returns the newest entry that a server on the member's side has committed.

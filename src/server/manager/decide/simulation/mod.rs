@@ -6,6 +6,7 @@
 //! - `servers`: what the manager and the backup do.
 //! - `operator`: the commands of an operator who follows the advice, with or without care.
 //! - `network`: partitions, one-way links and refused handshakes.
+//! - `scenes`: fixed orders of events, with the side that must win.
 //! - `clients`: the revisions and writes that clients remember.
 //!
 //! This file has the faults. `KVTOOL_SIM_SEEDS=10000` runs more seeds, and `KVTOOL_SIM_SEED=17` prints
@@ -15,6 +16,7 @@ mod clients;
 mod network;
 mod operator;
 mod raft;
+mod scenes;
 mod servers;
 mod store;
 

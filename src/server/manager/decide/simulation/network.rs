@@ -52,7 +52,9 @@ impl World {
                 }
             }
             if self.has_quorum(number) {
-                self.store_mut(number).served_ms = now_ms;
+                self.hosts[number].liveness.served_ms = self.store(number).served_ms;
+                self.hosts[number].liveness.note_quorum(now_ms);
+                self.store_mut(number).served_ms = self.hosts[number].liveness.served_ms;
                 self.serve_clients(number);
             }
             if let Some(archive) = self.readable_archive(number) {

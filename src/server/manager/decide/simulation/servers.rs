@@ -137,7 +137,7 @@ impl World {
                 new.ancestors.contains(&own.generation().unwrap().id)
                     && new.abandoned.is_empty()
                     && new.started_ms < own.served_ms
-            }) && it.facts.members.voters().count() == 1
+            }) && it.facts.members.members.len() == 1
                 && own.writes & !it.writes != 0
         };
         let is_forced = |it: &usize| self.hosts[*it].disk.store.as_ref().is_some_and(is_forced);

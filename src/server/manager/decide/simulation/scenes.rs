@@ -1,0 +1,64 @@
+//! Fixed orders of events after a recovery, and the side that must win.
+
+use super::super::advice::diagnose;
+use super::{Disk, Process, World};
+
+impl World {
+    /// Lets the running servers work on these networks.
+    fn pass(&mut self, seconds: usize, networks: [u8; 3]) {
+        (0..3).for_each(|it| self.hosts[it].network = networks[it]);
+        let running = Vec::from_iter((0..3).filter(|it| !self.is_down(*it)));
+        for _ in 0..seconds {
+            running.iter().for_each(|it| self.run_raft(*it, false));
+            self.tick();
+            running.iter().for_each(|it| self.manage(*it));
+        }
+    }
+
+    /// Returns a cluster in which m0 was forced, as it advised on these networks.
+    fn forced(networks: [u8; 3]) -> Self {
+        let mut world = Self::formed(3, 3);
+        world.pass(3, [0; 3]);
+        world.pass(20, networks);
+        world.follow_advice(0, false);
+        world.pass(3, networks);
+        assert!(world.events.contains("is forced") && world.leads(0));
+        world
+    }
+}
+
+#[test]
+fn quorum_that_returns_after_the_command_wins_only_if_it_has_lasted() {
+    for (seconds, does_forced_win) in [(2, true), (20, false)] {
+        let mut world = World::forced([0, 1, 2]);
+        world.pass(seconds, [0, 1, 1]);
+        assert!(world.has_leader(1));
+        world.pass(5, [0; 3]);
+        assert_eq!(world.leads(0), does_forced_win, "{seconds}");
+        assert_eq!(world.has_leader(1), !does_forced_win, "{seconds}");
+    }
+}
+
+#[test]
+fn advice_does_not_return_to_a_forced_member_that_has_lost() {
+    let mut world = World::forced([0, 1, 1]);
+    world.pass(5, [0; 3]);
+    world.hosts[2].process = Process::Down;
+    world.pass(20, [0; 3]);
+    let advice = diagnose(&world.survey(&world.ask(1))).unwrap();
+    assert!(
+        advice.contains("no response from m2") && !advice.contains("` on m0"),
+        "{advice}"
+    );
+}
+
+#[test]
+fn old_member_whose_quorum_has_joined_the_forced_one_does_not_stop_it() {
+    let mut world = World::forced([0, 1, 1]);
+    (world.hosts[2].process, world.hosts[2].disk) = (Process::Down, Disk::default());
+    world.hosts[2].network = 0;
+    world.manage(2);
+    world.pass(10, [0, 1, 0]);
+    world.pass(5, [0; 3]);
+    assert!(world.has_leader(0) && world.store(1).facts.is_forked);
+}
