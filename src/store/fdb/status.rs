@@ -58,8 +58,9 @@ impl Fdb {
         transaction.set_option(limit).ok()?;
         let document = transaction.get(STATUS_KEY, true).await.ok()??;
         let status = parse(&serde_json::from_slice(&document).ok()?);
-        *last.received.lock() = Some((Instant::now(), status));
-        Some(())
+        // If the cluster does not respond, the client library returns a document without figures.
+        let has_figures = status != FoundationDbStatus::default();
+        has_figures.then(|| *last.received.lock() = Some((Instant::now(), status)))
     }
 }
 
