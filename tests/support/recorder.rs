@@ -6,9 +6,8 @@ use kvtool::error::Error;
 use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
-/// Timeout for a response, with slack for a busy machine. A linearizable read waits for the store read
-/// that is running and then for its own, and on FoundationDB each of them can take six seconds.
-pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2 * 6 + 2);
+/// The time after which a request counts as hung. It is far above every timeout of the server.
+pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A record of requests and their outcomes.
 #[derive(Default)]
