@@ -8,7 +8,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 # Tests may use any layer, and `compat.rs` keeps released paths valid.
 EXEMPT = {"bin", "lib", "tests", "testing", "compat"}
-TEST_MODULE = re.compile(r"^#\[cfg\(test\)\]\n(#\[.*\n)*(pub\S* )?mod \w+ \{", re.MULTILINE)
+TEST_MODULE = re.compile(
+    r"^#\[cfg\(test\)\]\n(#\[.*\n)*(pub\S* )?mod \w+ \{", re.MULTILINE
+)
 
 
 def read_layers() -> dict[str, int]:
@@ -16,7 +18,9 @@ def read_layers() -> dict[str, int]:
     page = (ROOT / "docs/ARCHITECTURE.md").read_text()
     section = page.split("## Layers")[1].split("\n## ")[0]
     cells = re.findall(r"^\| (`.*?) \|", section, re.MULTILINE)
-    return {name: row for row, cell in enumerate(cells) for name in re.findall(r"\w+", cell)}
+    return {
+        name: row for row, cell in enumerate(cells) for name in re.findall(r"\w+", cell)
+    }
 
 
 def imports(source: str, depth: int) -> Iterator[str]:
