@@ -5,7 +5,7 @@ use super::history::{Abandoned, HISTORY_KEY};
 use super::log::Log;
 use super::members::{MEMBERS_KEY, Member, Members};
 use super::stopped::{Stopped, to_committed};
-use super::{GROUP, Raft, marker, removed, wal};
+use super::{GROUP, Raft, marker, position, removed, wal};
 use crate::store::StoreError;
 use crate::store::directory::{self, Get};
 use crate::store::local::{POINT_KEY, scratch};
@@ -168,6 +168,8 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         stopped.wal.force(GROUP, last_index)?;
         let written = stopped.engine.commit(outcome.changes);
         written.map_err(|error| stopped.engine.store_error("forcing a new cluster", &error))?;
+        // The next start learns from this file that it must first ask the former members.
+        position::save(path, &outcome.point, &alone);
         clear_markers()?;
     }
     let Members { mut members, .. } = known;
