@@ -2,7 +2,7 @@
 //!
 //! The undocumented variables `KVTOOL_TEST_PAUSE_DIVISOR` and `KVTOOL_TEST_TIMEOUT_DIVISOR` divide
 //! the timers of each kind. A timer that no test has to wait for stays beside its code, and so does
-//! one that is part of a promise to clients, such as the grace periods of leases.
+//! one on which data or a promise to clients depends, such as the grace periods of leases.
 
 use Timer::{Pause, Timeout};
 use std::num::NonZeroU8;
@@ -41,8 +41,6 @@ pub(crate) const RESTORE_PAUSE: Timer = Pause(10);
 pub(crate) const SWITCH_TIMEOUT: Timer = Timeout(20);
 /// How long a write to the log may take before the disk counts as hung.
 pub(crate) const DISK_HUNG_AFTER: Timer = Timeout(10);
-/// A running restore writes at least this often.
-pub(crate) const RESTORE_ACTIVITY_WINDOW: Timer = Timeout(10);
 /// The time without any progress after which a proxy counts as cut off. It covers an election on
 /// each side.
 pub(crate) const STANDBY_STALLED_AFTER: Timer = Timeout(10);
@@ -68,10 +66,11 @@ impl Timer {
     }
 }
 
-/// Returns the number from 1 to 255 in `variable`, or else 1.
+/// Returns the number in `variable`, or else 1. It is at most 5, so that a server with a leftover
+/// variable still works.
 fn divisor(variable: &str) -> u32 {
     let text = std::env::var(variable).unwrap_or_default();
-    let divisor = text.parse().map_or(1, NonZeroU8::get);
+    let divisor = text.parse().map_or(1, NonZeroU8::get).min(5);
     if divisor > 1 {
         tracing::info!("{variable} shortens the timers; it is meant only for tests");
     }

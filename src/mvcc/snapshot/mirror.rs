@@ -21,14 +21,17 @@ use crate::pb::etcdserverpb::{AlarmMember, AlarmType};
 use crate::pb::mvccpb::Event;
 use crate::pb::mvccpb::event::EventType;
 use crate::store::{Consistency, Op, Store, StoreError, View};
-use crate::timers;
 use bytes::Bytes;
 use prost::Message;
 use std::collections::HashSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Number of keys whose live versions are read at once. Each value may be 64 KiB.
 const KEYS_AT_ONCE: usize = 256;
+
+/// A running restore writes at least this often.
+const RESTORE_ACTIVITY_WINDOW: Duration = Duration::from_secs(10);
 
 /// A lease as reported by the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,7 +61,7 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
     if identity::is_unfinished(&view, &layout).await? {
         if store.is_shared() {
             let before = view.get(&layout.state()).await?;
-            tokio::time::sleep(timers::RESTORE_ACTIVITY_WINDOW.get()).await;
+            tokio::time::sleep(RESTORE_ACTIVITY_WINDOW).await;
             let view = store.view(Consistency::Linearizable).await?;
             if view.get(&layout.state()).await? != before {
                 return Err(refused(
