@@ -9,7 +9,7 @@ ROOT = Path(__file__).resolve().parent.parent
 # Tests may use any layer, and `compat.rs` keeps released paths valid.
 EXEMPT = {"bin", "lib", "tests", "testing", "compat"}
 TEST_MODULE = re.compile(
-    r"^#\[cfg\(test\)\]\n(#\[.*\n)*(pub\S* )?mod \w+ \{", re.MULTILINE
+    r"^#\[cfg\(test\)\]\n(#\[.*\n)*(pub\S* )?mod \w+ \{(?s:.*?)^\}", re.MULTILINE
 )
 
 
@@ -25,8 +25,8 @@ def read_layers() -> dict[str, int]:
 
 def imports(source: str, depth: int) -> Iterator[str]:
     """Yields the top-level modules that a file names. It is `depth` modules below the root."""
-    code = re.sub(r"^ *//.*", "", TEST_MODULE.split(source)[0], flags=re.MULTILINE)
-    root = rf"\b(?:crate::|(?:super::){{{depth}}})"
+    code = re.sub(r"(^|\s)//.*", "", TEST_MODULE.sub("", source))
+    root = rf"\b(?:crate::|(?:super::){{{depth},}})"
     yield from re.findall(root + r"(\w+)", code)
     for group in re.findall(root + r"\{([^;]*)\};", code):
         while "{" in group:
