@@ -37,7 +37,7 @@ pub(super) struct Lag {
 }
 
 impl Lag {
-    fn add(&mut self, revision: i64, asked_ms: i64) {
+    pub(super) fn add(&mut self, revision: i64, asked_ms: i64) {
         self.samples.truncate(SAMPLES_MAX - 1);
         self.samples.push_back((revision, asked_ms));
     }

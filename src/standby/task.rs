@@ -68,7 +68,10 @@ impl Task {
             loop {
                 let begun = Instant::now();
                 let Err(error) = match standby.connect_after(&mut failed).await {
-                    Ok(source) => {
+                    Ok(mut source) => {
+                        if self == Self::Lag && standby.record().mismatch() != Mismatch::None {
+                            note_revision(standby, &mut source).await;
+                        }
                         let url = source.client.url().to_owned();
                         tokio::select! {
                             biased;
@@ -138,6 +141,17 @@ impl Task {
         if previous.is_none_or(|it| it.reason != reason) {
             tracing::warn!(error = message, "cannot {self}; retrying");
         }
+    }
+}
+
+/// Records how far a source that is no longer copied is ahead. Its clients have seen that revision,
+/// so a forced promotion must exceed it.
+async fn note_revision(standby: &Standby<'_>, source: &mut Upstream<'_>) {
+    if let Ok(revision) = source.revision().await
+        && revision > standby.instance.state().revision
+    {
+        // Another history does not make the copy complete as of any time.
+        standby.link.lag.lock().add(revision, 0);
     }
 }
 
