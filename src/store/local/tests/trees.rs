@@ -29,7 +29,8 @@ fn changes(keys: u32, value: &str) -> ChangeSet {
 
 fn read(tree: &Tree) -> fjall::Result<Vec<Bytes>> {
     let all = (Bound::Unbounded, Bound::Unbounded);
-    let items = tree.snapshot().range(all, Direction::Forward);
+    let snapshot = tree.snapshot();
+    let items = snapshot.range(all, Direction::Forward);
     items.map(|item| Ok(item?.1)).collect()
 }
 
@@ -135,6 +136,7 @@ fn large_values_are_stored_in_blob_files() {
     let all = (Bound::Unbounded, Bound::Unbounded);
     let mut seen = view.range(all, Direction::Forward);
     assert!(seen.all(|item| item.unwrap().1.len() == LARGE));
+    drop(seen);
     drop(view);
     tree.major_compact(0).unwrap();
     let left = (0..KEYS).filter(is_left).count();
@@ -843,12 +845,14 @@ fn a_long_range_is_in_order_across_the_parts_of_a_memtable() {
     assert_eq!(expected.len(), 8 * KEYS as usize);
     let all = (Bound::Unbounded, Bound::Unbounded);
     for direction in [Direction::Forward, Direction::Backward] {
-        let found = tree.snapshot().range(all, direction).map(Result::unwrap);
+        let snapshot = tree.snapshot();
+        let found = snapshot.range(all, direction).map(Result::unwrap);
         assert!(found.collect::<Vec<_>>() == expected);
         expected.reverse();
     }
     tree.flush().unwrap();
-    let found = tree.snapshot().range(all, Direction::Forward);
+    let snapshot = tree.snapshot();
+    let found = snapshot.range(all, Direction::Forward);
     assert!(found.map(Result::unwrap).eq(expected));
 }
 

@@ -401,12 +401,13 @@ impl Snapshot {
         self.contents.get(key)
     }
 
-    /// Returns the keys and values in a range, in order.
-    pub(super) fn range(
-        &self,
+    /// Returns the keys and values in a range, in order. The iterator borrows the snapshot, because
+    /// the check of a blob's length needs the snapshot's tables.
+    pub(super) fn range<'a>(
+        &'a self,
         range: Range<'_>,
         direction: Direction,
-    ) -> impl Iterator<Item = fjall::Result<(Bytes, Bytes)>> + use<> {
+    ) -> impl Iterator<Item = fjall::Result<(Bytes, Bytes)>> + use<'a> {
         self.contents.range(range, direction)
     }
 }
