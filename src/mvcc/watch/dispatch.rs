@@ -1,23 +1,21 @@
 //! The task that delivers commits to watchers and tracks each watcher's position.
 
 mod progress;
+mod unsynced;
 
-use super::catchup::{CatchUpQueue, Outcome, Source, UnsyncedWatcher};
+use super::catchup::{CatchUpQueue, UnsyncedWatcher};
 use super::history::History;
 use super::hub::{Inbox, Limits, Message, Request, StreamId, WatcherCounts};
 use super::outbox::{Delivery, Outbox};
 use super::selector::{Groups, Selector};
-use super::{Commit, JUMP_MIN, event_bytes};
-use crate::error::{Error, HISTORY_CORRUPT};
+use super::{Commit, JUMP_MIN};
+use crate::error::Error;
 use crate::mvcc::Resources;
 use crate::mvcc::keyspace::State;
-use crate::mvcc::offload::Threads;
 use crate::pb::etcdserverpb::WatchResponse;
-use crate::pb::mvccpb::Event;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 use tokio::time::timeout_at;
 
 /// The watch ID of a response that applies to no watcher, or to the whole stream.
@@ -25,11 +23,6 @@ pub(super) const NO_WATCHER: i64 = -1;
 
 /// Maximum number of concurrent catch-up reads.
 pub(super) const CATCH_UPS_AT_ONCE: usize = 4;
-
-/// The size of a catch-up page while memory is tight. Such a page fits into an empty outbox.
-const TIGHT_PAGE_BYTES: usize = 8 << 10;
-/// How long a watcher waits if the server had no memory for its events.
-const MEMORY_PAUSE: Duration = Duration::from_millis(200);
 
 /// Owns all watchers of a hub.
 pub(super) struct Dispatcher {
@@ -509,211 +502,6 @@ impl Dispatcher {
             self.live.remove(selector);
         }
         member.map(|member| member.watch_ids).unwrap_or_default()
-    }
-
-    /// Marks a watcher as unsynced. It must not be in the live set.
-    fn fall_behind(&mut self, stream: StreamId, watch_id: i64, cursor: i64, was_synced: bool) {
-        let Some(entry) = self.streams.get_mut(&stream) else {
-            return;
-        };
-        let Some(watcher) = entry.watchers.get_mut(&watch_id) else {
-            return;
-        };
-        let open = Arc::new(AtomicBool::new(true));
-        watcher.phase = Phase::Behind(open.clone());
-        let unsynced = UnsyncedWatcher {
-            stream,
-            watch_id,
-            selector: watcher.selector.clone(),
-            cursor,
-            outbox: entry.outbox.clone(),
-            was_synced,
-            open,
-            history: entry.history.clone(),
-        };
-        self.park(unsynced);
-    }
-
-    /// Parks an unsynced watcher until its outbox has space, or schedules it if there is space now.
-    fn park(&mut self, unsynced: UnsyncedWatcher) {
-        if unsynced.outbox.has_drained() {
-            self.schedule(unsynced);
-        } else {
-            self.park_until_drained(unsynced);
-        }
-    }
-
-    fn park_until_drained(&mut self, unsynced: UnsyncedWatcher) {
-        if let Some(entry) = self.streams.get_mut(&unsynced.stream) {
-            entry.parked.push(unsynced);
-        }
-    }
-
-    fn drained(&mut self, stream: StreamId) {
-        if let Some(entry) = self.streams.get_mut(&stream) {
-            for unsynced in std::mem::take(&mut entry.parked) {
-                self.schedule(unsynced);
-            }
-        }
-    }
-
-    fn stepped(&mut self, watchers: Vec<(UnsyncedWatcher, Outcome)>, compacted: Option<i64>) {
-        self.catch_ups -= 1;
-        // The store may report a compaction before it is published to the hub.
-        self.state.compacted = self.state.compacted.max(compacted.unwrap_or(i64::MIN));
-        for (unsynced, outcome) in watchers {
-            match outcome {
-                Outcome::Ready => self.schedule(unsynced),
-                Outcome::OutboxFull => self.park(unsynced),
-                // The watcher was canceled during the read.
-                _ if !unsynced.open.load(Ordering::Acquire) => {}
-                Outcome::Compacted => self.cancel_as_compacted(&unsynced, self.state.compacted, ""),
-                // After most errors, etcd clients repeat the same watch or give up. After a
-                // compaction they list again. Some resume from the compact revision, so report one
-                // that is past the corrupt record.
-                Outcome::Corrupt => {
-                    self.cancel_as_compacted(&unsynced, self.state.revision, HISTORY_CORRUPT);
-                }
-            }
-        }
-    }
-
-    /// Routes an unsynced watcher: makes it live if it missed little, cancels it if its history is
-    /// compacted, and otherwise queues it for a catch-up read.
-    fn schedule(&mut self, unsynced: UnsyncedWatcher) {
-        if !unsynced.open.load(Ordering::Acquire) {
-            return;
-        }
-        // The watcher has every published event, so a compaction beyond those does not cancel it.
-        if unsynced.cursor > self.state.revision {
-            return self.attach(unsynced.stream, unsynced.watch_id);
-        }
-        if unsynced.cursor < self.state.compacted && !unsynced.was_synced {
-            return self.cancel_as_compacted(&unsynced, self.state.compacted, "");
-        }
-        let is_preferred = unsynced.outbox.is_preferred();
-        let Some(events) = self.inline_catch_up(&unsynced, self.page_bytes(is_preferred)) else {
-            return self.queue(is_preferred).push(unsynced);
-        };
-        if !events.is_empty() {
-            let watch_ids = Arc::new(vec![unsynced.watch_id]);
-            let delivery = Arc::new(Delivery::new(self.state.revision, events));
-            if !unsynced.outbox.push_events(watch_ids, delivery) {
-                // An empty outbox refuses events if the server has no memory for them.
-                return match unsynced.outbox.has_drained() {
-                    true => self.queue(is_preferred).push(unsynced),
-                    false => self.park_until_drained(unsynced),
-                };
-            }
-        }
-        self.attach(unsynced.stream, unsynced.watch_id);
-    }
-
-    /// Returns the events that an unsynced watcher missed, or `None` if there are too many commits,
-    /// they are not in memory, or they do not fit one response.
-    fn inline_catch_up(&self, unsynced: &UnsyncedWatcher, page_bytes: usize) -> Option<Vec<Event>> {
-        let missed = self.recent_since(unsynced.cursor)?;
-        let events = missed.clone().map(|commit| commit.events.len());
-        if missed.len() > self.limits.attach_commits
-            || events.sum::<usize>() > self.limits.attach_events
-        {
-            return None;
-        }
-        let events: Vec<_> = missed
-            .flat_map(|commit| unsynced.selector.pick(&commit.events))
-            .collect();
-        let bytes: usize = events.iter().map(event_bytes).sum();
-        (bytes <= page_bytes).then_some(events)
-    }
-
-    /// Returns the size of the events that an unsynced watcher receives at a time.
-    fn page_bytes(&self, is_preferred: bool) -> usize {
-        match self.resources.memory.is_tight() && !is_preferred {
-            true => TIGHT_PAGE_BYTES.min(self.limits.page_bytes),
-            false => self.limits.page_bytes,
-        }
-    }
-
-    fn queue(&mut self, is_preferred: bool) -> &mut CatchUpQueue {
-        match is_preferred {
-            true => &mut self.preferred,
-            false => &mut self.behind,
-        }
-    }
-
-    /// Cancels a watcher with `compacted` as its compact revision.
-    fn cancel_as_compacted(&mut self, unsynced: &UnsyncedWatcher, compacted: i64, reason: &str) {
-        let Some(entry) = self.streams.get_mut(&unsynced.stream) else {
-            return;
-        };
-        if let Some(watcher) = entry.watchers.get_mut(&unsynced.watch_id) {
-            watcher.phase = Phase::Compacted;
-        }
-        let response = compacted_response(unsynced.watch_id, compacted, reason);
-        entry.outbox.push_control(0, response);
-    }
-
-    /// Starts catch-up reads for queued watchers.
-    fn catch_up(&mut self) {
-        while self.catch_ups < CATCH_UPS_AT_ONCE {
-            let (newest, page_revisions) = (self.state.revision, self.limits.page_revisions);
-            // The other watchers keep their sweep, so that they do not starve.
-            let order = [self.behind.is_sweeping, !self.behind.is_sweeping];
-            let next = order.into_iter().find_map(|is_preferred| {
-                let page_bytes = self.page_bytes(is_preferred);
-                let cohort =
-                    self.queue(is_preferred)
-                        .take_cohort(newest, page_revisions, page_bytes)?;
-                Some((cohort, page_bytes, is_preferred))
-            });
-            let Some((cohort, page_bytes, is_preferred)) = next else {
-                return;
-            };
-            let source = match self.recent_since(cohort.span.from) {
-                Some(commits) => {
-                    let mut bytes = 0;
-                    let page = commits.take(page_revisions).take_while(|commit| {
-                        let is_first = bytes == 0;
-                        bytes += commit.size_bytes();
-                        is_first || bytes <= page_bytes
-                    });
-                    Source::Memory(page.cloned().collect())
-                }
-                None => Source::Store,
-            };
-            let inbox = self.inbox.clone();
-            self.catch_ups += 1;
-            let threads = match source {
-                Source::Memory(_) => Threads::default(),
-                Source::Store if is_preferred => self.resources.disk.clone(),
-                Source::Store => self.resources.long.clone(),
-            };
-            let memory = self.resources.memory.clone();
-            threads.spawn(async move {
-                let is_sweep = cohort.is_sweep;
-                let passed = |watchers| inbox.push(Message::Passed(watchers));
-                let (mut watchers, compacted) = cohort.advance(source, passed).await;
-                // A watcher that an empty outbox refused would read the same events again at once,
-                // and would hold back the watchers that share that read.
-                let starved = watchers.extract_if(.., |(watcher, outcome)| {
-                    *outcome == Outcome::OutboxFull
-                        && memory.is_tight()
-                        && !watcher.outbox.is_preferred()
-                        && watcher.outbox.events() == 0
-                });
-                let starved: Vec<_> = starved.map(|(watcher, _)| watcher).collect();
-                inbox.push(Message::Stepped {
-                    watchers,
-                    compacted,
-                    is_sweep,
-                    is_preferred,
-                });
-                if !starved.is_empty() {
-                    tokio::time::sleep(MEMORY_PAUSE).await;
-                    passed(starved);
-                }
-            });
-        }
     }
 }
 
