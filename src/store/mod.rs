@@ -394,6 +394,11 @@ impl Store {
         }
     }
 
+    /// Returns whether the store divides its keys among several machines, by range.
+    pub(crate) fn is_partitioned(&self) -> bool {
+        matches!(self, Store::Fdb(_))
+    }
+
     /// Returns whether the data is on a disk of this machine.
     pub fn is_on_disk(&self) -> bool {
         matches!(self, Store::Local(_) | Store::Raft(_))

@@ -162,10 +162,14 @@ impl Overlay {
         self.base.is_readable()
     }
 
-    /// Returns the approximate size of the batch's ops and responses so far. Values count with their
-    /// whole length, which limits the time that a batch spends on compression.
+    /// Returns the approximate size of the batch's ops and responses so far.
     pub fn bytes(&self) -> usize {
-        self.ops.total_bytes() + self.ops.saved_bytes + self.response_bytes
+        self.ops.total_bytes() + self.response_bytes
+    }
+
+    /// Like [`bytes`](Self::bytes), but values count with their length before compression.
+    pub(crate) fn expanded_bytes(&self) -> usize {
+        self.bytes() + self.ops.saved_bytes
     }
 
     /// Returns whether the batch is already certain to be rejected as too large.

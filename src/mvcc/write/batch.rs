@@ -21,6 +21,10 @@ use tokio::time::Instant;
 /// by one.
 const MAX_EVALUATION_TIME: Duration = Duration::from_millis(100);
 
+/// Size above which a batch takes no more requests, however well its values are compressed. Its
+/// events hold the values at their full length.
+pub const MAX_BATCH_BYTES: usize = 8 << 20;
+
 /// Size limits for one batch.
 #[derive(Debug, Clone, Copy)]
 pub struct BatchLimits {
@@ -158,9 +162,14 @@ impl Evaluation {
         Ok(prefetched)
     }
 
-    fn is_full_for(&self, pending: &Pending, limits: BatchLimits) -> bool {
+    /// Returns whether the batch is too large to take another request.
+    pub fn has_enough_bytes(&self, limits: BatchLimits) -> bool {
+        self.overlay.bytes() > limits.bytes || self.overlay.expanded_bytes() > MAX_BATCH_BYTES
+    }
+
+    pub(super) fn is_full_for(&self, pending: &Pending, limits: BatchLimits) -> bool {
         self.responses.len() >= limits.requests
-            || self.overlay.bytes() > limits.bytes
+            || self.has_enough_bytes(limits)
             || (pending.mode == Mode::Steps && self.overlay.last_step().is_none())
             || pending
                 .call

@@ -59,8 +59,9 @@ impl Linger {
     }
 
     /// Returns whether a batch of this size should be sent before the previous batch is published.
-    pub fn should_pipeline(&self, requests: usize) -> bool {
-        requests >= PIPELINE_MIN_REQUESTS && self.commit_latency >= PIPELINE_MIN_LATENCY
+    pub fn should_pipeline(&self, requests: usize, is_full: bool) -> bool {
+        (is_full || requests >= PIPELINE_MIN_REQUESTS)
+            && self.commit_latency >= PIPELINE_MIN_LATENCY
     }
 
     /// Records that the linger time ran out with only `arrived` requests.
@@ -151,8 +152,9 @@ mod tests {
     #[test]
     fn small_batches_are_not_pipelined() {
         let slow = after(Duration::from_millis(20), 500, 400);
-        assert!(slow.should_pipeline(PIPELINE_MIN_REQUESTS));
-        assert!(!slow.should_pipeline(PIPELINE_MIN_REQUESTS - 1));
+        assert!(slow.should_pipeline(PIPELINE_MIN_REQUESTS, false));
+        assert!(slow.should_pipeline(1, true));
+        assert!(!slow.should_pipeline(PIPELINE_MIN_REQUESTS - 1, false));
     }
 
     #[test]

@@ -143,7 +143,9 @@ impl Sequencer {
         self.linger.record_commit(latency, attempt.responses.len());
         self.context.stats.commit_times.note_time(latency);
         let should_pipeline = next.as_ref().is_some_and(|next| {
-            self.linger.should_pipeline(next.responses.len()) && !self.contention.is_active()
+            let is_full = next.has_enough_bytes(self.batch_limits());
+            self.linger.should_pipeline(next.responses.len(), is_full)
+                && !self.contention.is_active()
         });
         self.evaluated = next;
         let unpublished = self.mark_applied(attempt, waiting);

@@ -36,7 +36,7 @@ mod unpublished;
 
 pub use context::Context;
 
-use super::batch::{BatchLimits, Evaluation};
+use super::batch::{BatchLimits, Evaluation, MAX_BATCH_BYTES};
 use super::linger::Linger;
 use super::queue::{Mode, Pending, Receiver};
 use super::request::{Request, Response};
@@ -57,10 +57,8 @@ use unpublished::Unpublished;
 
 /// Maximum number of requests in a batch.
 const MAX_BATCH_REQUESTS: usize = 1024;
-/// Size of ops and responses above which a batch takes no more requests.
-const MAX_BATCH_BYTES: usize = 8 << 20;
-/// The batch size of a tenant. It is small because the writes of all other tenants wait for its
-/// batch.
+/// The batch size of a tenant in a store with one log. It is small because the writes of all other
+/// tenants wait for its batch.
 const TENANT_BATCH_BYTES: usize = 256 << 10;
 /// Number of times a batch is retried without a pause. Conflicts have their own backoff.
 const MAX_IMMEDIATE_ATTEMPTS: u32 = 16;
@@ -272,7 +270,7 @@ impl Sequencer {
     /// Returns the limits for the next batch.
     fn batch_limits(&self) -> BatchLimits {
         let store = &self.context.job.store;
-        let bytes = match self.context.job.runs_everywhere {
+        let bytes = match self.context.job.runs_everywhere && !store.is_partitioned() {
             true => TENANT_BATCH_BYTES,
             false => MAX_BATCH_BYTES,
         };
