@@ -38,6 +38,10 @@ const ORPHAN_AGE: Duration = Duration::from_secs(1800);
 /// epoch.
 const NAME_TIME_BITS: u32 = 48;
 
+/// Number of those bits that select a range in a partitioned store. The time needs them only after
+/// the year 2109.
+const RANGE_BITS: u32 = 6;
+
 /// Attempts to stage a value, each under a new ID.
 const STAGE_ATTEMPTS: u32 = 5;
 
@@ -52,6 +56,16 @@ pub fn new_ref(value: &Bytes) -> BlobRef {
         id: since_epoch_ms << (u128::BITS - NAME_TIME_BITS) | random,
         len_bytes: value.len() as u64,
     }
+}
+
+/// Like [`new_ref`]. For a partitioned store, the ID is in one of several ranges, chosen at random,
+/// because one machine would otherwise receive all new values.
+pub(crate) fn new_ref_in(is_partitioned: bool, value: &Bytes) -> BlobRef {
+    let mut blob = new_ref(value);
+    if is_partitioned {
+        blob.id ^= rand::random::<u128>() << (u128::BITS - RANGE_BITS);
+    }
+    blob
 }
 
 /// Returns a reference for `value` whose ID directly follows that of `previous`. A compaction can
@@ -211,7 +225,7 @@ pub async fn stage(
     now_ms: i64,
 ) -> Result<BlobRef> {
     for _ in 0..STAGE_ATTEMPTS {
-        let blob = new_ref(value);
+        let blob = new_ref_in(store.is_partitioned(), value);
         match stage_as(store, layout, id, &blob, value, now_ms).await {
             Ok(()) => return Ok(blob),
             Err(ApplyError::Unknown) => {}

@@ -32,6 +32,8 @@ pub struct Options {
     pub lease_margin_ms: i64,
     /// Whether this server compresses values, if the keyspace's format allows that.
     pub compresses: bool,
+    /// Whether the store divides its keys among several machines.
+    pub is_partitioned: bool,
     /// Whether this server is the leader.
     pub is_leader: bool,
     /// The election term.
@@ -54,6 +56,7 @@ impl Default for Options {
             has_replicas: false,
             lease_margin_ms: 0,
             compresses: false,
+            is_partitioned: false,
             is_leader: false,
             term: 0,
             wants_values: false,

@@ -119,7 +119,7 @@ impl Overlay {
         }
         let blob = match self.last_blob {
             Some(last) => blob::next_ref(last, value),
-            None => blob::new_ref(value),
+            None => blob::new_ref_in(self.options.is_partitioned, value),
         };
         self.last_blob = Some(blob);
         let layout = self.layout.clone();

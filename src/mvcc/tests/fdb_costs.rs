@@ -13,6 +13,7 @@ use crate::store::{Consistency, Direction, Op, PageLimit, Store};
 use bytes::Bytes;
 use futures_util::future::join_all;
 use futures_util::stream::{self, BoxStream, StreamExt};
+use std::collections::BTreeSet;
 use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -412,5 +413,43 @@ async fn list_at_old_revision_batches_history_reads() {
     let reads = reads.count();
     println!("list of {KEYS} keys before they were overwritten: {reads} range reads");
     assert!(reads < KEYS / CHANGES_PER_PACK);
+    server.instance.close().await;
+}
+
+#[tokio::test]
+async fn batches_spread_their_blobs_and_compaction_clears_them_in_ranges() {
+    const ROUNDS: usize = 30;
+    const KEYS: usize = 20;
+    let Some(cluster) = Cluster::get("the spread of blobs") else {
+        return;
+    };
+    let server = Server::open(cluster, "costs-spread").await;
+    let (blobs, _) = server.layout.subspace(b'b');
+    server.written();
+    for _ in 0..ROUNDS {
+        server.put_all(KEYS, &value(2000)).await;
+    }
+    let (batches, ops) = server.written();
+    let ranges = BTreeSet::from_iter(ops.iter().filter_map(|op| match op {
+        Op::Set(key, _) => key.strip_prefix(&blobs[..])?.first(),
+        _ => None,
+    }));
+    assert!(ranges.len() > ROUNDS / 3, "{ranges:?}");
+    let request = CompactionRequest {
+        revision: server.instance.header().revision,
+        physical: true,
+    };
+    server.instance.compact(request).await.unwrap();
+    let clears_blobs = |op: &&Op| match op {
+        Op::Clear(key) | Op::ClearRange(key, _) => key.starts_with(&blobs),
+        Op::Set(..) => false,
+    };
+    let clears = server.written().1.iter().filter(clears_blobs).count();
+    assert!(
+        (1..=3 * batches).contains(&clears),
+        "{clears} for {batches}"
+    );
+    let kvs = server.list(0).await.kvs;
+    assert!(kvs.len() == KEYS && kvs.iter().all(|kv| kv.value == value(2000)));
     server.instance.close().await;
 }

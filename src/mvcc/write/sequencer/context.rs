@@ -91,6 +91,7 @@ impl Context {
         let options = &mut evaluation.overlay.options;
         options.kept_bytes_max = self.kept.available_bytes();
         options.compresses = self.compresses;
+        options.is_partitioned = self.job.store.is_partitioned();
         options.count_loader = Some(self.count_loader.clone());
         options.response_bytes_max = options.response_bytes_max.min(self.response_bytes_max);
         let leadership = *self.job.leadership.borrow();
