@@ -8,6 +8,8 @@ use std::time::Duration;
 const TIMES: (Duration, usize) = (Duration::from_micros(100), 17);
 /// Bucket count of the batch size histogram. The first bound is 1.
 const BATCH_BOUNDS: usize = 11;
+/// The same for the round trips of a batch.
+const ROUND_TRIP_BOUNDS: usize = 5;
 
 /// Operation counts for a group of requests, counted the way etcd counts them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -91,6 +93,8 @@ pub struct Stats {
     in_progress: AtomicUsize,
     /// Requests per committed batch.
     pub batch_requests: Histogram,
+    /// Round trips to the store that a batch has waited for, including its commit.
+    pub(crate) batch_round_trips: Histogram,
     /// Commit latency.
     pub commit_times: Histogram,
     /// Batches that conflicted with another server's write.
@@ -136,6 +140,7 @@ impl Default for Stats {
             failed: Counter::default(),
             in_progress: AtomicUsize::new(0),
             batch_requests: Histogram::new(1, BATCH_BOUNDS),
+            batch_round_trips: Histogram::new(1, ROUND_TRIP_BOUNDS),
             commit_times: times(),
             conflicts: Counter::default(),
             unknown: Counter::default(),

@@ -252,6 +252,11 @@ fn batches(page: &mut Page, now: &Observation, stats: &Stats) {
         "Number of writes per batch committed by this server.",
         &stats.batch_requests.get(),
     );
+    page.histogram(
+        "kvtool_batch_round_trips",
+        "Round trips to the store that a batch has waited for, including its commit.",
+        &stats.batch_round_trips.get(),
+    );
     page.times(
         "kvtool_commit_duration_seconds",
         "Latency of batch commits in the store.",

@@ -1,15 +1,17 @@
 //! The read-only state beneath an overlay, served from the cache or from a view of the store.
 
+use super::uncached::{Records, Uncached};
 use crate::error::Result;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::renewals::Renewals;
-use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, changes, lookup};
+use crate::mvcc::keyspace::{Current, KeyRange, Layout, LeaseRecord, State, changes, lookup};
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::read::Cursor;
 use crate::store::{Consistency, Store, StoreError, View};
 use bytes::Bytes;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::OnceCell;
@@ -31,6 +33,10 @@ pub struct Base {
     view: OnceCell<View>,
     /// When the first attempt to open `view` started.
     open_started: OnceLock<Instant>,
+    /// Whether a read without `view` has found the store at this state.
+    has_seen_state: bool,
+    /// The number of reads that had to go to the store. A scan counts once.
+    round_trips: AtomicU64,
 }
 
 impl Base {
@@ -44,6 +50,8 @@ impl Base {
             cached: None,
             view: OnceCell::new_with(Some(view)),
             open_started: OnceLock::new(),
+            has_seen_state: false,
+            round_trips: AtomicU64::default(),
         }
     }
 
@@ -58,6 +66,8 @@ impl Base {
             cached: Some(store),
             view: OnceCell::new(),
             open_started: OnceLock::new(),
+            has_seen_state: false,
+            round_trips: AtomicU64::default(),
         }
     }
 
@@ -81,6 +91,11 @@ impl Base {
         self.publisher.last_step.record();
     }
 
+    /// Adds to the round trips that the batch has waited for, and returns their total.
+    pub(super) fn count_round_trips(&self, count: u64) -> u64 {
+        self.round_trips.fetch_add(count, Ordering::Relaxed) + count
+    }
+
     /// Returns a view at this state, opening it on first use.
     pub async fn view(&self) -> Result<&View> {
         let open = || async {
@@ -88,13 +103,31 @@ impl Base {
                 return Err(StoreError::ViewExpired.into());
             };
             self.open_started.get_or_init(Instant::now);
+            // One confirms that the view is recent, and one reads its state.
+            self.count_round_trips(2);
             let view = store.view(self.consistency).await?;
             if lookup::state(&view, &self.layout).await? != self.state {
                 return Err(StoreError::ViewExpired.into());
             }
             Ok(view)
         };
+        self.count_round_trips(1);
         self.view.get_or_try_init(open).await
+    }
+
+    /// Reads keys and leases from the store. This takes one round trip, unless the store lags.
+    pub(super) async fn read(&mut self, uncached: &Uncached) -> Result<Records> {
+        if let Some(store) = self.cached.as_ref().filter(|_| !self.view.initialized()) {
+            let started = Instant::now();
+            self.count_round_trips(1);
+            let read = uncached.read_with_state(store, &self.layout).await;
+            let (state, records) = read.inspect_err(|_| _ = self.open_started.set(started))?;
+            if state == self.state {
+                self.has_seen_state = true;
+                return records;
+            }
+        }
+        uncached.read(self.view().await?, &self.layout).await
     }
 
     /// Returns the instant up to which time counts as the request's reading time. This is normally
@@ -105,10 +138,11 @@ impl Base {
         opening.copied().unwrap_or_else(Instant::now)
     }
 
-    /// Returns whether a view is open and the cache is still at this state. If so, a failed read
-    /// was caused by the keys it read.
+    /// Returns whether the store has shown this state and the cache is still at it. If so, a failed
+    /// read was caused by the keys it read.
     pub fn is_readable(&self) -> bool {
-        self.view.initialized() && self.known(&[]).is_ok()
+        let is_shown = self.has_seen_state && self.open_started.get().is_none();
+        (is_shown || self.view.initialized()) && self.known(&[]).is_ok()
     }
 
     /// Returns the live version of a key.
@@ -155,6 +189,12 @@ impl Base {
             Some(_) => self.publisher.cache.get_many(keys, self.state.revision),
             None => Ok(vec![None; keys.len()]),
         }
+    }
+
+    /// Like [`known`](Self::known), for a lease.
+    pub(super) fn known_lease(&self, id: i64) -> Option<Option<LeaseRecord>> {
+        self.cached.as_ref()?;
+        self.publisher.leases.get(&self.state, id)
     }
 
     /// Returns the first `limit` items of a range, if the cache covers it.

@@ -1,12 +1,12 @@
 //! Reads single keys, and remembers those that the batch has read or changed.
 
 use super::Overlay;
+use super::uncached::{Records, Uncached};
 use crate::error::Result;
-use crate::mvcc::keyspace::{Current, KeyTransition, LeaseRecord};
+use crate::mvcc::keyspace::{Current, KeyTransition};
 use crate::mvcc::read::KeyOverlay;
 use bytes::Bytes;
 use foldhash::{HashMap, HashMapExt};
-use std::collections::BTreeSet;
 
 /// Initial capacity of the key map. It equals the largest number of requests that the sequencer
 /// waits for before it commits a batch.
@@ -76,36 +76,26 @@ impl Overlay {
     }
 
     async fn prefetch_headers(&mut self, keys: &[Bytes], mut leases: Vec<i64>) -> Result<()> {
-        // Do not reload known leases: the batch may have changed them.
-        leases.retain(|id| !self.leases.records.contains_key(id));
-        let mut missing = BTreeSet::new();
+        let mut uncached = Uncached::default();
+        leases.retain(|id| !self.load_cached_lease(*id));
+        uncached.leases.extend(leases);
         for (key, known) in keys.iter().zip(self.base.known(keys)?) {
             match known {
                 _ if self.knows(key) => {}
                 Some(found) => self.learn(key.clone(), found),
-                None => {
-                    missing.insert(key.clone());
-                }
+                None => _ = uncached.keys.insert(key.clone()),
             }
         }
-        if missing.is_empty() && leases.is_empty() {
-            return Ok(());
-        }
-        let store_keys: Vec<Bytes> = missing
-            .iter()
-            .map(|key| self.layout.current(key))
-            .chain(leases.iter().map(|id| self.layout.lease(*id)))
-            .collect();
-        let view = self.base.view().await?;
-        let mut records = view.get_many(&store_keys).await?.into_iter();
-        for (key, record) in missing.into_iter().zip(records.by_ref()) {
-            let found = record.map(Current::decode).transpose()?;
-            self.learn(key, found);
-        }
-        for (id, record) in leases.into_iter().zip(records) {
-            let found = record.map(LeaseRecord::decode).transpose()?;
-            self.leases.records.insert(id, found);
+        if !uncached.is_empty() {
+            let records = Box::pin(self.base.read(&uncached)).await?;
+            self.learn_all(records);
         }
         Ok(())
+    }
+
+    /// Like [`learn`](Self::learn), for keys and leases that the batch has not changed.
+    pub(crate) fn learn_all(&mut self, records: Records) {
+        self.keys.known.extend(records.keys);
+        self.leases.records.extend(records.leases);
     }
 }

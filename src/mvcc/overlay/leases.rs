@@ -2,12 +2,13 @@
 
 use super::{MAX_PREFETCH_KEYS, Overlay};
 use crate::error::Result;
+use crate::mvcc::cache::LeaseRecords;
 use crate::mvcc::keyspace::renewals::{self, Primary, Renewals};
 use crate::mvcc::keyspace::{Current, Due, Layout, LeaseRecord, successor};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
 use crate::store::{Direction, Op, PageLimit, View};
 use bytes::Bytes;
-use foldhash::{HashMap, HashSet};
+use foldhash::HashSet;
 use futures_util::future::try_join_all;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +33,7 @@ const ATTACHED_BYTES_MAX: usize = 16 << 20;
 #[derive(Default)]
 pub struct Leases {
     /// The current record of every lease that was read or changed.
-    pub records: HashMap<i64, Option<LeaseRecord>>,
+    pub records: LeaseRecords,
     /// Keys that the batch attached to (`true`) or detached from (`false`) a lease.
     pub attachments: BTreeMap<(i64, Bytes), bool>,
     /// Cached pages of the keys that were attached to leases before this batch. Maps a lease and a
@@ -95,6 +96,16 @@ impl Overlay {
         let found = record.map(LeaseRecord::decode).transpose()?;
         self.leases.records.insert(id, found);
         Ok(found)
+    }
+
+    /// Takes a lease from the cache, unless the batch has it. Returns `false` if it must be read.
+    pub(crate) fn load_cached_lease(&mut self, id: i64) -> bool {
+        if self.leases.records.contains_key(&id) {
+            return true;
+        }
+        let cached = self.base.known_lease(id);
+        self.leases.records.extend(cached.map(|it| (id, it)));
+        cached.is_some()
     }
 
     /// Creates or updates a lease (`Some`), or deletes it (`None`).

@@ -12,7 +12,8 @@
 //! - `options`: the limits and modes that the caller sets.
 //!
 //! `ranges` reads key ranges, `changes` puts and deletes keys, `values` reads and stores their
-//! values, and `steps` commits a transaction that does not fit in one batch.
+//! values, `uncached` reads what the cache lacks, and `steps` commits a transaction that does not fit
+//! in one batch.
 
 pub(crate) mod base;
 mod changes;
@@ -23,6 +24,7 @@ mod ops;
 mod options;
 mod ranges;
 pub(crate) mod steps;
+pub(crate) mod uncached;
 mod values;
 
 pub use leases::attached_keys;
@@ -31,6 +33,7 @@ pub use values::{Compressed, Staged};
 use crate::error::{Error, Result};
 use crate::memory::Reservation;
 use crate::mvcc::auth::Rules;
+use crate::mvcc::cache::LeaseRecords;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{BlobRef, Current, KeyTransition, Layout, State, blob};
@@ -116,6 +119,8 @@ pub struct Outcome {
     pub commits: Vec<Commit>,
     /// The previous values that the events lack.
     pub missing: MissingValues,
+    /// The leases that the batch has read or changed.
+    pub(crate) leases: LeaseRecords,
     /// Growth of the instance in bytes.
     pub added_bytes: u64,
 }
@@ -155,6 +160,11 @@ impl Overlay {
     /// See [`Base::read_until`].
     pub fn read_until(&self) -> Instant {
         self.base.read_until()
+    }
+
+    /// Counts a round trip that the batch waits for, and returns their number so far.
+    pub(crate) fn count_round_trip(&self) -> u64 {
+        self.base.count_round_trips(1)
     }
 
     /// See [`Base::is_readable`].
@@ -277,6 +287,7 @@ impl Overlay {
             ops: self.ops.take(),
             changes,
             transitions: self.keys.transitions,
+            leases: self.leases.records,
             commits,
             missing,
         }

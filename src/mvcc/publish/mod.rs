@@ -9,7 +9,7 @@ pub(crate) mod tailer;
 
 use super::commit::Committed;
 use crate::mvcc::auth::RulesCache;
-use crate::mvcc::cache::Cache;
+use crate::mvcc::cache::{Cache, LeaseCache};
 use crate::mvcc::keyspace::background::{Activity, Job};
 use crate::mvcc::keyspace::clock::{self, Clock};
 use crate::mvcc::keyspace::lease_clock::{LeaseClock, Stamp};
@@ -47,6 +47,8 @@ pub struct Publisher {
     pub cache: Arc<Cache>,
     /// Cached auth rules.
     pub rules: RulesCache,
+    /// Cached lease records.
+    pub(crate) leases: LeaseCache,
     /// Storage used by the instance.
     pub size: Size,
     /// The clock that measures the age of tokens and revisions.
@@ -71,6 +73,7 @@ impl Publisher {
         Self {
             cache,
             rules: RulesCache::default(),
+            leases: LeaseCache::default(),
             size,
             clock: Clock::default(),
             lease_clock: LeaseClock::new(clock::now_ms()),

@@ -10,12 +10,14 @@ use crate::pb::etcdserverpb::*;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::Store;
 use crate::store::local::{BlockCache, Local};
+use crate::store::memory::Memory;
 use crate::store::testing::faulty::Rates;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 const CLIENTS: u64 = 24;
 const REQUESTS_PER_CLIENT: usize = 60;
@@ -268,5 +270,26 @@ async fn concurrent_requests_match_serial_execution() {
         check(&server.instance).await;
         server.instance.close().await;
         store.close().await.unwrap();
+    }
+}
+
+/// Reads ahead end before, during and after the commits, in views that may lag.
+#[tokio::test(start_paused = true)]
+async fn requests_that_read_ahead_match_serial_execution() {
+    for (read_ms, cache_bytes) in [(1, 1), (3, 1), (7, 1), (2, 1000)] {
+        let options = Options {
+            cache_bytes,
+            ..Options::default()
+        };
+        let server = Server::open_with(Store::Memory(Memory::shared()), Some(LEADS), options).await;
+        server.store.delay_commits(Duration::from_millis(5));
+        server.store.delay_reads(Duration::from_millis(read_ms));
+        server.store.set_rates(Rates {
+            conflict: 0.1,
+            unknown_applied: 0.1,
+            stale: 0.4,
+            ..Rates::default()
+        });
+        check(&server.instance).await;
     }
 }

@@ -9,4 +9,5 @@ mod history;
 mod lists;
 mod long_reads;
 mod model;
+mod round_trips;
 pub(crate) mod servers;

@@ -161,11 +161,11 @@ pub fn max_read_revision(request: &TxnRequest) -> i64 {
     ops.map(revision).max().unwrap_or(0).max(0)
 }
 
-/// Appends the key and lease that a put will read. Returns whether it reads nothing but the key.
+/// Appends the key and lease that a put will read. Returns whether it reads nothing else.
 pub fn collect_put_reads(put: &PutRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
     keys.push(put.key.clone());
     leases.extend((put.lease != 0).then_some(put.lease));
-    put.lease == 0 && !put.ignore_lease
+    !put.ignore_lease
 }
 
 /// Appends the key if the range is a single key, and returns whether it is.
@@ -177,7 +177,7 @@ pub fn collect_single_key(key: &Bytes, range_end: &Bytes, keys: &mut Vec<Bytes>)
 }
 
 /// Appends the single keys and the leases that a transaction may read, as far as they are known
-/// before evaluation. Returns whether it reads nothing but those keys.
+/// before evaluation. Returns whether it reads nothing else.
 pub fn collect_reads(request: &TxnRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
     let mut only_keys = true;
     for compare in &request.compare {

@@ -4,16 +4,12 @@
 use super::queue::{Mode, Pending};
 use super::request::{Request, Response};
 use crate::error::{Error, Result};
-use crate::mvcc::cache::Cache;
-use crate::mvcc::keyspace::{Current, State};
+use crate::mvcc::keyspace::State;
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::overlay::{MAX_PREFETCH_KEYS, MAX_READ_TIME, Overlay};
 use crate::store::StoreError;
-use bytes::Bytes;
-use foldhash::{HashMap, HashSet};
-use futures_util::FutureExt;
+use foldhash::HashSet;
 use std::collections::VecDeque;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -48,6 +44,8 @@ pub struct Evaluation {
     pub responses: Vec<Result<Response>>,
     /// When evaluation of the current request started.
     pub request_started: Instant,
+    /// Whether the next request needs a read that can run during the commit of this batch.
+    pub is_before_read: bool,
 }
 
 impl Evaluation {
@@ -58,6 +56,7 @@ impl Evaluation {
             overlay: Overlay::new(base, before),
             responses: Vec::new(),
             request_started: Instant::now(),
+            is_before_read: false,
         }
     }
 
@@ -179,117 +178,6 @@ impl Evaluation {
 }
 
 /// Returns whether `error` aborts the evaluation instead of being the request's response.
-fn aborts_evaluation(error: &Error) -> bool {
+pub(super) fn aborts_evaluation(error: &Error) -> bool {
     matches!(error, Error::Store(_) | Error::CorruptRecord { .. })
-}
-
-/// A speculative evaluation of the next batch, which assumes that the commit in flight will
-/// succeed.
-///
-/// It reads only from the cache and from the changes being committed, so it never waits. It stops
-/// at the first request that needs anything other than single keys found there.
-pub struct Speculation<'a> {
-    evaluation: Evaluation,
-    cache: &'a Arc<Cache>,
-    /// The revision of the cache.
-    revision: i64,
-    /// The changes being committed, by key.
-    changes: HashMap<&'a [u8], &'a Option<Current>>,
-    /// Whether speculation has stopped at a request that must wait for the commit.
-    is_blocked: bool,
-    /// Whether a request was left partly evaluated, which invalidates the whole evaluation.
-    is_invalid: bool,
-}
-
-impl<'a> Speculation<'a> {
-    /// Continues `evaluation` over the cache at `revision` plus `changes`, whose keys must be
-    /// distinct.
-    pub fn new(
-        evaluation: Evaluation,
-        cache: &'a Arc<Cache>,
-        revision: i64,
-        changes: &'a [(Bytes, Option<Current>)],
-    ) -> Self {
-        Self {
-            evaluation,
-            cache,
-            revision,
-            changes: changes
-                .iter()
-                .map(|(key, change)| (key.as_ref(), change))
-                .collect(),
-            is_blocked: false,
-            is_invalid: false,
-        }
-    }
-
-    /// Evaluates further requests from `waiting`, skipping the first `committing`, which are being
-    /// committed.
-    pub fn extend(&mut self, waiting: &VecDeque<Pending>, committing: usize, limits: BatchLimits) {
-        self.evaluation.overlay.options.batch_bytes = limits.batch_bytes;
-        let mut keys = Vec::new();
-        while !self.is_blocked {
-            let evaluated = self.evaluation.responses.len();
-            let Some(pending) = waiting.get(committing + evaluated) else {
-                break;
-            };
-            keys.clear();
-            let needs_only_keys = pending
-                .call
-                .request
-                .collect_reads(&mut keys, &mut Vec::new());
-            if !needs_only_keys
-                || self.evaluation.is_full_for(pending, limits)
-                || !self.load_keys(&keys)
-                || self.lacks_values(&pending.call.request, &keys)
-            {
-                self.is_blocked = true;
-                break;
-            }
-            let Evaluation {
-                overlay, responses, ..
-            } = &mut self.evaluation;
-            overlay.add_staged(pending.staged.iter().cloned());
-            overlay.compressed.clone_from(&pending.compressed);
-            // All of the request's keys are loaded, so the future should complete immediately.
-            match pending.call.evaluate(overlay).now_or_never() {
-                Some(Err(error)) if aborts_evaluation(&error) => self.is_invalid = true,
-                None => self.is_invalid = true,
-                Some(response) => responses.push(response),
-            }
-            self.is_blocked = self.is_invalid;
-        }
-    }
-
-    /// Loads into the overlay the versions that `keys` will have after the commit. Returns `false`
-    /// if one is not available.
-    fn load_keys(&mut self, keys: &[Bytes]) -> bool {
-        for key in keys {
-            if self.evaluation.overlay.knows(key) {
-                continue;
-            }
-            let found: Option<Current> = match self.changes.get(key.as_ref()) {
-                Some(change) => (*change).clone(),
-                None => match self.cache.get(key, self.revision) {
-                    Ok(Some(found)) => found,
-                    Ok(None) | Err(_) => return false,
-                },
-            };
-            self.evaluation.overlay.learn(key.clone(), found);
-        }
-        true
-    }
-
-    /// Returns whether evaluating `request` would have to read the value of one of its `keys`.
-    fn lacks_values(&self, request: &Request, keys: &[Bytes]) -> bool {
-        let overlay = &self.evaluation.overlay;
-        request.reads_values() && keys.iter().any(|key| overlay.lacks_value(key))
-    }
-
-    /// Returns the evaluation, unless it is empty or invalid. It may be used only if the commit
-    /// succeeded.
-    pub fn finish(self) -> Option<Evaluation> {
-        let is_useful = !self.is_invalid && !self.evaluation.responses.is_empty();
-        is_useful.then_some(self.evaluation)
-    }
 }

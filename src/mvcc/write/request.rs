@@ -171,6 +171,13 @@ impl Request {
     /// Appends the single keys and the leases that the request will read, as far as they are known
     /// before evaluation. Returns whether it reads nothing but those keys.
     pub fn collect_reads(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
+        let earlier = leases.len();
+        self.collect_point_reads(keys, leases) && leases.len() == earlier
+    }
+
+    /// Like [`collect_reads`](Self::collect_reads), but returns whether the request reads nothing but
+    /// those keys and leases, and changes only keys.
+    pub(crate) fn collect_point_reads(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
         match self {
             Request::Put(put) => txn::collect_put_reads(put, keys, leases),
             Request::Delete(delete) => {

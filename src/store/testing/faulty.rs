@@ -97,6 +97,8 @@ struct Plan {
     delay: Duration,
     /// The delay before each batch is applied.
     commit_delay: Duration,
+    /// The delay of point reads, and of opening a linearizable view.
+    read_delay: Duration,
     /// The size estimate to report.
     estimated_bytes: Option<u64>,
     /// The previous serializable view.
@@ -164,6 +166,7 @@ impl Faulty {
             view_reads: None,
             delay: Duration::ZERO,
             commit_delay: Duration::ZERO,
+            read_delay: Duration::ZERO,
             estimated_bytes: None,
             stale: None,
             views: 0,
@@ -233,6 +236,11 @@ impl Faulty {
         self.plan.lock().commit_delay = delay;
     }
 
+    /// Delays each point read and each linearizable view, as a network does.
+    pub(crate) fn delay_reads(&self, delay: Duration) {
+        self.plan.lock().read_delay = delay;
+    }
+
     /// Makes the store report a fixed size estimate.
     pub fn estimate(&self, bytes: u64) {
         self.plan.lock().estimated_bytes = Some(bytes);
@@ -274,6 +282,7 @@ impl Faulty {
 
     async fn inner_view(&self, consistency: Consistency) -> Result<View, StoreError> {
         if consistency == Consistency::Linearizable {
+            delay_read(&self.plan).await;
             return self.inner.view(consistency).await;
         }
         {
@@ -394,6 +403,13 @@ async fn delay(plan: &Mutex<Plan>) {
     }
 }
 
+async fn delay_read(plan: &Mutex<Plan>) {
+    let delay = plan.lock().read_delay;
+    if !delay.is_zero() {
+        tokio::time::sleep(delay).await;
+    }
+}
+
 /// Returns the error after the delay.
 async fn fail_after((time, error): (Duration, StoreError)) -> StoreError {
     tokio::time::sleep(time).await;
@@ -434,6 +450,7 @@ impl FaultyView {
         if let Some(failure) = self.failure_for(key) {
             return Err(fail_after(failure).await);
         }
+        delay_read(&self.plan).await;
         self.inner.get(key).await
     }
 
@@ -443,6 +460,7 @@ impl FaultyView {
             return Err(fail_after(failure).await);
         }
         self.plan.lock().records += keys.len();
+        delay_read(&self.plan).await;
         self.inner.get_many(keys).await
     }
 

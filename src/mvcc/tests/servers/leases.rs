@@ -162,6 +162,7 @@ async fn expired_lease_cannot_be_renewed() {
     write_for(&a, 2).await;
     sleep(Duration::from_millis(400)).await;
     a.store.set_rates(Rates {
+        conflict: 1.0,
         unavailable: 1.0,
         ..Rates::default()
     });

@@ -43,6 +43,8 @@ impl Attempt {
         let tally = overlay.tally;
         let mut outcome = overlay.finish();
         outcome.state.batch = id;
+        let leases = &context.publisher.leases;
+        leases.advance(&before, outcome.state, outcome.leases);
         outcome
             .ops
             .push(Op::Set(layout.state(), outcome.state.encode()));

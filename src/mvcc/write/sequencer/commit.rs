@@ -69,6 +69,8 @@ impl Sequencer {
                 .new_format
                 .map_or(before, |it| before.with_format(it, 0)),
         );
+        let round_trips = overlay.count_round_trip();
+        self.context.stats.batch_round_trips.note(round_trips);
         let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
         let (now, store) = (Instant::now(), &self.context.job.store);
         let host = host.filter(|_| store.is_on_disk());

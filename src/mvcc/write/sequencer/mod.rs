@@ -19,7 +19,7 @@
 //! - `evaluate`: evaluates the requests, and singles out one whose reads are slow or fail. A
 //!   request that does not fit in one batch is written by `large` instead.
 //! - `commit`: commits the batch and acts on the outcome.
-//! - `speculate`: evaluates the next batch while the sequencer waits.
+//! - `pipeline`: lets `speculation` evaluate the next batch while the sequencer waits.
 
 mod attempt;
 mod base;
@@ -29,7 +29,8 @@ mod context;
 mod deferred;
 mod evaluate;
 mod large;
-mod speculate;
+mod pipeline;
+mod speculation;
 mod undo;
 mod unknown_outcome;
 mod unpublished;
@@ -245,6 +246,8 @@ impl Sequencer {
         // evaluated.
         let interrupted = match unpublished {
             Some(_) => None,
+            // Reading from a local disk takes less time than waiting for another commit.
+            None if evaluation.is_before_read && !self.context.job.store.is_on_disk() => None,
             None if is_large => self.evaluate_in_steps(&mut evaluation, waiting).await?,
             None => self.evaluate(&mut evaluation, waiting).await?,
         };

@@ -71,8 +71,9 @@ async fn lease_survives_keep_alive_timeout() {
 async fn request_is_not_deferred_when_view_fails_to_open() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
-    // Leases are not cached, so this put needs a view.
-    let lease = server.grant(1000).await;
+    // The lease is not cached, so this put needs a view.
+    let lease = Server::open(&memory, "b", FOLLOWS).await.grant(1000).await;
+    server.get("k").await.unwrap();
     // Opening a view reads the state record.
     server.store.expire_reads_of(layout(&memory).await.state());
     let back = async {

@@ -1,15 +1,16 @@
 //! Evaluates the next batch while the sequencer waits for more requests or for a commit.
 
 use super::attempt::Attempt;
+use super::speculation::Speculation;
 use super::unpublished::Unpublished;
 use super::{MAX_BATCH_REQUESTS, Sequencer, receive};
-use crate::mvcc::commit::Committed;
-use crate::mvcc::write::batch::{Evaluation, Speculation};
+use crate::mvcc::write::batch::Evaluation;
 use crate::mvcc::write::queue::{Pending, Receiver};
 use crate::store::ApplyError;
 use std::collections::VecDeque;
+use std::pin::pin;
 use std::task::Poll;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::sleep;
 
 impl Sequencer {
     /// Waits briefly for more requests if commits are slow, and evaluates them as they arrive.
@@ -18,39 +19,37 @@ impl Sequencer {
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
     ) {
-        let Some((wanted, linger_time)) =
-            self.linger.target().filter(|_| self.unpublished.is_none())
-        else {
+        let is_settled = self.unpublished.is_none() && self.unresolved.is_empty();
+        let Some((wanted, linger_time)) = self.linger.target().filter(|_| is_settled) else {
             return;
         };
-        let deadline = Instant::now() + linger_time;
+        let mut deadline = pin!(sleep(linger_time));
         let wanted = wanted.min(MAX_BATCH_REQUESTS);
         let limits = self.batch_limits();
-        let evaluated = self.take_evaluated();
-        let publisher = &self.context.publisher;
-        let state = publisher.state();
-        let mut speculation =
-            (publisher.cache.is_enabled() && self.unresolved.is_empty()).then(|| {
-                let evaluation = evaluated.unwrap_or_else(|| self.context.cached(state));
-                Speculation::new(evaluation, &publisher.cache, state.revision, &[])
-            });
+        let (evaluated, context) = (self.take_evaluated(), &self.context);
+        let evaluation = evaluated.unwrap_or_else(|| context.cached(context.publisher.state()));
+        let mut next = Speculation::resume(context, evaluation);
         let mut received = Vec::new();
         loop {
-            if let Some(speculation) = &mut speculation {
-                speculation.extend(waiting, 0, limits);
-            }
+            next.extend(waiting, limits);
             let space = wanted.saturating_sub(waiting.len());
-            if space == 0 {
+            let needs_read = next.is_reading() && next.evaluation.responses.len() < wanted;
+            if space == 0 && !needs_read || next.evaluation.has_enough_bytes(limits) {
                 break;
             }
-            let more = timeout_at(deadline, receive(receiver, &mut received, space)).await;
-            let Ok(Some(_)) = more else {
-                self.linger.record_timeout(waiting.len());
-                break;
-            };
-            waiting.extend(received.drain(..));
+            tokio::select! {
+                biased;
+                Some(_) = receive(receiver, &mut received, space) => waiting.extend(received.drain(..)),
+                () = next.finish_read() => {
+                    next.evaluation.overlay.count_round_trip();
+                }
+                () = &mut deadline => {
+                    self.linger.record_timeout(waiting.len());
+                    break;
+                }
+            }
         }
-        self.evaluated = speculation.and_then(Speculation::finish);
+        self.evaluated = next.finish();
     }
 
     /// Drives `commit` to completion. While it is in flight, publishes the previous batch and
@@ -63,7 +62,6 @@ impl Sequencer {
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
     ) -> (Result<(), ApplyError>, Option<Evaluation>) {
-        let cache = &self.context.publisher.cache;
         tokio::pin!(commit);
         // Poll once, so that the commit is sent before any other work.
         let sent = futures_util::poll!(&mut commit);
@@ -74,25 +72,16 @@ impl Sequencer {
             return (outcome, None);
         }
         let committing = attempt.responses.len();
-        let Committed {
-            state,
-            from,
-            changes,
-            ..
-        } = &attempt.committed;
-        let mut speculation = cache
-            .is_enabled()
-            .then(|| Speculation::new(self.context.cached(*state), cache, *from, changes));
+        let mut next = Speculation::after(&self.context, attempt);
         let limits = self.batch_limits();
         let mut received = Vec::new();
         loop {
-            if let Some(speculation) = &mut speculation {
-                speculation.extend(waiting, committing, limits);
-            }
+            next.extend(waiting, limits);
             let space = (committing + MAX_BATCH_REQUESTS).saturating_sub(waiting.len());
             tokio::select! {
                 biased;
-                outcome = &mut commit => return (outcome, speculation.and_then(Speculation::finish)),
+                outcome = &mut commit => return (outcome, next.finish()),
+                () = next.finish_read() => {}
                 // If the queue is closed, this branch is disabled and only the commit is awaited.
                 Some(_) = receive(receiver, &mut received, space) => waiting.extend(received.drain(..)),
             }

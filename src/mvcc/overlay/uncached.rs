@@ -1,0 +1,56 @@
+//! Reads the keys and leases that the cache lacks, all in one round trip.
+
+use crate::error::Result;
+use crate::mvcc::keyspace::{Current, Layout, LeaseRecord, State, lookup};
+use crate::store::{Consistency, Store, View};
+use bytes::Bytes;
+use std::collections::BTreeSet;
+
+/// The keys and leases to read.
+#[derive(Default)]
+pub(crate) struct Uncached {
+    pub(crate) keys: BTreeSet<Bytes>,
+    pub(crate) leases: BTreeSet<i64>,
+}
+
+/// Their records, or `None` for those that do not exist.
+#[derive(Default)]
+pub(crate) struct Records {
+    pub(super) keys: Vec<(Bytes, Option<Current>)>,
+    pub(super) leases: Vec<(i64, Option<LeaseRecord>)>,
+}
+
+impl Uncached {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.keys.is_empty() && self.leases.is_empty()
+    }
+
+    /// Reads the records in `view`.
+    pub(super) async fn read(&self, view: &View, layout: &Layout) -> Result<Records> {
+        let keys = self.keys.iter().map(|key| layout.current(key));
+        let keys = Vec::from_iter(keys.chain(self.leases.iter().map(|id| layout.lease(*id))));
+        let mut stored = view.get_many(&keys).await?.into_iter();
+        let mut records = Records::default();
+        for (key, record) in self.keys.iter().zip(stored.by_ref()) {
+            let found = record.map(Current::decode).transpose()?;
+            records.keys.push((key.clone(), found));
+        }
+        for (id, record) in self.leases.iter().zip(stored) {
+            let found = record.map(LeaseRecord::decode).transpose()?;
+            records.leases.push((*id, found));
+        }
+        Ok(records)
+    }
+
+    /// Reads the records in a view that may lag, and that therefore opens without a round trip.
+    /// Returns them with the state of that view, which the caller must check.
+    pub(crate) async fn read_with_state(
+        &self,
+        store: &Store,
+        layout: &Layout,
+    ) -> Result<(State, Result<Records>)> {
+        let view = store.view(Consistency::Serializable).await?;
+        let records = async { Ok(self.read(&view, layout).await) };
+        tokio::try_join!(lookup::state(&view, layout), records)
+    }
+}

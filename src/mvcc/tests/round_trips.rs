@@ -1,0 +1,136 @@
+//! Tests of how often writes wait for a distant store. The clock is simulated, so times are exact.
+
+use super::servers::{FOLLOWS, LEADS, Server, put, txn};
+use crate::bench::samples::{Resource, samples};
+use crate::error::Error;
+use crate::mvcc::Options;
+use crate::pb::etcdserverpb::request_op::Request;
+use crate::pb::etcdserverpb::{DeleteRangeRequest, LeaseRevokeRequest, PutRequest};
+use crate::store::memory::Memory;
+use crate::store::testing::faulty::Fault;
+use crate::store::{Limits, Store};
+use futures_util::future::join_all;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const COMMIT: Duration = Duration::from_millis(200);
+const READ: Duration = Duration::from_millis(40);
+/// A cache that is enabled, but too small for any key.
+const NO_ROOM: usize = 1;
+
+async fn distant(memory: &Memory, cache_bytes: usize) -> Server {
+    let options = Options {
+        cache_bytes,
+        ..Options::default()
+    };
+    let server = Server::open_with(Store::Memory(memory.clone()), Some(LEADS), options).await;
+    server.store.delay_commits(COMMIT);
+    server.store.delay_reads(READ);
+    server
+}
+
+fn leased(key: &'static str, lease: i64) -> PutRequest {
+    PutRequest {
+        lease,
+        ..put(key, "v".into())
+    }
+}
+
+/// Runs `writes`, and checks their commits and the reads outside a commit, by the metric and the clock.
+async fn assert_cost(server: &Server, commits: u32, reads: u32, writes: impl Future) {
+    let metric = &server.instance.stats().batch_round_trips;
+    let (before, started) = (metric.get(), Instant::now());
+    writes.await;
+    let least = COMMIT * commits + READ * reads;
+    let took = started.elapsed();
+    assert!((least..least + READ).contains(&took), "{took:?}");
+    assert_eq!(metric.get().count - before.count, u64::from(commits));
+    assert_eq!(metric.get().sum - before.sum, u64::from(commits + reads));
+}
+
+#[tokio::test(start_paused = true)]
+async fn uncached_keys_and_leases_are_read_during_the_previous_commit() {
+    let memory = Memory::new();
+    let earlier = Server::open(&memory, "earlier", LEADS).await;
+    let lease = earlier.grant(1000).await;
+    join_all(["updated", "deleted"].map(|key| earlier.put(key, "v", 0))).await;
+    earlier.instance.close().await;
+    let server = distant(&memory, NO_ROOM).await;
+    let requests = [
+        Request::RequestPut(leased("created", 0)),
+        Request::RequestPut(leased("updated", 0)),
+        Request::RequestPut(leased("event", lease)),
+        Request::RequestDeleteRange(DeleteRangeRequest {
+            key: "deleted".into(),
+            ..DeleteRangeRequest::default()
+        }),
+    ];
+    let during_commit = async {
+        sleep(2 * READ).await;
+        join_all(requests.map(|it| server.instance.txn(txn([it])))).await
+    };
+    // The read of this write cannot end before the commit does, so it joins the batch after the next.
+    let late = async {
+        sleep(READ + COMMIT - READ / 8).await;
+        server.put("late", "v", 0).await
+    };
+    let writes = async { tokio::join!(server.put("first", "v", 0), during_commit, late) };
+    assert_cost(&server, 3, 1, writes).await;
+    assert_eq!(server.get("updated").await.unwrap().unwrap().version, 2);
+    assert_eq!(server.get("event").await.unwrap().unwrap().lease, lease);
+    assert_eq!(server.get("deleted").await, Ok(None));
+}
+
+#[tokio::test(start_paused = true)]
+async fn put_with_a_recent_lease_needs_only_its_commit() {
+    let server = distant(&Memory::new(), 1 << 20).await;
+    let lease = server.grant(1000).await;
+    server.put("event", "v", 0).await;
+    assert_cost(&server, 1, 0, server.put("event", "v", lease)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn cached_lease_is_not_used_after_its_revocation() {
+    let memory = Memory::shared();
+    let server = distant(&memory, 1 << 20).await;
+    let other = Server::open(&memory, "other", FOLLOWS).await;
+    let faults = [None, Some(Fault::Conflict), Some(Fault::UnknownApplied)];
+    for (revoker, fault) in faults.map(|it| [(&server, it), (&other, it)]).concat() {
+        let id = server.grant(1000).await;
+        server.put("event", "v", id).await;
+        revoker.store.script([fault]);
+        let revoke = revoker.instance.lease_revoke(LeaseRevokeRequest { id });
+        let writes = async {
+            sleep(COMMIT).await;
+            // The first put carries the cached leases to a new state.
+            let first = server.put("unrelated", "v", 0);
+            let next = async {
+                sleep(READ).await;
+                server.instance.put(leased("event", id)).await
+            };
+            tokio::join!(first, next).1
+        };
+        let (revoked, written) = tokio::join!(revoke, writes);
+        revoked.unwrap();
+        assert_eq!(written, Err(Error::LeaseNotFound), "{fault:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn commit_of_a_megabyte_holds_300_pods() {
+    let limits = Limits {
+        batch_bytes: 2_000_000,
+        ..Memory::new().limits()
+    };
+    let server = distant(&Memory::with_limits(limits), NO_ROOM).await;
+    let pods = samples(Resource::Pod).iter().cycle().take(900).enumerate();
+    let writes = pods.map(async |(number, pod)| {
+        let request = PutRequest {
+            key: format!("/registry/pods/default/pod-{number}").into(),
+            ..put("", pod.clone())
+        };
+        server.instance.put(request).await.unwrap()
+    });
+    let writes = tokio::task::coop::unconstrained(join_all(writes));
+    assert_cost(&server, 3, 1, writes).await;
+}

@@ -1,0 +1,186 @@
+//! A speculative evaluation of the next batch, which assumes that the commit in flight will succeed.
+//!
+//! It takes single keys and leases from the changes being committed and from the cache. What neither
+//! has is the same before and after the commit, so it is read from the store meanwhile. The
+//! evaluation stops at the first request that needs anything else.
+
+use super::Context;
+use super::attempt::Attempt;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::{Current, State};
+use crate::mvcc::overlay::MAX_PREFETCH_KEYS;
+use crate::mvcc::overlay::uncached::{Records, Uncached};
+use crate::mvcc::write::batch::{BatchLimits, Evaluation, aborts_evaluation};
+use crate::mvcc::write::queue::Pending;
+use crate::mvcc::write::request::Request;
+use bytes::Bytes;
+use foldhash::HashMap;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use std::collections::VecDeque;
+use std::future::pending;
+
+pub(super) struct Speculation<'a> {
+    pub(super) evaluation: Evaluation,
+    context: &'a Context,
+    /// The state before the commit in flight, and the revision of the cache.
+    durable: State,
+    revision: i64,
+    /// The number of requests being committed, and their changes by key.
+    committing: usize,
+    changes: HashMap<&'a [u8], &'a Option<Current>>,
+    phase: Phase<'a>,
+}
+
+enum Phase<'a> {
+    /// Requests are evaluated as they arrive.
+    Open,
+    /// The next request waits for this read.
+    Reading(BoxFuture<'a, Option<Records>>),
+    /// The next request must wait for the commit.
+    Blocked,
+    /// The evaluation must not be used, for example because a request was left partly evaluated.
+    Invalid,
+}
+
+impl<'a> Speculation<'a> {
+    /// Continues an evaluation of the published state, while no commit is in flight.
+    pub(super) fn resume(context: &'a Context, evaluation: Evaluation) -> Self {
+        Self {
+            context,
+            durable: evaluation.before,
+            revision: evaluation.before.revision,
+            evaluation,
+            committing: 0,
+            changes: HashMap::default(),
+            phase: match context.publisher.cache.is_enabled() {
+                true => Phase::Open,
+                false => Phase::Invalid,
+            },
+        }
+    }
+
+    /// Begins the batch that follows `attempt`.
+    pub(super) fn after(context: &'a Context, attempt: &'a Attempt) -> Self {
+        let changes = attempt.committed.changes.iter();
+        Self {
+            durable: attempt.before,
+            revision: attempt.committed.from,
+            committing: attempt.responses.len(),
+            changes: changes.map(|(key, it)| (key.as_ref(), it)).collect(),
+            ..Self::resume(context, context.cached(attempt.committed.state))
+        }
+    }
+
+    /// Evaluates further requests from `waiting`, which begins with those being committed.
+    pub(super) fn extend(&mut self, waiting: &VecDeque<Pending>, limits: BatchLimits) {
+        self.evaluation.overlay.options.batch_bytes = limits.batch_bytes;
+        let evaluated = self.committing + self.evaluation.responses.len();
+        let (mut rest, mut keys) = (waiting.iter().skip(evaluated), Vec::new());
+        while let Phase::Open = self.phase
+            && let Some(next) = rest.next()
+        {
+            let mut uncached = Uncached::default();
+            keys.clear();
+            self.phase = if self.evaluation.is_full_for(next, limits)
+                || !self.load(&next.call.request, &mut keys, &mut uncached)
+            {
+                Phase::Blocked
+            } else if uncached.is_empty() {
+                self.evaluate(next, &keys)
+            } else {
+                // The same read serves the requests that follow.
+                while keys.len() < MAX_PREFETCH_KEYS
+                    && let Some(later) = rest.next()
+                    && self.load(&later.call.request, &mut keys, &mut uncached)
+                {}
+                Phase::Reading(self.read(uncached))
+            };
+        }
+    }
+
+    /// Appends a request's keys to `keys`. Loads them and its leases as they will be after the commit,
+    /// or adds them to `uncached`. Returns `false` if the request needs more than that.
+    fn load(&mut self, request: &Request, keys: &mut Vec<Bytes>, uncached: &mut Uncached) -> bool {
+        let (first, mut leases) = (keys.len(), Vec::new());
+        let overlay = &mut self.evaluation.overlay;
+        // The permission to use a lease depends on its attached keys.
+        if !request.collect_point_reads(keys, &mut leases)
+            || overlay.state.auth.enabled && !leases.is_empty()
+        {
+            return false;
+        }
+        for key in &keys[first..] {
+            if overlay.knows(key) || uncached.keys.contains(key) {
+                continue;
+            }
+            let found = match self.changes.get(key.as_ref()) {
+                Some(change) => Ok(Some((*change).clone())),
+                None => self.context.publisher.cache.get(key, self.revision),
+            };
+            match found {
+                Ok(Some(found)) => overlay.learn(key.clone(), found),
+                Ok(None) => _ = uncached.keys.insert(key.clone()),
+                Err(_) => return false,
+            }
+        }
+        // The cache has every lease that the commit changes.
+        leases.retain(|id| !overlay.load_cached_lease(*id));
+        uncached.leases.extend(leases);
+        true
+    }
+
+    fn evaluate(&mut self, pending: &Pending, keys: &[Bytes]) -> Phase<'a> {
+        let overlay = &mut self.evaluation.overlay;
+        if pending.call.request.reads_values() && keys.iter().any(|key| overlay.lacks_value(key)) {
+            return Phase::Blocked;
+        }
+        overlay.add_staged(pending.staged.iter().cloned());
+        overlay.compressed.clone_from(&pending.compressed);
+        // All of the request's keys are loaded, so the future should complete immediately.
+        match pending.call.evaluate(overlay).now_or_never() {
+            Some(Err(error)) if aborts_evaluation(&error) => Phase::Invalid,
+            None => Phase::Invalid,
+            Some(response) => {
+                self.evaluation.responses.push(response);
+                Phase::Open
+            }
+        }
+    }
+
+    /// Reads from the store. After an error, the sequencer repeats the read and handles that.
+    fn read(&self, uncached: Uncached) -> BoxFuture<'a, Option<Records>> {
+        let Job { store, layout, .. } = &self.context.job;
+        let states = [self.durable, self.evaluation.before];
+        Box::pin(async move {
+            let (state, records) = uncached.read_with_state(store, layout).await.ok()?;
+            records.ok().filter(|_| states.contains(&state))
+        })
+    }
+
+    pub(super) fn is_reading(&self) -> bool {
+        matches!(self.phase, Phase::Reading(_))
+    }
+
+    /// Completes the read in progress, or waits forever if there is none. This method is cancel safe.
+    pub(super) async fn finish_read(&mut self) {
+        let Phase::Reading(read) = &mut self.phase else {
+            return pending().await;
+        };
+        self.phase = match read.await {
+            Some(records) => {
+                self.evaluation.overlay.learn_all(records);
+                Phase::Open
+            }
+            None => Phase::Blocked,
+        };
+    }
+
+    /// Returns the evaluation, unless it is empty or invalid. It may be used only if the commit
+    /// succeeded.
+    pub(super) fn finish(mut self) -> Option<Evaluation> {
+        self.evaluation.is_before_read = self.is_reading();
+        let is_valid = !matches!(self.phase, Phase::Invalid);
+        Some(self.evaluation).filter(|it| is_valid && !it.responses.is_empty())
+    }
+}
