@@ -67,7 +67,7 @@ use tempfile::NamedTempFile;
 use throttle::Throttle;
 use tokio::sync::watch;
 pub use view::FdbView;
-use watches::Watches;
+use watches::{Wanted, Watches};
 
 #[doc(hidden)]
 pub use crate::store::compat::in_fdb::*;
@@ -309,6 +309,12 @@ impl Shared {
         Err(ApplyError::Conflict)
     }
 
+    /// Returns whether `batch` is admitted together with an earlier one.
+    fn shares_admission(&self, batch: &Batch) -> bool {
+        let bytes = batch.ops.iter().map(Op::size_bytes).sum();
+        self.tag.is_none() && !self.batch_priority && self.admission.try_share(bytes)
+    }
+
     /// Writes a batch into a transaction. Returns a rejection instead if the guard does not hold,
     /// the `known` version is no longer valid or the instance was deleted. If the guard expects a
     /// value, a deleted instance shows up as a conflict.
@@ -321,7 +327,10 @@ impl Shared {
         packing: Packing,
     ) -> Result<Option<ApplyError>, FdbError> {
         // Neither a cached read version nor one without the tag is subject to a throttle.
-        if mode != Mode::Urgent && (known.is_some() || self.tag.is_some()) {
+        if mode != Mode::Urgent
+            && (known.is_some() || self.tag.is_some())
+            && !self.shares_admission(batch)
+        {
             let begin = || {
                 #[cfg(test)]
                 self.costs.note(|| call_counter::Call::Begin);
@@ -608,14 +617,12 @@ impl Fdb {
 
     /// Completes when any server may have changed the value of `key`.
     pub fn changed(&self, key: &[u8]) -> BoxFuture<'static, ()> {
-        self.0.notices.next(&self.0, key, |noticed| noticed.any)
+        self.0.notices.next(&self.0, key, Wanted::Any)
     }
 
     /// Like [`changed`](Self::changed), but ignores this process's own batches that `key` guards.
     pub fn changed_elsewhere(&self, key: &[u8]) -> BoxFuture<'static, ()> {
-        self.0
-            .notices
-            .next(&self.0, key, |noticed| noticed.elsewhere)
+        self.0.notices.next(&self.0, key, Wanted::Elsewhere)
     }
 
     /// Joins the election whose record is stored under `key`.

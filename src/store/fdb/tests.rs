@@ -126,15 +126,33 @@ async fn writer_detects_a_restored_cluster() {
 /// those requests.
 #[tokio::test]
 async fn commits_at_a_cached_version_are_throttled() {
-    const WRITES: usize = 5;
     let Some(cluster) = Cluster::get("fdb admission") else {
         return;
     };
-    let store = Fdb::of(cluster).await;
-    let key = key(&store, "admission", "state").await;
+    // A commit requests a version for the next one, and the first also requests its own.
+    for (batch_priority, bytes, requests) in [(true, 1, 21), (false, 70_000, 21), (false, 1, 3)] {
+        let options = Options {
+            cluster_file: Some(cluster.file()),
+            batch_priority,
+            ..Options::default()
+        };
+        let store = Fdb::open(&options).await.unwrap();
+        assert_eq!(requested_versions(&store, bytes).await, requests);
+    }
+}
+
+/// Returns the number of read versions that 20 commits of `bytes` request.
+async fn requested_versions(store: &Fdb, bytes: usize) -> usize {
+    const WRITES: usize = 20;
+    let key = key(
+        store,
+        &format!("admission-{}", rand::random::<u32>()),
+        "state",
+    )
+    .await;
     let mut expected = None;
     for number in 0..=WRITES {
-        let value = number.to_string();
+        let value = number.to_string() + &" ".repeat(bytes);
         let guard = Guard {
             key: key.clone(),
             expected,
@@ -154,8 +172,7 @@ async fn commits_at_a_cached_version_are_throttled() {
     let asked = calls
         .iter()
         .filter(|it| matches!(it, call_counter::Call::Begin));
-    // Each commit requests a version for the next one, and the first also requests its own.
-    assert_eq!(asked.count(), WRITES + 1);
+    asked.count()
 }
 
 /// A cancelled batch must not remain marked as in flight.

@@ -15,7 +15,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 
 /// Maximum time that a change goes unnoticed if FoundationDB loses a watch.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -23,17 +23,28 @@ pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const POLLED_KEYS_MAX: usize = 16;
 /// Watching resumes once this process has not written the key for this long.
 const QUIET: Duration = Duration::from_millis(5);
+/// The same if only other servers' changes are wanted, and there has been none for [`ALONE_AFTER`].
+/// Setting a watch after each write would cost more than the write.
+const QUIET_ALONE: Duration = Duration::from_millis(50);
+const ALONE_AFTER: Duration = Duration::from_secs(60);
 /// Delay after a failed read.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
+/// The changes that a waiter wants to hear of.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wanted {
+    Any,
+    Elsewhere,
+}
+
 /// Counts of the observed changes of a key.
 #[derive(Default)]
-pub(super) struct ChangeCounts {
+struct ChangeCounts {
     /// All changes.
-    pub(super) any: u64,
+    any: u64,
     /// Changes other than this process's own batches guarded by the key. The writer of such a batch
     /// already knew the previous value.
-    pub(super) elsewhere: u64,
+    elsewhere: u64,
 }
 
 /// The watched keys.
@@ -41,13 +52,12 @@ pub(super) struct ChangeCounts {
 pub(super) struct Watches(Mutex<HashMap<Bytes, watch::Sender<ChangeCounts>>>);
 
 impl Watches {
-    /// Completes when the counter that `count` selects changes after this call, or when the store
-    /// closes.
+    /// Completes when the key has a `wanted` change after this call, or when the store closes.
     pub(super) fn next(
         &self,
         shared: &Arc<Shared>,
         key: &[u8],
-        count: fn(&ChangeCounts) -> u64,
+        wanted: Wanted,
     ) -> BoxFuture<'static, ()> {
         let mut keys = self.0.lock();
         let mut receiver = match keys.get(key) {
@@ -56,9 +66,13 @@ impl Watches {
                 let (sender, receiver) = watch::channel(ChangeCounts::default());
                 let key = Bytes::copy_from_slice(key);
                 keys.insert(key.clone(), sender.clone());
-                tokio::spawn(watch_key(Arc::downgrade(shared), key, sender));
+                tokio::spawn(watch_key(Arc::downgrade(shared), key, wanted, sender));
                 receiver
             }
+        };
+        let count = move |counts: &ChangeCounts| match wanted {
+            Wanted::Any => counts.any,
+            Wanted::Elsewhere => counts.elsewhere,
         };
         let before = count(&receiver.borrow());
         Box::pin(async move {
@@ -91,7 +105,13 @@ impl Watches {
 }
 
 /// Publishes changes of a key until the store closes or no waiters remain.
-async fn watch_key(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<ChangeCounts>) {
+async fn watch_key(
+    shared: Weak<Shared>,
+    key: Bytes,
+    wanted: Wanted,
+    sender: watch::Sender<ChangeCounts>,
+) {
+    let mut alone_from = Instant::now();
     let mut last = None;
     let mut has_fired = false;
     loop {
@@ -113,7 +133,10 @@ async fn watch_key(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Chang
                 drop(strong);
                 // The first value counts as a change for waiters that subscribed before it was
                 // read. So does a fired watch, because the value may have changed and changed back.
-                if has_fired || last.is_none_or(|last| last.value != look.value) {
+                if has_fired || last.as_ref().is_none_or(|last| last.value != look.value) {
+                    if !is_own && last.is_some() {
+                        alone_from = Instant::now() + ALONE_AFTER;
+                    }
                     sender.send_modify(|noticed| {
                         noticed.any += 1;
                         noticed.elsewhere += u64::from(!is_own);
@@ -123,14 +146,16 @@ async fn watch_key(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Chang
                 has_fired = matches!(waited, Ok(Ok(())));
                 let own = |shared: Arc<Shared>| shared.guards.writing(&key, look.version);
                 if let Some(writing) = shared.upgrade().and_then(own) {
-                    let _ = timeout(POLL_INTERVAL, pause(writing)).await;
+                    let is_alone = wanted == Wanted::Elsewhere && alone_from <= Instant::now();
+                    let quiet = if is_alone { QUIET_ALONE } else { QUIET };
+                    let _ = timeout(POLL_INTERVAL, pause(writing, quiet)).await;
                 }
                 last = Some(look);
             }
             Err(error) => {
                 drop(strong);
                 tracing::debug!(%error, "cannot watch a key");
-                tokio::time::sleep(RETRY_PAUSE).await;
+                sleep(RETRY_PAUSE).await;
             }
         }
     }
@@ -138,12 +163,13 @@ async fn watch_key(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Chang
 
 /// Waits while this process writes the key in quick succession. No watch is needed then, because a
 /// write by another server causes a conflict.
-async fn pause(mut writing: watch::Receiver<bool>) {
-    while writing.wait_for(|writing| !*writing).await.is_ok()
-        && timeout(QUIET, writing.wait_for(|writing| *writing))
-            .await
-            .is_ok()
-    {}
+async fn pause(mut writing: watch::Receiver<bool>, quiet: Duration) {
+    while writing.wait_for(|writing| !*writing).await.is_ok() {
+        sleep(quiet).await;
+        if !writing.has_changed().is_ok_and(|has_written| has_written) {
+            return;
+        }
+    }
 }
 
 /// The value of a key at a version.
