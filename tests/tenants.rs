@@ -566,19 +566,41 @@ async fn instances_are_created_listed_and_deleted() {
     }
 }
 
-/// In a Raft cluster, the leader executes a tenant's writes if it has the instance open.
 #[tokio::test]
 async fn tenant_writes_are_forwarded_to_the_leader() {
+    let directory = tempfile::tempdir().unwrap();
+    let trio = Trio::at(&directory.path().join("data"));
+    check_forwarding(|number, command| _ = command.args(trio.flags(number))).await;
+}
+
+#[tokio::test]
+async fn tenant_writes_are_forwarded_on_foundationdb() {
+    let Some(cluster) = Cluster::own("forwarding for tenants") else {
+        return;
+    };
+    check_forwarding(|number, command| {
+        command.args(["--store=fdb", &format!("--name=server-{number}")]);
+        command.arg("--fdb-cluster-file").arg(cluster.file());
+    })
+    .await;
+}
+
+/// Starts three servers. The leader executes a tenant's writes if it has the instance open.
+async fn check_forwarding(add_flags: impl Fn(usize, &mut Command)) {
     const LOG_LINE: &str = "forwarding writes to the leader";
     let directory = tempfile::tempdir().unwrap();
     let authority = CertificateAuthority::new();
-    let trio = Trio::at(&directory.path().join("data"));
     let files = authority.issue_files(directory.path());
     let ports = [(); 3].map(|()| free_port());
     let flag = |name: &str, path: &Path| format!("--{name}={}", path.display());
     let start = |number: usize| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
-        command.arg("serve").args(trio.flags(number)).args([
+        add_flags(number, command.arg("serve"));
+        command.args([
+            format!(
+                "--advertise-client-urls=https://localhost:{}",
+                ports[number]
+            ),
             "--instance-from=client-cert:san-dns".to_owned(),
             "--log-level=debug".to_owned(),
             flag("cert-file", &files.certificate),

@@ -362,8 +362,6 @@ impl Serving<'_> {
         } = tenants;
         let receiver = self.peer_port.as_ref().map(PeerPort::forward_receiver);
         let options = Options {
-            // Writes cannot be forwarded over client ports that select the instance by certificate.
-            peers: options.peers.filter(|_| receiver.is_some()),
             allowance,
             ..options
         };

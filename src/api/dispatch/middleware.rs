@@ -140,6 +140,22 @@ impl Middleware {
         true
     }
 
+    /// Passes another server's request to the open instance whose secret token it has.
+    async fn dispatch_by_token(
+        mut self,
+        request: Request<Body>,
+    ) -> ResponseResult<CountedResponseBody> {
+        let (tenancy, token) = (&self.shared.tenancy, forward::token(request.headers()));
+        let mut open = tenancy.open_instances().await;
+        open.extend(tenancy.of_operators());
+        let Some(instance) = open.into_iter().find(|it| Some(it.open_id()) == token) else {
+            let mut refusal = Response::new(Body::empty());
+            *refusal.status_mut() = StatusCode::PRECONDITION_FAILED;
+            return Ok(call_metrics::count_response(refusal, None));
+        };
+        self.dispatch(Ok(instance), request).await
+    }
+
     /// Checks a call and passes it to the services of `instance`.
     fn dispatch(
         &mut self,
@@ -310,10 +326,7 @@ impl Service<Request<Body>> for Middleware {
             Err(error) => return Either::Left(self.dispatch(Err(error), request)),
             // Another server is looking for the leader. Its certificate does not identify a tenant.
             Ok((None, _)) if request.uri().path() == forward::PATH => {
-                let mut refusal = Response::new(Body::empty());
-                *refusal.status_mut() = StatusCode::PRECONDITION_FAILED;
-                let refusal = call_metrics::count_response(refusal, None);
-                return Either::Left(Either::Left(ready(Ok(refusal))));
+                return Either::Right(self.clone().dispatch_by_token(request).boxed());
             }
             Ok((None, origin)) => (self.clone(), origin),
         };

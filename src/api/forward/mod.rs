@@ -19,7 +19,7 @@ mod wire;
 
 pub use client::Links;
 pub use server::ForwardReceiver;
-pub(super) use server::routes;
+pub(super) use server::{routes, token};
 
 use std::time::Duration;
 

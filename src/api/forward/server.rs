@@ -143,11 +143,15 @@ impl ForwardReceiver {
 
     /// Returns the instance that a request's token names, if this server is its leader.
     fn requested_instance(&self, headers: &HeaderMap) -> Option<Instance> {
-        let token = headers.get(TOKEN)?.to_str().ok()?;
-        let token = u128::from_str_radix(token, 16).ok()?;
+        let token = token(headers)?;
         let instance = self.instance(token)?;
         instance.admits(token).then_some(instance)
     }
+}
+
+/// Returns the token that a forwarding server presents.
+pub fn token(headers: &HeaderMap) -> Option<u128> {
+    u128::from_str_radix(headers.get(TOKEN)?.to_str().ok()?, 16).ok()
 }
 
 /// Checks that the calling server can read the responses and the batches of `instance`.

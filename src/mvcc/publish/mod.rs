@@ -57,7 +57,8 @@ pub struct Publisher {
     pub lease_clock: LeaseClock,
     /// The leases that this server renews in memory.
     pub(crate) renewals: Renewals,
-    /// Notified when this server has written a renewal that the leader could have kept in memory.
+    /// Notified when this server has written a renewal that the leader could have kept in memory, or
+    /// has had a conflict that forwarding would have avoided.
     pub(crate) leader_wanted: Notify,
     /// Notified when the leader has been asked to open the instance, and has had time for that.
     pub(crate) leader_asked: Notify,

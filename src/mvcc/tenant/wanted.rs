@@ -1,4 +1,4 @@
-//! Asks the leader to open a tenant, because only the leader renews its leases in memory.
+//! Asks the leader to open a tenant, so that the other servers can forward its writes and renewals.
 //!
 //! The request is a record of the server's own instance: a random `u64`, and the tenant's name.
 

@@ -215,8 +215,8 @@ pub async fn connect_forever(
     }
 }
 
-/// Asks the leader to open the tenant `name` whenever this server has had to write a renewal. `own`
-/// is the layout of the server's own instance.
+/// Asks the leader to open the tenant `name` whenever this server has had to write a renewal or has
+/// had a conflict. `own` is the layout of the server's own instance.
 pub(crate) async fn ask_for_leader_forever(
     job: Job,
     own: Layout,

@@ -95,6 +95,7 @@ impl Sequencer {
             }
             Err(ApplyError::Conflict) => {
                 self.context.stats.conflicts.add(1);
+                self.context.want_leader();
                 Ok(Step::Conflict(attempt.responses.len()))
             }
             Err(ApplyError::Unknown) => {

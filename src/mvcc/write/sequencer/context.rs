@@ -46,6 +46,13 @@ pub struct Context {
 }
 
 impl Context {
+    /// Asks the leader to open this instance, unless this server is the leader.
+    pub fn want_leader(&self) {
+        if !self.job.leadership.borrow().is_leader {
+            self.publisher.leader_wanted.notify_one();
+        }
+    }
+
     /// Starts an evaluation over the cache at `state`.
     pub fn cached(&self, state: State) -> Evaluation {
         let Job { store, layout, .. } = &self.job;

@@ -64,9 +64,7 @@ fn update_renewals(context: &Context, request: &Request) {
         Request::LeaseGrant(grant) => renewals.acknowledge(grant.id, now_ms),
         Request::LeaseKeepAlive(renewal) => {
             renewals.acknowledge(renewal.id, now_ms);
-            if !context.job.leadership.borrow().is_leader {
-                publisher.leader_wanted.notify_one();
-            }
+            context.want_leader();
         }
         Request::LeaseRevoke(id) => renewals.forget_if_left(*id),
         _ => {}

@@ -51,8 +51,7 @@ pub(super) struct NetworkFlags {
     advertise_client_urls: Option<String>,
     /// Forward writes to the leader [default: true]
     ///
-    /// Applies when several servers serve one instance. On FoundationDB, writes are not forwarded
-    /// with --instance-from.
+    /// Applies when several servers serve one instance.
     #[arg(long, boolean(), help_heading = "Network")]
     forward_writes: Option<String>,
     /// Ping interval on idle connections; 0 disables [default: 2h]
