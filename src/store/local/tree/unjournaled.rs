@@ -209,6 +209,8 @@ fn open(
             (Descriptors::of_process().rewritten as f32 / blob_files as f32).min(REWRITTEN_PART_MAX)
         }
     };
+    // Blobs keep the engine's default compression, LZ4. A compaction labels the blobs that it copies
+    // with the current setting, so another one would make existing values unreadable.
     let separation = KvSeparationOptions::default()
         .separation_threshold(blob_threshold_bytes)
         .file_target_size(BLOB_FILE_BYTES)
