@@ -30,6 +30,10 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 /// The size of a pool without a limit. It is far above any machine's memory.
 const UNLIMITED_BYTES: usize = usize::MAX >> 8;
 
+/// The bounds of [`Memory::buffer_bytes`].
+const BUFFER_BYTES_MIN: usize = 2 << 20;
+pub(crate) const BUFFER_BYTES_MAX: usize = 32 << 20;
+
 /// A kind of load.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Share {
@@ -58,6 +62,8 @@ impl Share {
 pub(crate) struct Memory {
     pool_bytes: AtomicUsize,
     is_exhausted: AtomicBool,
+    /// Whether the process is close to its limit, whatever the shares hold.
+    is_overloaded: AtomicBool,
     used: [Tally; Share::ALL.len()],
     reads: Reads,
     /// The number of requests that were rejected for lack of memory.
@@ -101,6 +107,25 @@ impl Memory {
         self.is_exhausted.store(is_exhausted, Relaxed);
     }
 
+    /// While this is set, the shares may take only an eighth of the pool.
+    pub(crate) fn set_overloaded(&self, is_overloaded: bool) {
+        self.is_overloaded.store(is_overloaded, Relaxed);
+    }
+
+    pub(crate) fn is_overloaded(&self) -> bool {
+        self.is_overloaded.load(Relaxed)
+    }
+
+    /// Returns the limit of a buffer that no share counts, such as the events of one batch.
+    pub(crate) fn buffer_bytes(&self) -> usize {
+        (self.pool_bytes() / 16).clamp(BUFFER_BYTES_MIN, BUFFER_BYTES_MAX)
+    }
+
+    /// Returns the part of the pool that the shares may take at present.
+    pub(crate) fn usable_bytes(&self) -> usize {
+        self.pool_bytes() / if self.is_overloaded() { 8 } else { 1 }
+    }
+
     /// Returns the size of the pool, which is also the most that one share can take.
     pub(crate) fn pool_bytes(&self) -> usize {
         self.pool_bytes.load(Relaxed)
@@ -117,14 +142,14 @@ impl Memory {
 
     /// Returns what a share may hold however much the others do.
     fn guaranteed_bytes(&self) -> usize {
-        self.pool_bytes() / 8
+        self.usable_bytes() / 8
     }
 
     /// Returns what a share may hold at present.
     fn limit_bytes(&self, share: Share) -> usize {
         let others = Share::ALL.into_iter().filter(|it| *it != share);
         let taken = others.map(|it| self.used_bytes(it)).sum();
-        let left = self.pool_bytes().saturating_sub(taken);
+        let left = self.usable_bytes().saturating_sub(taken);
         left.max(self.guaranteed_bytes())
     }
 

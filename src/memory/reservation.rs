@@ -57,6 +57,11 @@ impl Reads {
 }
 
 impl Memory {
+    /// Waits until a long read may request a page from the store.
+    pub(crate) async fn page_permit(&self) -> Option<OwnedSemaphorePermit> {
+        self.reads.pages.clone().acquire_owned().await.ok()
+    }
+
     /// Takes `bytes` for a read if they are free.
     fn try_take_for_read(&self, bytes: usize) -> bool {
         let limit = self.limit_bytes(Share::Reads);
@@ -228,6 +233,14 @@ impl Reservation {
         Ok(())
     }
 
+    /// Handles the error of a read that will start again, by waiting if it has lacked memory.
+    pub(crate) async fn wait_after(&mut self, error: Error) -> Result<()> {
+        match error {
+            Error::MemoryLimit => self.wait().await,
+            error => Err(error),
+        }
+    }
+
     /// Gives up the memory that the finished read does not need.
     pub(crate) fn trim(&mut self) {
         self.shrink_to(self.needed_bytes());
@@ -235,8 +248,7 @@ impl Reservation {
 
     /// Waits until the read may request a page from the store.
     pub(crate) async fn page_permit(&self) -> Option<OwnedSemaphorePermit> {
-        let pages = self.memory.as_ref()?.reads.pages.clone();
-        pages.acquire_owned().await.ok()
+        self.memory.as_ref()?.page_permit().await
     }
 }
 

@@ -6,6 +6,7 @@ use super::offload::Threads;
 use crate::line_queue::LineQueue;
 use crate::memory::Memory;
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 /// The resources of a server. The default has no limit, no threads of its own and no audit log.
@@ -15,6 +16,8 @@ pub(crate) struct Resources {
     pub(crate) memory: Arc<Memory>,
     /// The key caches of the instances.
     pub(crate) caches: Arc<Caches>,
+    /// What the instances keep for watchers that are slightly behind.
+    pub(crate) recent: Arc<RecentCommits>,
     /// The threads for lists, hashes, snapshots and catch-up reads. They have a lower priority.
     pub(crate) long: Threads,
     /// The threads for short reads that may wait for a local disk, and for background jobs that must
@@ -30,11 +33,19 @@ pub(crate) struct Resources {
     pub(crate) host: Option<Arc<Host>>,
 }
 
+/// The size of the recent commits of all watch hubs, and the number of those hubs.
+#[derive(Debug, Default)]
+pub(crate) struct RecentCommits {
+    pub(crate) bytes: AtomicUsize,
+    pub(crate) hubs: AtomicUsize,
+}
+
 impl Default for Resources {
     fn default() -> Self {
         Self {
             memory: Memory::unlimited(),
             caches: Arc::default(),
+            recent: Arc::default(),
             long: Threads::default(),
             disk: Threads::default(),
             audit_log: None,

@@ -4,6 +4,7 @@ use super::{Access, Rule, Tenancy};
 use crate::api::forward::ForwardReceiver;
 use crate::api::origin::{HeldInstance, Origin};
 use crate::error::{Error, Result};
+use crate::memory::Share;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::mvcc::tenant::{catalog, replace, wanted};
 use crate::mvcc::{Instance, Options, Resources, TenantLimits};
@@ -362,12 +363,19 @@ impl CertificateTenancy {
         Ok(taken)
     }
 
-    /// Returns a permit to open an instance. At the limit, it closes the least recently used idle one.
+    /// Returns a permit to open an instance. At the limit of instances or of memory, it closes the least
+    /// recently used idle one.
     async fn free_slot(&self) -> Result<OwnedSemaphorePermit> {
-        if let Ok(slot) = self.0.slots.clone().try_acquire_owned() {
+        if !self.0.resources.memory.is_overloaded()
+            && let Ok(slot) = self.0.slots.clone().try_acquire_owned()
+        {
             return Ok(slot);
         }
-        let (entry, _changing) = self.0.take_oldest().ok_or(Error::TooManyInstances)?;
+        let refusal = || match self.0.slots.available_permits() {
+            0 => Error::TooManyInstances,
+            _ => self.0.resources.memory.reject(Share::Calls),
+        };
+        let (entry, _changing) = self.0.take_oldest().ok_or_else(refusal)?;
         self.close_one(&entry.instance).await;
         Ok(entry.slot)
     }

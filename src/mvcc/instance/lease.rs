@@ -2,6 +2,7 @@
 
 use super::{Instance, unexpected_response};
 use crate::error::{Error, Result};
+use crate::memory::Reservation;
 use crate::mvcc::auth::{Need, Rules};
 use crate::mvcc::keyspace::renewals::{self, Primary};
 use crate::mvcc::keyspace::{LeaseRecord, State, successor};
@@ -139,7 +140,13 @@ impl Instance {
             };
             response.granted_ttl = lease.ttl_seconds;
             if request.keys {
-                response.keys = overlay::attached_keys(&view, layout, request.id).await?;
+                let mut memory = Reservation::new(&self.inner.resources.memory, None);
+                response.keys = loop {
+                    match overlay::attached_keys(&view, layout, request.id, &mut memory).await {
+                        Ok(keys) => break keys,
+                        Err(error) => memory.wait_after(error).await?,
+                    }
+                };
                 if let Some(rules) = &rules {
                     rules.check_keys(&self.caller, Need::Read, &response.keys)?;
                 }
@@ -178,7 +185,13 @@ impl Instance {
         let (view, state) = self.view(false).await?;
         let layout = &self.inner.layout;
         let primary = self.primary(&view).await?;
-        let mut leases = lease::all(&view, layout).await?;
+        let mut memory = Reservation::new(&self.inner.resources.memory, None);
+        let mut leases = loop {
+            match lease::all_within(&view, layout, &mut memory).await {
+                Ok(leases) => break leases,
+                Err(error) => memory.wait_after(error).await?,
+            }
+        };
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check_known(&self.caller)?;
             if rules.check_admin(&self.caller).is_err() {

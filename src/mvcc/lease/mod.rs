@@ -20,7 +20,7 @@ mod keys;
 pub(crate) mod primary;
 mod record;
 
-pub(crate) use record::{UNKNOWN_LEASE_SECONDS, all, dated, placeholder, undated};
+pub(crate) use record::{UNKNOWN_LEASE_SECONDS, all, all_within, dated, placeholder, undated};
 
 use super::overlay::Overlay;
 use crate::error::{Error, Result};

@@ -1,6 +1,7 @@
 //! Helpers for lease records and their scheduled expiry checks.
 
 use crate::error::Result;
+use crate::memory::Reservation;
 use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
 use crate::store::{Direction, PageLimit, View};
 
@@ -49,10 +50,20 @@ pub fn due(id: i64, lease: &LeaseRecord) -> Due {
 
 /// Returns all leases in a view, ordered by ID.
 pub async fn all(view: &View, layout: &Layout) -> Result<Vec<(i64, LeaseRecord)>> {
+    all_within(view, layout, &mut Reservation::up_to(usize::MAX)).await
+}
+
+/// Like [`all`], and reserves the memory for a sorted list of the leases.
+pub(crate) async fn all_within(
+    view: &View,
+    layout: &Layout,
+    memory: &mut Reservation,
+) -> Result<Vec<(i64, LeaseRecord)>> {
     let (mut from, end) = layout.subspace(b'l');
     let mut leases = Vec::new();
     loop {
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
+        memory.add(page.items.len() * 3 * size_of::<(i64, LeaseRecord)>())?;
         for (key, record) in &page.items {
             leases.push((layout.lease_id(key)?, LeaseRecord::decode(record.clone())?));
         }

@@ -77,6 +77,10 @@ impl Base {
         self.publisher.is_watched()
     }
 
+    pub(super) fn buffer_bytes(&self) -> usize {
+        self.publisher.buffer_bytes()
+    }
+
     /// Returns the clock that lease deadlines refer to.
     pub fn clock(&self) -> &LeaseClock {
         &self.publisher.lease_clock

@@ -9,6 +9,10 @@ use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::Op;
 use bytes::Bytes;
 
+/// The approximate memory of a deletion until its batch is applied, and the copies of its key.
+const DELETION_BYTES: usize = 1024;
+const KEY_COPIES: usize = 8;
+
 impl Overlay {
     /// Writes a key and returns its previous version.
     pub async fn put(&mut self, key: Bytes, value: Bytes, lease: i64) -> Result<Option<Current>> {
@@ -48,6 +52,9 @@ impl Overlay {
         // Copy the key: the batch retains it, and a slice would keep the whole page it was read
         // from alive.
         let key = Bytes::copy_from_slice(&key);
+        if self.steps.is_none() && !self.options.expires_in_parts {
+            self.deleted_bytes += DELETION_BYTES + KEY_COPIES * key.len();
+        }
         let revision = self.next_revision();
         if self.events.is_collecting() {
             let event = Event {

@@ -6,10 +6,6 @@ use crate::pb::mvccpb::{Event, KeyValue};
 use bytes::Bytes;
 use foldhash::HashMap;
 
-/// Limit on the events that a batch keeps in memory. Above it, watchers read the events from the
-/// store.
-pub const EVENTS_BYTES_MAX: usize = 32 << 20;
-
 /// Collects either all events of a batch or none.
 #[derive(Default)]
 pub struct Events {
@@ -23,15 +19,18 @@ pub struct Events {
     first_events: HashMap<Bytes, usize>,
     /// Total size of the batch's events.
     bytes: usize,
+    /// The limit on that size. Above it, watchers read the events from the store.
+    bytes_max: usize,
     /// The previous values that the events lack.
     missing: MissingValues,
 }
 
 impl Events {
     /// Creates a collector, which keeps nothing unless the instance has watchers.
-    pub fn new(is_watched: bool) -> Self {
+    pub fn new(is_watched: bool, bytes_max: usize) -> Self {
         Self {
             is_collecting: is_watched,
+            bytes_max,
             ..Self::default()
         }
     }
@@ -49,7 +48,7 @@ impl Events {
     /// Adds an event to the current transaction.
     pub fn push(&mut self, event: Event) {
         self.bytes += event_bytes(&event);
-        if self.bytes > EVENTS_BYTES_MAX {
+        if self.bytes > self.bytes_max {
             self.stop();
         }
         if !self.is_collecting {

@@ -2,6 +2,7 @@
 
 use super::{MAX_PREFETCH_KEYS, Overlay};
 use crate::error::Result;
+use crate::memory::Reservation;
 use crate::mvcc::cache::LeaseRecords;
 use crate::mvcc::keyspace::renewals::{self, Primary, Renewals};
 use crate::mvcc::keyspace::{Current, Due, Layout, LeaseRecord, successor};
@@ -314,11 +315,23 @@ async fn first_attached(
 }
 
 /// Returns the keys attached to a lease in `view`, in ascending order.
-pub async fn attached_keys(view: &View, layout: &Layout, lease: i64) -> Result<Vec<Bytes>> {
+pub(crate) async fn attached_keys(
+    view: &View,
+    layout: &Layout,
+    lease: i64,
+    memory: &mut Reservation,
+) -> Result<Vec<Bytes>> {
     let (mut from, end) = layout.attachment_range(lease);
     let mut keys = Vec::new();
     loop {
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
+        // A key is in memory as it was read and as it is encoded.
+        memory.add(
+            page.items
+                .iter()
+                .map(|it| 2 * (size_of_val(it) + it.0.len()))
+                .sum(),
+        )?;
         keys.extend(page.items.iter().map(|(key, _)| layout.attached_key(key)));
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),

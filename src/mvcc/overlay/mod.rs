@@ -27,7 +27,7 @@ pub(crate) mod steps;
 pub(crate) mod uncached;
 mod values;
 
-pub use leases::attached_keys;
+pub(crate) use leases::attached_keys;
 pub use values::{Compressed, Staged};
 
 use crate::error::{Error, Result};
@@ -89,6 +89,8 @@ pub struct Overlay {
     written: u32,
     /// Approximate size of the key-value pairs in the responses.
     response_bytes: usize,
+    /// Approximate memory of the deletions that could be written in steps instead.
+    deleted_bytes: usize,
     keys: Keys,
     leases: Leases,
     events: Events,
@@ -130,7 +132,7 @@ impl Overlay {
     pub fn new(base: Base, state: State) -> Self {
         Self {
             layout: base.layout.clone(),
-            events: Events::new(base.is_watched()),
+            events: Events::new(base.is_watched(), base.buffer_bytes()),
             base,
             base_revision: state.revision,
             state,
@@ -141,6 +143,7 @@ impl Overlay {
             new_format: None,
             written: 0,
             response_bytes: 0,
+            deleted_bytes: 0,
             keys: Keys::default(),
             leases: Leases::default(),
             ops: Ops::default(),
@@ -188,6 +191,7 @@ impl Overlay {
     /// here are discarded, so evaluation can stop early.
     pub fn is_too_large(&self) -> bool {
         self.ops.bytes() > self.options.batch_bytes
+            || self.deleted_bytes > self.options.deleted_bytes_max
             || self.response_bytes > self.options.response_bytes_max
     }
 

@@ -21,6 +21,8 @@ pub struct Options {
     pub count_loader: Option<Arc<CountLoader>>,
     /// The limit on the memory used by the batch's responses.
     pub response_bytes_max: usize,
+    /// The limit on the memory used by the batch's deletions.
+    pub deleted_bytes_max: usize,
     /// The store's limit on the size of a batch's ops.
     pub batch_bytes: usize,
     /// Budget for the bytes that puts with `ignore_value` rewrite. Once it is spent, further such
@@ -51,6 +53,7 @@ impl Default for Options {
             deadline: None,
             count_loader: None,
             response_bytes_max: RESPONSES_BYTES_MAX,
+            deleted_bytes_max: usize::MAX,
             batch_bytes: usize::MAX,
             kept_bytes_max: u64::MAX,
             has_replicas: false,

@@ -14,8 +14,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// The largest size of a step, on a store whose batches are large enough.
-const STEP_BYTES_MAX: usize = 4 << 20;
 /// The time after which a step ends, so that waiting servers and requests see progress.
 const STEP_TIME: Duration = Duration::from_secs(1);
 /// Consecutive attempts to commit a step, to open a view or to read the next keys.
@@ -33,7 +31,7 @@ pub struct Steps {
     writer: u64,
     /// The state that guards the next batch.
     state: State,
-    /// The size at which a step ends.
+    /// The size at which a step ends. Its changes take about eight times as much memory.
     pub step_bytes: usize,
     /// When the current step began.
     begun: Instant,
@@ -45,7 +43,7 @@ impl Steps {
     /// Starts a chain at `state`, which must have been published.
     pub fn new(job: Job, publisher: Arc<Publisher>, state: State) -> Self {
         Self {
-            step_bytes: STEP_BYTES_MAX.min(job.store.limits().batch_bytes / 8),
+            step_bytes: (publisher.buffer_bytes() / 8).min(job.store.limits().batch_bytes / 8),
             job,
             publisher,
             writer: partial::step_writer(),

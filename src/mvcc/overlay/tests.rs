@@ -1,7 +1,7 @@
 //! Tests of the overlay's reads, memory use and size limits.
 
-use super::events::EVENTS_BYTES_MAX;
 use super::*;
+use crate::memory::BUFFER_BYTES_MAX;
 use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::{LeaseRecord, Value};
 use crate::mvcc::publish::Publisher;
@@ -168,7 +168,7 @@ async fn compare_reads_blob_only_for_value_target() {
 async fn prev_kv_lookup_is_fast_in_large_txn() {
     const KEYS: u32 = 20_000;
     let mut overlay = overlay_with_keys(1);
-    overlay.events = Events::new(true);
+    overlay.events = Events::new(true, BUFFER_BYTES_MAX);
     let key = |number: u32| Bytes::from(number.to_be_bytes().to_vec());
     let before = overlay.get(&key(0)).await.unwrap().unwrap();
     overlay.delete(key(0), &before);
@@ -213,8 +213,8 @@ async fn forget_unchanged_keeps_only_changed_keys() {
 #[tokio::test]
 async fn events_are_dropped_above_size_limit() {
     let mut overlay = overlay_with_keys(0);
-    overlay.events = Events::new(true);
-    let value = Bytes::from(vec![0u8; EVENTS_BYTES_MAX / 4]);
+    overlay.events = Events::new(true, BUFFER_BYTES_MAX);
+    let value = Bytes::from(vec![0u8; BUFFER_BYTES_MAX / 4]);
     for key in ["a", "b", "c", "d", "e"] {
         overlay.put(key.into(), value.clone(), 0).await.unwrap();
         overlay.end_transaction();

@@ -145,6 +145,11 @@ impl Publisher {
         self.hub.is_watched()
     }
 
+    /// Returns the most memory that the changes or the events of one batch may take.
+    pub(crate) fn buffer_bytes(&self) -> usize {
+        self.hub.resources().memory.buffer_bytes()
+    }
+
     /// Returns the latest published state.
     pub fn state(&self) -> State {
         self.hub.state()

@@ -44,9 +44,9 @@ const NO_WRITER: u64 = u64::MAX;
 /// Maximum number of changes to read when catching up. A server that is further behind resets its
 /// cache instead.
 const PULL_CHANGES_MAX: usize = 16 * 1024;
-/// Maximum size of the keys and values in those changes.
-const PULL_BYTES_MAX: usize = 32 << 20;
-/// Time limit for reading them. A read that outlasts its view would fail and be retried forever.
+/// The approximate memory of a change and its event, besides the key and the value.
+const CHANGE_MEMORY_BYTES: usize = 512;
+/// Time limit for reading the changes. A read that outlasts its view would fail and be retried forever.
 const PULL_TIME: Duration = Duration::from_secs(2);
 
 /// Keeps the published state up to date with the store.
@@ -345,7 +345,10 @@ impl Tailer {
             .iter()
             .map(|(_, it)| change_bytes(&it.key, it.put.as_ref()));
         let is_watched = self.publisher.is_watched();
-        let commits = is_watched.then(|| self.commits(from, &changes));
+        let puts = changes.iter().filter_map(|(_, it)| it.put.as_ref());
+        let expanded_bytes: u64 = puts.map(|it| it.value.len_bytes()).sum();
+        let fits = expanded_bytes <= self.publisher.buffer_bytes() as u64;
+        let commits = (is_watched && fits).then(|| self.commits(from, &changes));
         let (commits, missing) = commits.flatten().unwrap_or_default();
         Committed {
             state,
@@ -405,11 +408,13 @@ impl Tailer {
             };
             for (_, change) in &page.0 {
                 let put = change.put.as_ref().filter(|put| put.value.held().is_some());
-                bytes += change.key.len() + put.map_or(0, |put| put.value.len_bytes() as usize);
+                bytes += CHANGE_MEMORY_BYTES
+                    + change.key.len()
+                    + put.map_or(0, |put| put.value.len_bytes() as usize);
             }
             pulled.extend(page.0);
             next = page.1;
-            if pulled.len() > PULL_CHANGES_MAX || bytes > PULL_BYTES_MAX {
+            if pulled.len() > PULL_CHANGES_MAX || bytes > self.publisher.buffer_bytes() {
                 return Ok(None);
             }
         }

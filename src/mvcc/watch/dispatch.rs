@@ -1,6 +1,7 @@
 //! The task that delivers commits to watchers and tracks each watcher's position.
 
 mod progress;
+mod recent;
 mod unsynced;
 
 use super::catchup::{CatchUpQueue, UnsyncedWatcher};
@@ -31,8 +32,7 @@ pub(super) struct Dispatcher {
     resources: Resources,
     /// Live watchers have received everything up to this state's revision.
     state: State,
-    recent: VecDeque<Arc<Commit>>,
-    recent_bytes: usize,
+    recent: recent::Recent,
     /// The commits up to this revision may lack previous versions that a new watcher wants.
     partial_until: i64,
     live: Groups<HashMap<StreamId, Member>>,
@@ -87,10 +87,9 @@ impl Dispatcher {
         Self {
             inbox,
             limits,
+            recent: recent::Recent::new(limits, resources.clone()),
             resources,
             state,
-            recent: VecDeque::new(),
-            recent_bytes: 0,
             partial_until: 0,
             live: Groups::default(),
             streams: HashMap::new(),
@@ -277,7 +276,7 @@ impl Dispatcher {
             }
         }
         self.state.revision = revision;
-        self.remember(commit);
+        self.recent.push(commit);
         for (selector, stream) in refused {
             for watch_id in self.detach_all(&selector, stream).iter() {
                 self.fall_behind(stream, *watch_id, revision, false);
@@ -285,23 +284,10 @@ impl Dispatcher {
         }
     }
 
-    fn remember(&mut self, commit: Arc<Commit>) {
-        self.recent_bytes += commit.size_bytes();
-        self.recent.push_back(commit);
-        while self.recent.len() > self.limits.recent_commits
-            || self.recent_bytes > self.limits.recent_bytes
-        {
-            let Some(oldest) = self.recent.pop_front() else {
-                break;
-            };
-            self.recent_bytes -= oldest.size_bytes();
-        }
-    }
-
     /// Makes unsynced watchers read from the store.
     fn forget_recent(&mut self) {
         self.recent.clear();
-        (self.recent_bytes, self.partial_until) = (0, 0);
+        self.partial_until = 0;
     }
 
     /// Returns the commits from `cursor` on, if all of them are in memory.
@@ -315,8 +301,7 @@ impl Dispatcher {
             return None;
         }
         let missed = usize::try_from(self.state.revision + 1 - cursor).ok()?;
-        let skipped = self.recent.len().checked_sub(missed)?;
-        Some(self.recent.iter().skip(skipped))
+        self.recent.last(missed)
     }
 
     fn start_future(&mut self, revision: i64) {

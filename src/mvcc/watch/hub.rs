@@ -13,6 +13,7 @@ use super::outbox::Outbox;
 use super::previous::{self, Completing, Demand, MissingValues};
 use super::selector::Selector;
 use crate::error::Error;
+use crate::memory::Memory;
 use crate::mvcc::Resources;
 use crate::mvcc::keyspace::{Layout, State};
 use crate::store::Store;
@@ -28,9 +29,6 @@ use tokio::time::sleep;
 /// Maximum number of commits queued for the dispatcher. Further commits are dropped, and watchers
 /// read them from the store.
 const PENDING_COMMITS: usize = 64 * 1024;
-
-/// Maximum size of the events queued for the dispatcher.
-const PENDING_BYTES: usize = 32 * 1024 * 1024;
 
 /// Maximum number of client requests queued for the dispatcher, across all streams.
 const PENDING_REQUESTS: usize = 1024;
@@ -132,7 +130,11 @@ impl Hub {
     }
 
     pub(super) fn start(state: State, limits: Limits, resources: Resources) -> Self {
-        let inbox = Arc::new(Inbox::default());
+        let inbox = Arc::new(Inbox {
+            queue: Mutex::default(),
+            ready: Notify::new(),
+            memory: resources.memory.clone(),
+        });
         tokio::spawn(Dispatcher::new(inbox.clone(), state, limits, resources.clone()).run());
         Self {
             inbox,
@@ -172,7 +174,7 @@ impl Hub {
                 Some(history) if is_complete => {
                     self.inbox
                         .push_completing(state, commits, missing, |commits, wanted| {
-                            previous::complete(history, &self.resources.disk, commits, wanted)
+                            previous::complete(history, &self.resources, commits, wanted)
                         });
                 }
                 _ => self.inbox.push_published(state, Vec::new()),
@@ -189,6 +191,11 @@ impl Hub {
             *last = state;
             true
         });
+    }
+
+    /// Returns the resources of the server.
+    pub(crate) fn resources(&self) -> &Resources {
+        &self.resources
     }
 
     /// Returns the last published state.
@@ -360,8 +367,8 @@ pub(super) enum Message {
 }
 
 /// The dispatcher's message queue.
-#[derive(Default)]
 pub(super) struct Inbox {
+    memory: Arc<Memory>,
     queue: Mutex<Queue>,
     ready: Notify,
 }
@@ -378,8 +385,8 @@ struct Queue {
 }
 
 impl Queue {
-    fn is_full(&self) -> bool {
-        self.commits >= PENDING_COMMITS || self.bytes >= PENDING_BYTES
+    fn is_full(&self, memory: &Memory) -> bool {
+        self.commits >= PENDING_COMMITS || self.bytes >= memory.buffer_bytes()
     }
 }
 
@@ -414,7 +421,7 @@ impl Inbox {
         if queue.closed.is_some() {
             return;
         }
-        let full = queue.is_full();
+        let full = queue.is_full(&self.memory);
         if full {
             commits.clear();
         }
@@ -446,7 +453,7 @@ impl Inbox {
     ) {
         let bytes: usize = commits.iter().map(Commit::size_bytes).sum();
         let mut queue = self.queue.lock();
-        if queue.closed.is_some() || queue.is_full() {
+        if queue.closed.is_some() || queue.is_full(&self.memory) {
             drop(queue);
             return self.push_published(state, Vec::new());
         }

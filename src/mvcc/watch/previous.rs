@@ -7,8 +7,8 @@ use super::Commit;
 use super::history::History;
 use super::selector::{Groups, Selector};
 use crate::error::{Error, Result};
+use crate::mvcc::Resources;
 use crate::mvcc::keyspace::{Change, Current, Layout, Revision, Value, blob, lookup};
-use crate::mvcc::offload::Threads;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::{Consistency, View};
 use bytes::Bytes;
@@ -20,8 +20,6 @@ use tokio::time::timeout;
 
 /// How long all watchers may wait for the versions. They then read the batch from the history.
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
-/// The same applies if the previous values of one batch are larger than this.
-const BYTES_MAX: usize = 32 << 20;
 
 /// What the publisher of an event knows about the version that the event replaces.
 #[derive(Debug, Clone)]
@@ -91,17 +89,18 @@ impl Demand {
     }
 }
 
-/// Completes `commits`. Reads from the store start at once, on `threads`.
+/// Completes `commits`. Reads from the store start at once. This fails if the previous values are too
+/// large for one buffer.
 pub(super) fn complete(
     history: &History,
-    threads: &Threads,
+    resources: &Resources,
     commits: Vec<Commit>,
     missing: MissingValues,
 ) -> Completing {
     let is_held = |it: &Previous| matches!(it, Previous::Known(it) if it.value.held().is_some());
-    let layout = history.layout.clone();
+    let (layout, bytes_max) = (history.layout.clone(), resources.memory.buffer_bytes());
     if missing.iter().all(|(_, it)| is_held(it)) {
-        return fill(None, layout, commits, missing).boxed();
+        return fill(None, layout, commits, missing, bytes_max).boxed();
     }
     let store = history.store.clone();
     let opening = async move { store.view(Consistency::Serializable).await };
@@ -112,10 +111,10 @@ pub(super) fn complete(
     let read = async move {
         view.as_mut().await;
         let view = view.as_mut().take_output().ok_or(Error::Stopped)??;
-        fill(Some(view), layout, commits, missing).await
+        fill(Some(view), layout, commits, missing, bytes_max).await
     };
     let read = async { (timeout(READ_TIMEOUT, read).await).unwrap_or(Err(Error::Timeout)) };
-    threads.run(read).boxed()
+    resources.disk.run(read).boxed()
 }
 
 /// Puts the `missing` versions into their events. Without a `view`, they must all be in memory.
@@ -124,6 +123,7 @@ async fn fill(
     layout: Layout,
     mut commits: Vec<Commit>,
     missing: MissingValues,
+    bytes_max: usize,
 ) -> Result<Vec<Commit>> {
     let (mut versions, mut stored) = (Vec::new(), Vec::new());
     for (key, previous) in missing {
@@ -140,7 +140,7 @@ async fn fill(
         }
     }
     let mut values = Vec::from_iter(versions.iter().map(|(_, it)| it.value.clone()));
-    if values.iter().map(Value::len_bytes).sum::<u64>() > BYTES_MAX as u64 {
+    if values.iter().map(Value::len_bytes).sum::<u64>() > bytes_max as u64 {
         return Err(Error::MemoryLimit);
     }
     let values = match &view {

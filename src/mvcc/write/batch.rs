@@ -17,10 +17,6 @@ use tokio::time::Instant;
 /// by one.
 const MAX_EVALUATION_TIME: Duration = Duration::from_millis(100);
 
-/// Size above which a batch takes no more requests, however well its values are compressed. Its
-/// events hold the values at their full length.
-pub const MAX_BATCH_BYTES: usize = 8 << 20;
-
 /// Size limits for one batch.
 #[derive(Debug, Clone, Copy)]
 pub struct BatchLimits {
@@ -28,6 +24,8 @@ pub struct BatchLimits {
     pub requests: usize,
     /// Size of ops and responses above which the batch takes no more requests.
     pub bytes: usize,
+    /// The same with the values at their full length, at which the events hold them.
+    pub expanded_bytes: usize,
     /// The store's hard limit on the size of a batch's ops.
     pub batch_bytes: usize,
     /// Whether other servers hold replicas of the data.
@@ -163,7 +161,7 @@ impl Evaluation {
 
     /// Returns whether the batch is too large to take another request.
     pub fn has_enough_bytes(&self, limits: BatchLimits) -> bool {
-        self.overlay.bytes() > limits.bytes || self.overlay.expanded_bytes() > MAX_BATCH_BYTES
+        self.overlay.bytes() > limits.bytes || self.overlay.expanded_bytes() > limits.expanded_bytes
     }
 
     pub(super) fn is_full_for(&self, pending: &Pending, limits: BatchLimits) -> bool {

@@ -61,7 +61,7 @@ async fn pulled(tailer: &Tailer, newest: State) -> Option<usize> {
 
 #[tokio::test]
 async fn pull_gives_up_above_byte_limit() {
-    let tailer = behind(PULL_BYTES_MAX / 4).await;
+    let tailer = behind(crate::memory::BUFFER_BYTES_MAX / 4).await;
     assert_eq!(pulled(&tailer, state(4)).await, Some(3));
     assert_eq!(pulled(&tailer, state(6)).await, None);
 }

@@ -115,7 +115,8 @@ impl Dispatcher {
         progress.next_round = Some(now + self.resources.extra_progress_interval);
         progress.periods.retain(|_, period| now <= period.until);
         // An event of the newest revision has already shown that revision to its watcher.
-        let newest = self.recent.back().map_or(&[][..], |commit| &commit.events);
+        let newest = self.recent.last(1).and_then(Iterator::last);
+        let newest = newest.map_or(&[][..], |commit| &commit.events);
         let is_owed = |it: &Watcher| {
             let has_event = || newest.iter().any(|event| it.selector.matches(event));
             it.progress_notify && it.is_at(revision) && !has_event()

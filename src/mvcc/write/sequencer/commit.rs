@@ -60,6 +60,8 @@ impl Sequencer {
             response_error: overlay.check_response_size().err(),
             may_be_stale,
         };
+        // The evaluation of such a batch has stopped early.
+        let is_incomplete = overlay.is_too_large();
         let host = self.context.host.clone();
         if host.as_ref().is_some_and(|it| it.compresses()) {
             overlay.enable_compression();
@@ -80,9 +82,9 @@ impl Sequencer {
             if shared.is_some() {
                 sleep_until(started).await;
             }
-            match &oversize.response_error {
-                None => store.apply_with(batch, Packing::Packed).await,
-                Some(_) => Err(ApplyError::TooLarge),
+            match is_incomplete {
+                false => store.apply_with(batch, Packing::Packed).await,
+                true => Err(ApplyError::TooLarge),
             }
         };
         let pipelined = self.commit_pipelined(commit, unpublished, &attempt, waiting, receiver);

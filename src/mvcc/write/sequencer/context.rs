@@ -37,7 +37,7 @@ pub struct Context {
     pub failed: watch::Sender<Option<Error>>,
     /// Counts the keys of ranges.
     pub count_loader: Arc<CountLoader>,
-    /// The memory that the responses of a batch may take.
+    /// The memory that the responses of a batch may take, and also its deletions.
     pub response_bytes_max: usize,
     /// Whether this server compresses values, if the keyspace's format allows that.
     pub compresses: bool,
@@ -101,6 +101,7 @@ impl Context {
         options.is_partitioned = self.job.store.is_partitioned();
         options.count_loader = Some(self.count_loader.clone());
         options.response_bytes_max = options.response_bytes_max.min(self.response_bytes_max);
+        options.deleted_bytes_max = self.response_bytes_max;
         let leadership = *self.job.leadership.borrow();
         (options.is_leader, options.term) = (leadership.is_leader, leadership.term);
         if self.tailer.is_some() && !leadership.is_leader {

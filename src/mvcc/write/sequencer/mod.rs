@@ -37,7 +37,7 @@ mod unpublished;
 
 pub use context::Context;
 
-use super::batch::{BatchLimits, Evaluation, MAX_BATCH_BYTES};
+use super::batch::{BatchLimits, Evaluation};
 use super::linger::Linger;
 use super::queue::{Mode, Pending, Receiver};
 use super::request::{Request, Response};
@@ -58,6 +58,8 @@ use unpublished::Unpublished;
 
 /// Maximum number of requests in a batch.
 const MAX_BATCH_REQUESTS: usize = 1024;
+/// Size of ops and responses above which a batch takes no more requests.
+const MAX_BATCH_BYTES: usize = 8 << 20;
 /// The batch size of a tenant in a store with one log. It is small because the writes of all other
 /// tenants wait for its batch.
 const TENANT_BATCH_BYTES: usize = 256 << 10;
@@ -280,6 +282,7 @@ impl Sequencer {
         BatchLimits {
             requests: self.max_requests,
             bytes: bytes.min(store.target_batch_bytes()),
+            expanded_bytes: MAX_BATCH_BYTES.min(self.context.publisher.buffer_bytes() / 2),
             batch_bytes: store.limits().batch_bytes,
             has_replicas: self.context.job.has_replicas(),
         }
