@@ -173,3 +173,24 @@ async fn frozen_endpoint_is_left_before_a_request_to_it_times_out() {
             .wait_for_log(&format!("{} does not respond", relay.port))
     );
 }
+
+#[tokio::test]
+async fn standby_reports_the_remaining_time_of_a_lease() {
+    let mut source = Node::source().await;
+    let id = grant(&source.client, 600).await;
+    let standby = Node::standby(&source.url(), &[]).await;
+    let left = async || {
+        let request = LeaseTimeToLiveRequest { id, keys: false };
+        let response = standby
+            .client
+            .lease
+            .clone()
+            .lease_time_to_live(request)
+            .await;
+        response.unwrap().get_ref().ttl
+    };
+    let has_less = async || (1..600).contains(&left().await);
+    eventually("the lease counts down", has_less).await;
+    source.server.kill();
+    assert_eq!(left().await, 600);
+}

@@ -25,6 +25,9 @@ const PAGE: PageLimit = PageLimit {
     bytes: 1 << 20,
 };
 
+/// How long a standby that is no proxy waits for its source to report a lease.
+const SOURCE_TIMEOUT: Duration = Duration::from_secs(1);
+
 impl Instance {
     /// Grants a lease.
     ///
@@ -160,8 +163,16 @@ impl Instance {
                     left_ms = left.ttl;
                 }
             }
-            // A lease that is being revoked over several revisions has a deadline far in the past.
-            response.ttl = (left_ms / 1000).min(lease.ttl_seconds).max(-1);
+            if of_source.is_none()
+                && let Some(seconds) = self.left_at_source(request.id).await
+            {
+                left_ms = seconds.saturating_mul(1000);
+            }
+            // An overdue lease can still be renewed while expiry is suspended. Only one that is
+            // being revoked over several revisions, and so has the deadline 0, has ended for good.
+            if !lease.is_started() || lease.deadline_ms != 0 {
+                response.ttl = (left_ms / 1000).min(lease.ttl_seconds).max(0);
+            }
         }
         if let Some(lease) = self.unless_promoted(of_source).await? {
             (response.ttl, response.granted_ttl) = (lease.ttl, lease.granted_ttl);
@@ -210,6 +221,19 @@ impl Instance {
             header: Some(self.header_at(state.revision)),
             leases: self.unless_promoted(of_source).await?.unwrap_or_else(own),
         })
+    }
+
+    /// Returns a lease's remaining seconds at the source of a standby, if that responds. Otherwise
+    /// the whole TTL applies, which a promotion would start.
+    async fn left_at_source(&self, id: i64) -> Option<i64> {
+        let source = self.standby().and(self.source().ok())?;
+        Some(
+            timeout(SOURCE_TIMEOUT, source.lease(id))
+                .await
+                .ok()?
+                .ok()?
+                .ttl,
+        )
     }
 
     /// Returns the ID of the primary.

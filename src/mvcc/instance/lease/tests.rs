@@ -408,3 +408,15 @@ async fn servers_follow_only_the_leaders_clock() {
         server.instance.close().await;
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn overdue_lease_that_can_be_renewed_is_not_reported_as_expired() {
+    let server = Server::open(&Memory::shared(), "one", FOLLOWS).await;
+    let id = server.grant(5).await;
+    let clock = &server.instance.inner.publisher.lease_clock;
+    clock.suspend_expiry(FOREVER);
+    shift_lease_clock(&server, 9000);
+    let request = LeaseTimeToLiveRequest { id, keys: false };
+    let reported = server.instance.lease_time_to_live(request).await.unwrap();
+    assert_eq!((reported.ttl, server.keep_alive(id).await), (0, 5));
+}

@@ -133,7 +133,7 @@ impl Instance {
         self.inner.source.get_or_init(|| source);
     }
 
-    fn source(&self) -> Result<&Arc<dyn Source>> {
+    pub(super) fn source(&self) -> Result<&Arc<dyn Source>> {
         self.inner.source.get().ok_or(Error::Standby)
     }
 
