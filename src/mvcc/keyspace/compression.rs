@@ -68,7 +68,10 @@ pub(crate) fn compress(chunk: Bytes) -> Bytes {
     if padding > SKIPPABLE_HEADER_BYTES {
         frame.put_u32_le(SKIPPABLE_FRAME);
         frame.put_u32_le((padding - SKIPPABLE_HEADER_BYTES) as u32);
+        // The storage engine would compress zeros in some of its files, and not in others.
+        let start = frame.len();
         frame.put_bytes(0, padding - SKIPPABLE_HEADER_BYTES);
+        rand::fill(&mut frame[start..]);
     }
     match written.is_ok() && frame.len() <= bytes_max {
         // A copy does not keep the unused capacity alive.
@@ -179,6 +182,12 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn padding_cannot_be_compressed_away() {
+        let stored = [(); 10].map(|()| compress(vec![0; 16_000].into())).concat();
+        assert!(zstd::bulk::compress(&stored, 3).unwrap().len() > stored.len() * 9 / 10);
     }
 
     #[test]
