@@ -171,7 +171,7 @@ async fn set_up(root: &mut Client, user: &str, schema: &str) -> Result<(), Code>
             name: schema.into(),
         })
         .await
-        .unwrap();
+        .map_err(|it| it.code())?;
     let grant = AuthUserGrantRoleRequest {
         user: user.into(),
         role: schema.into(),
@@ -244,6 +244,10 @@ async fn control_plane_is_created_moved_and_deleted_with_its_instance() {
         set_up(&mut source, &user, "second").await,
         Err(Code::FailedPrecondition)
     );
+    // Kamaji starts again at the role, which it may add twice only until a user has it.
+    set_up(&mut source, "own-user", "second").await.unwrap();
+    let shared = set_up(&mut source, "third-user", "second").await;
+    assert_eq!(shared, Err(Code::FailedPrecondition));
     let key = format!("/{schema}/namespaces/default");
     old.client("user")
         .await

@@ -97,6 +97,15 @@ impl ControlPlanes {
         Ok(self.create(&role).await?)
     }
 
+    /// Returns whether a user has `role`. Until then, Kamaji may add the role again, because it
+    /// repeats all of its steps after a grant has failed.
+    pub(crate) async fn is_granted(&self, role: &str) -> Result<bool> {
+        // Another server may just have granted it.
+        self.control.own.newest_state().await?;
+        let grants = self.control.own.grants().await?;
+        Ok(grants.iter().any(|(_, granted)| granted == role))
+    }
+
     async fn exists(&self, name: &str) -> Result<bool> {
         Ok(self
             .control

@@ -3,6 +3,7 @@
 use super::authenticate::Authenticator;
 use crate::api::control::ControlPlanes;
 use crate::api::origin::Origin;
+use crate::error::Error;
 use crate::mvcc::auth::Change;
 use crate::pb::etcdserverpb::*;
 use std::sync::Arc;
@@ -63,7 +64,14 @@ macro_rules! calls {
                     if let (Some(planes), Change::UserGrantRole(grant)) = (&self.planes, &change) {
                         planes.prepare(grant).await?;
                     }
-                    let header = instance.change_auth(change).await?;
+                    let is_retry = match (&self.planes, &change) {
+                        (Some(planes), Change::RoleAdd(role)) => !planes.is_granted(&role.name).await?,
+                        _ => false,
+                    };
+                    let header = match instance.change_auth(change).await {
+                        Err(Error::RoleExists) if is_retry => instance.header(),
+                        changed => changed?,
+                    };
                     Ok(Response::new($change_response {
                         header: Some(header),
                     }))
