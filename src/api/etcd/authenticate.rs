@@ -4,9 +4,10 @@ use crate::api::grpc::unary::RequestContext;
 use crate::api::origin::{Origin, token_header, token_text};
 use crate::error::Error;
 use crate::memory::Account;
+use crate::mvcc::Instance;
 use crate::mvcc::auth::Credentials;
 use crate::mvcc::instance::audit::Remote;
-use crate::mvcc::{Instance, WatchOutput};
+use crate::mvcc::watch::WatchPiece;
 use crate::pb::etcdserverpb::{TxnRequest, TxnResponse, WatchRequest};
 use crate::store::Leadership;
 use futures_util::Stream;
@@ -129,7 +130,7 @@ impl Authenticator {
         credentials: Credentials,
         account: Option<Arc<Account>>,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
-    ) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
+    ) -> impl Stream<Item = Result<WatchPiece, Error>> + Send + 'static {
         self.instance
             .watch_within(Some(credentials), account, requests)
     }

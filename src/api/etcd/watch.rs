@@ -8,10 +8,10 @@ use super::watch_body::WatchBody;
 use super::{termination, until};
 use crate::api::grpc::conventions::{compression, to_etcd_status};
 use crate::api::shutdown::Stopping;
-use crate::api::transport::framing::grpc_response;
+use crate::api::transport::framing::{SplitMessages, grpc_response};
 use crate::error::Error;
 use crate::memory::Account;
-use crate::mvcc::WatchOutput;
+use crate::mvcc::watch::WatchPiece;
 use crate::pb::etcdserverpb::*;
 use futures_util::{Stream, StreamExt, future, stream};
 use http_body::Body as HttpBody;
@@ -49,7 +49,7 @@ impl Watch {
     }
 
     /// Returns the responses to a stream of requests.
-    fn watch(&self, request: Request<Streaming<WatchRequest>>) -> BoxStream<WatchOutput> {
+    fn watch(&self, request: Request<Streaming<WatchRequest>>) -> BoxStream<WatchPiece> {
         let credentials = credentials(request.metadata(), request.extensions());
         let account = request.extensions().get::<Arc<Account>>().cloned();
         let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
@@ -100,7 +100,8 @@ where
         let (decoder, bytes_max) = (ProstDecoder::new(buffer), Some(self.decode_bytes_max));
         let request =
             request.map(|body| Streaming::new_request(decoder, body, encoding, bytes_max));
-        let body = WatchBody::Open(self.watch(Request::from_http(request)));
+        let is_split = request.extensions().get::<SplitMessages>().is_some();
+        let body = WatchBody::new(self.watch(Request::from_http(request)), is_split);
         future::ready(Ok(grpc_response(Body::new(body))))
     }
 }

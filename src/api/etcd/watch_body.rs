@@ -3,12 +3,15 @@
 //! tonic's encoder keeps its buffer for as long as the stream is open, so one large event would
 //! cost its size on every stream that has ever received it. This body keeps no buffer.
 
-use crate::api::transport::framing::{PREFIX_BYTES, trailers};
+use crate::api::transport::framing::{PREFIX_BYTES, SplitMessages, trailers};
 use crate::error::Error;
+use crate::mvcc::watch::WatchPiece;
 use crate::mvcc::{RESPONSE_BYTES_MAX, WatchOutput};
+use crate::pb::etcdserverpb::WatchResponse;
 use bytes::{BufMut, Bytes, BytesMut};
 use futures_util::StreamExt;
 use http_body::{Body, Frame};
+use prost::Message;
 use std::convert::Infallible;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -20,11 +23,77 @@ const CHUNK_BYTES: usize = 32 << 10;
 /// The initial size of a chunk, which fits a small event.
 const INITIAL_BYTES: usize = 512;
 
+/// A response of this size that several watchers share is passed on without a copy. Smaller
+/// ones are copied, so that they can share an HTTP/2 frame.
+const SHARED_BYTES_MIN: usize = 8 << 10;
+
 /// The messages of a watch stream, followed by its status.
-pub(super) enum WatchBody {
-    Open(BoxStream<WatchOutput>),
+pub(super) struct WatchBody {
+    state: State,
+    /// The shared end of a message whose start has been sent.
+    shared: Option<Bytes>,
+    /// See [`SplitMessages`].
+    is_split: bool,
+}
+
+enum State {
+    Open(BoxStream<WatchPiece>),
     Ending(Status),
     Ended,
+}
+
+impl WatchBody {
+    pub(super) fn new(pieces: BoxStream<WatchPiece>, is_split: bool) -> Self {
+        let (state, shared) = (State::Open(pieces), None);
+        Self {
+            state,
+            shared,
+            is_split,
+        }
+    }
+
+    /// Appends a piece to `chunk`, or leaves `chunk` unchanged and fails.
+    fn append(&mut self, piece: WatchPiece, chunk: &mut BytesMut) -> Result<(), Error> {
+        let (mut own, mut shared, mut mark) = (WatchResponse::default(), Bytes::new(), None);
+        // The rest of the message, or `None` if the piece continues a message.
+        let mut rest_bytes = Some(0);
+        match piece {
+            WatchPiece::Whole(WatchOutput::Own(response)) => own = response,
+            // Protobuf fields may appear in any order.
+            WatchPiece::Whole(WatchOutput::Shared { watch_id, response }) => {
+                (own.watch_id, rest_bytes, shared) = (watch_id, Some(response.len()), response);
+            }
+            WatchPiece::Head(head, _) if self.is_split => {
+                (own, mark) = (head, Some(SplitMessages::HEAD))
+            }
+            WatchPiece::Head(head, bytes) => (own, rest_bytes) = (head, Some(bytes)),
+            WatchPiece::Events { events, is_last } => {
+                own.events = events;
+                match (self.is_split, is_last) {
+                    (true, true) => mark = Some(SplitMessages::LAST_EVENTS),
+                    (true, false) => mark = Some(SplitMessages::EVENTS),
+                    (false, _) => rest_bytes = None,
+                }
+            }
+        }
+        let own_bytes = mark.as_slice().len() + own.encoded_len();
+        chunk.reserve(INITIAL_BYTES.max(PREFIX_BYTES + own_bytes));
+        if let Some(rest_bytes) = rest_bytes {
+            let (bytes, max) = (own_bytes + rest_bytes, RESPONSE_BYTES_MAX);
+            if bytes > max {
+                return Err(Error::AnswerTooLarge { bytes, max });
+            }
+            chunk.put_u8(0);
+            chunk.put_u32(bytes as u32);
+        }
+        chunk.put_slice(mark.as_slice());
+        own.encode_raw(chunk);
+        match shared.len() < SHARED_BYTES_MIN {
+            true => chunk.put_slice(&shared),
+            false => self.shared = Some(shared),
+        }
+        Ok(())
+    }
 }
 
 impl Body for WatchBody {
@@ -35,49 +104,33 @@ impl Body for WatchBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        if let Some(shared) = self.shared.take() {
+            return Poll::Ready(Some(Ok(Frame::data(shared))));
+        }
         let mut chunk = BytesMut::new();
         while chunk.len() < CHUNK_BYTES
-            && let Self::Open(outputs) = &mut *self
-            && let Poll::Ready(output) = outputs.poll_next_unpin(context)
+            && self.shared.is_none()
+            && let State::Open(pieces) = &mut self.state
+            && let Poll::Ready(piece) = pieces.poll_next_unpin(context)
         {
-            let output = output.unwrap_or_else(|| Err(Status::ok("")));
-            if let Err(status) = output.and_then(|output| append(&output, &mut chunk)) {
-                *self = Self::Ending(status);
+            let piece = piece.unwrap_or_else(|| Err(Status::ok("")));
+            if let Err(status) = piece.and_then(|piece| Ok(self.append(piece, &mut chunk)?)) {
+                self.state = State::Ending(status);
             }
         }
-        let frame = match &*self {
+        let frame = match &self.state {
             _ if !chunk.is_empty() => Frame::data(chunk.freeze()),
-            Self::Open(_) => return Poll::Pending,
-            Self::Ending(status) => Frame::trailers(trailers(status)),
-            Self::Ended => return Poll::Ready(None),
+            State::Open(_) => return Poll::Pending,
+            State::Ending(status) => Frame::trailers(trailers(status)),
+            State::Ended => return Poll::Ready(None),
         };
         if frame.is_trailers() {
-            *self = Self::Ended;
+            self.state = State::Ended;
         }
         Poll::Ready(Some(Ok(frame)))
     }
 
     fn is_end_stream(&self) -> bool {
-        matches!(self, Self::Ended)
+        matches!(self.state, State::Ended)
     }
-}
-
-/// Appends a message with its gRPC prefix to `chunk`, or leaves `chunk` unchanged and fails.
-fn append(output: &WatchOutput, chunk: &mut BytesMut) -> Result<(), Status> {
-    let start = chunk.len();
-    chunk.reserve(INITIAL_BYTES);
-    chunk.put_bytes(0, PREFIX_BYTES);
-    let encoded = output.encode(chunk);
-    let (bytes, max) = (chunk.len() - start - PREFIX_BYTES, RESPONSE_BYTES_MAX);
-    let status = match encoded {
-        Err(error) => Status::internal(error.to_string()),
-        Ok(()) if bytes > max => Error::AnswerTooLarge { bytes, max }.into(),
-        Ok(()) => {
-            let length = (bytes as u32).to_be_bytes();
-            chunk[start + 1..start + PREFIX_BYTES].copy_from_slice(&length);
-            return Ok(());
-        }
-    };
-    chunk.truncate(start);
-    Err(status)
 }

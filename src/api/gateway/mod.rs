@@ -26,6 +26,7 @@ use super::transport::framing::is_grpc;
 use super::transport::protocol::{self, Deadline};
 use super::transport::request_body::RequestBody;
 use super::transport::unary_body::UnaryBody;
+use crate::api::transport::framing::SplitMessages;
 use crate::memory::{Account, Memory};
 use bytes::Bytes;
 use codec::Encoded;
@@ -188,7 +189,7 @@ impl Shared {
     /// means none.
     async fn translate_until_deadline(
         &self,
-        request: Request<Body>,
+        mut request: Request<Body>,
         origin: Arc<Origin>,
     ) -> Response<Body> {
         let deadline = match protocol::timeout(request.headers()) {
@@ -203,6 +204,8 @@ impl Shared {
             true => response::stream_error,
             false => response::error,
         };
+        // A WebSocket lacks this, because it needs each line as a whole.
+        request.extensions_mut().insert(SplitMessages);
         // Box the future, or `limit` would reserve space for it twice.
         let translating = Box::pin(self.translate(request, origin, deadline));
         let response = deadline.limit(translating).await;
@@ -299,6 +302,9 @@ impl Call {
             ..Origin::clone(&self.origin)
         }));
         extensions.insert(self.account.clone());
+        if self.parts.extensions.get::<SplitMessages>().is_some() {
+            extensions.insert(SplitMessages);
+        }
         let metadata = metadata::of(&self.parts.headers);
         tonic::Request::from_parts(metadata, extensions, message)
     }

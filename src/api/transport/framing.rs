@@ -67,6 +67,18 @@ pub(super) fn decode_printable(headers: &mut HeaderMap) {
     }
 }
 
+/// A request extension with which the gateway asks for a large watch response as several messages.
+/// Each starts with one of the marks below, which no protobuf message starts with.
+#[derive(Clone, Copy)]
+pub(crate) struct SplitMessages;
+
+impl SplitMessages {
+    /// Marks the response without its events.
+    pub(crate) const HEAD: u8 = 0;
+    /// Mark a response that has only events, and the last of those.
+    pub(crate) const EVENTS: u8 = 1;
+    pub(crate) const LAST_EVENTS: u8 = 2;
+}
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -44,7 +44,7 @@ use crate::memory::Account;
 use crate::mvcc::auth::{Caller, Credentials, Passwords, Tokens};
 use crate::mvcc::keyspace::{Layout, State};
 use crate::mvcc::stats::Stats;
-use crate::mvcc::watch::{self, Hub, WatchContext, WatchOutput};
+use crate::mvcc::watch::{self, Hub, WatchContext, WatchOutput, WatchPiece};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, Leadership, Store, View};
 use futures_util::future::ready;
@@ -224,7 +224,7 @@ impl Instance {
         credentials: Option<Credentials>,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
     ) -> impl Stream<Item = Result<WatchOutput>> + Send + 'static {
-        self.watch_within(credentials, None, requests)
+        watch::join(self.watch_within(credentials, None, requests))
     }
 
     /// Like [`Instance::watch`], but the watchers also count against `account`.
@@ -233,7 +233,7 @@ impl Instance {
         credentials: Option<Credentials>,
         account: Option<Arc<Account>>,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
-    ) -> impl Stream<Item = Result<WatchOutput>> + Send + 'static {
+    ) -> impl Stream<Item = Result<WatchPiece>> + Send + 'static {
         let inner = &self.inner;
         let context = WatchContext {
             hub: inner.hub.clone(),

@@ -1,11 +1,12 @@
 //! Catches up unsynced watchers, sharing one history read among many of them.
 
 use super::Commit;
-use super::history::{History, Page, Span};
+use super::history::{History, Oversized, Page, Span, StoredEvents};
 use super::hub::StreamId;
 use super::outbox::{Delivery, Outbox};
-use super::selector::{Groups, Selector};
+use super::selector::{GroupId, Groups, Selector};
 use crate::error::Error;
+use crate::memory::Memory;
 use crate::mvcc::keyspace::Revision;
 use crate::pb::mvccpb::Event;
 use crate::store::StoreError;
@@ -82,6 +83,7 @@ impl CatchUpQueue {
         newest: i64,
         page_revisions: usize,
         page_bytes: usize,
+        revision_bytes: usize,
     ) -> Option<Cohort> {
         let page = page_revisions as i64;
         let (last, _) = self.waiting.last_key_value()?;
@@ -126,6 +128,7 @@ impl CatchUpQueue {
             newest: further.map_or(newest, |(cursor, _)| cursor - 1),
             page_revisions,
             page_bytes,
+            revision_bytes,
             was_synced,
         };
         Some(Cohort::new(watchers, history, span, is_sweep))
@@ -180,6 +183,7 @@ impl Cohort {
     pub async fn advance(
         mut self,
         source: Source,
+        memory: &Memory,
         passed: impl Fn(Vec<UnsyncedWatcher>) + Sync,
     ) -> (Vec<(UnsyncedWatcher, Outcome)>, Option<i64>) {
         let commits = match source {
@@ -191,6 +195,7 @@ impl Cohort {
                 return (self.distribute(&commits, last + 1, &HashSet::new()), None);
             }
             Source::Store => {
+                let _permit = memory.page_permit().await;
                 let (count, watchers) = (self.watchers.len(), &mut self.watchers);
                 let on_large = |keys: &[Bytes], next| passed(take_unaffected(watchers, keys, next));
                 let page = self.history.page(&self.span, &self.groups, on_large).await;
@@ -212,6 +217,10 @@ impl Cohort {
                 let compacted = (!expired.is_empty()).then_some(oldest);
                 (self.distribute(&commits, next, &expired), compacted)
             }
+            Ok(Page::Oversized(revision)) => match revision.measure(&self.groups, memory).await {
+                Ok(events) => self.distribute_stored(&revision, events),
+                Err(error) => (self.fail(error).await, None),
+            },
             Ok(Page::Compacted {
                 oldest,
                 complete_from,
@@ -227,14 +236,21 @@ impl Cohort {
                 let watchers = self.watchers.into_iter();
                 (watchers.map(step).collect(), Some(oldest))
             }
+            Err(error) => (self.fail(error).await, None),
+        }
+    }
+
+    /// Returns the outcomes after a read has failed.
+    async fn fail(self, error: Error) -> Vec<(UnsyncedWatcher, Outcome)> {
+        match error {
             // The error is transient, and ending the streams would also end their synced watchers.
-            Err(error @ Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
+            Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_)) => {
                 tracing::debug!(%error, "failed to read watch history; retrying");
                 tokio::time::sleep(RETRY_PAUSE).await;
                 let step = |watcher| (watcher, Outcome::Ready);
-                (self.watchers.into_iter().map(step).collect(), None)
+                self.watchers.into_iter().map(step).collect()
             }
-            Err(error) => {
+            _ => {
                 let from = self.span.from;
                 tracing::warn!(%error, from, "watch history is unreadable; canceling the affected watchers as compacted");
                 let step = |watcher: UnsyncedWatcher| match watcher.cursor == from {
@@ -243,7 +259,7 @@ impl Cohort {
                     // without the first.
                     false => (watcher, Outcome::Ready),
                 };
-                (self.watchers.into_iter().map(step).collect(), None)
+                self.watchers.into_iter().map(step).collect()
             }
         }
     }
@@ -266,7 +282,7 @@ impl Cohort {
 
     /// Delivers the events before revision `next` to all watchers except those in `compacted`.
     fn distribute(
-        mut self,
+        self,
         commits: &[&Commit],
         next: i64,
         compacted: &HashSet<usize>,
@@ -282,9 +298,41 @@ impl Cohort {
         for (group, batch) in batches {
             if let Some((_, members)) = self.groups.group(group) {
                 let members = members.iter().filter(|index| !compacted.contains(*index));
-                refused.extend(self.enqueue(members, &batch, next));
+                refused.extend(self.enqueue(members, |cursor| delivery(&batch, cursor, next)));
             }
         }
+        self.outcomes(next, compacted, &refused)
+    }
+
+    /// Like [`distribute`](Self::distribute), for a revision whose events each stream reads itself.
+    fn distribute_stored(
+        self,
+        oversized: &Oversized,
+        events: HashMap<GroupId, StoredEvents>,
+    ) -> (Vec<(UnsyncedWatcher, Outcome)>, Option<i64>) {
+        let (mut compacted, mut refused) = (HashSet::new(), HashSet::new());
+        let revision = oversized.revision();
+        for (group, events) in events {
+            let members = self.groups.group(group).into_iter().flat_map(|(_, it)| it);
+            let members = members.filter(|index| self.watchers[**index].cursor <= revision);
+            if events.is_incomplete {
+                compacted.extend(members);
+            } else {
+                let delivery = Arc::new(Delivery::stored(revision, events));
+                refused.extend(self.enqueue(members, |_| delivery.clone()));
+            }
+        }
+        let oldest = (!compacted.is_empty()).then(|| oversized.compacted());
+        (self.outcomes(revision + 1, &compacted, &refused), oldest)
+    }
+
+    /// Advances the watchers to revision `next`, except those in `compacted` and `refused`.
+    fn outcomes(
+        self,
+        next: i64,
+        compacted: &HashSet<usize>,
+        refused: &HashSet<usize>,
+    ) -> Vec<(UnsyncedWatcher, Outcome)> {
         let step = |(index, mut watcher): (usize, UnsyncedWatcher)| {
             if compacted.contains(&index) {
                 return (watcher, Outcome::Compacted);
@@ -295,17 +343,15 @@ impl Cohort {
             watcher.cursor = watcher.cursor.max(next);
             (watcher, Outcome::Ready)
         };
-        let watchers = std::mem::take(&mut self.watchers);
-        watchers.into_iter().enumerate().map(step).collect()
+        self.watchers.into_iter().enumerate().map(step).collect()
     }
 
-    /// Queues `batch`, whose events precede revision `next`, for one group's watchers and returns
+    /// Queues the delivery for the cursor of each of one group's watchers, and returns
     /// those whose outbox is full. Watchers with the same stream and cursor share an outbox entry.
     fn enqueue<'a>(
         &self,
         members: impl Iterator<Item = &'a usize>,
-        batch: &[(i64, Vec<Event>)],
-        next: i64,
+        delivery_from: impl Fn(i64) -> Arc<Delivery>,
     ) -> Vec<usize> {
         let mut alike = BTreeMap::<(i64, StreamId), Vec<usize>>::new();
         for index in members {
@@ -318,7 +364,7 @@ impl Cohort {
         for ((cursor, _), indices) in alike {
             let delivery = match &shared {
                 Some((from, delivery)) if *from == cursor => delivery.clone(),
-                _ => delivery(batch, cursor, next),
+                _ => delivery_from(cursor),
             };
             shared = Some((cursor, delivery.clone()));
             let watchers: Vec<_> = indices.iter().map(|index| &self.watchers[*index]).collect();
@@ -326,7 +372,7 @@ impl Cohort {
                 .iter()
                 .map(|watcher| (watcher.watch_id, &*watcher.open));
             let outbox = &watchers[0].outbox;
-            if !delivery.events.is_empty() && !outbox.push_to_open(open, delivery) {
+            if !delivery.is_empty() && !outbox.push_to_open(open, delivery) {
                 refused.extend(indices);
             }
         }

@@ -1,5 +1,9 @@
 //! Reads events from the store for watchers that cannot be served from memory.
 
+mod oversized;
+
+pub(super) use oversized::{Oversized, Pieces, StoredEvents};
+
 use super::Commit;
 use super::selector::{Groups, Wanted};
 use crate::error::{Error, Result};
@@ -10,7 +14,8 @@ use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
 use bytes::Bytes;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -46,6 +51,9 @@ const LARGE_CHANGES: usize = 256;
 /// revision is never split across pages, however long it takes to read.
 const REVISION_LOADS_AT_ONCE: usize = 1000;
 
+/// The approximate memory of a change and its event, besides the key and the values.
+const CHANGE_BYTES: u64 = 512;
+
 /// Attempts to read a page whose view expires, before its watchers yield to others.
 const VIEW_ATTEMPTS: usize = 3;
 
@@ -66,6 +74,8 @@ pub(super) struct Span {
     /// Limit on a page's bytes of watched keys and values, or of previous values. The revision that
     /// reaches the limit is the last one in the page.
     pub page_bytes: usize,
+    /// A revision whose events would take more memory than this is [oversized](Page::Oversized).
+    pub revision_bytes: usize,
     /// Whether to return previous versions even at or below the compacted revision.
     pub was_synced: bool,
 }
@@ -83,6 +93,8 @@ pub(super) enum Page {
         /// The compacted revision.
         oldest: i64,
     },
+    /// The first revision with watched events, which must be read in pieces.
+    Oversized(Arc<Oversized>),
     /// Compaction has deleted part of the requested history.
     Compacted {
         /// The compacted revision.
@@ -112,6 +124,13 @@ struct Found {
     revision: Revision,
     change: Change,
     wanted: Wanted,
+}
+
+impl Found {
+    fn memory_bytes(&self) -> u64 {
+        let value_bytes = self.change.put.as_ref().map_or(0, value_bytes);
+        value_bytes.saturating_add(CHANGE_BYTES + self.change.key.len() as u64)
+    }
 }
 
 /// Returns the first change to each key in each revision, or an empty map if no transaction wrote a
@@ -209,7 +228,7 @@ impl Reader<'_> {
         }
         let (found, mut next) = self.scan(groups).await?;
         let last = found.get(LARGE_CHANGES - 1);
-        if last.is_some_and(|last| last.revision.main == found[0].revision.main) {
+        if last.is_some_and(|it| it.revision.main == found[0].revision.main) {
             let mut keys = Vec::from_iter(found.iter().map(|it| it.change.key.clone()));
             keys.sort_unstable();
             on_large(&keys, next);
@@ -217,12 +236,15 @@ impl Reader<'_> {
         let before = self.page_previous_versions(&found).await?;
         if let Some(beyond) = found.get(before.len()) {
             next = beyond.revision.main;
+            if before.is_empty() {
+                return Ok(Page::Oversized(Oversized::new(self, next)));
+            }
         }
         let (mut commits, mut incomplete) = (Vec::new(), Vec::new());
         let changes: Vec<_> = found.into_iter().zip(before).collect();
         let mut rest = &changes[..];
         while !rest.is_empty() {
-            let events = self.events(rest).await?;
+            let events = self.events(rest, VALUES_BYTES).await?;
             let batch;
             (batch, rest) = rest.split_at(events.len());
             for ((found, (_, is_gone)), event) in batch.iter().zip(events) {
@@ -240,7 +262,8 @@ impl Reader<'_> {
         })
     }
 
-    /// Returns the watched changes in the span, in whole revisions, and the next revision to read.
+    /// Returns the watched changes in the span, in whole revisions, and the next revision to read. Of
+    /// an oversized revision, it returns only enough to show that, and a change for each group.
     async fn scan<M>(&mut self, groups: &Groups<M>) -> Result<(Vec<Found>, i64)> {
         let (span, state, layout) = (self.span, self.state, &self.history.layout);
         let mut has_read = false;
@@ -251,7 +274,7 @@ impl Reader<'_> {
         let mut revision_start = 0;
         let mut found = Vec::<Found>::new();
         let (mut revisions, mut records, mut bytes) = (0, 0, 0u64);
-        let mut read_bytes = 0;
+        let (mut read_bytes, mut revision_bytes, mut matched) = (0, 0u64, HashSet::new());
         let mut last_scanned = span.from;
         let begin = Instant::now();
         while start < end {
@@ -286,13 +309,23 @@ impl Reader<'_> {
                     bytes = bytes.saturating_add(change.key.len() as u64);
                     let same = |found: &Found| found.revision.main == revision.main;
                     if !found.last().is_some_and(same) {
-                        (revisions, revision_start) = (revisions + 1, found.len());
+                        (revisions, revision_start, revision_bytes) =
+                            (revisions + 1, found.len(), 0);
                     }
-                    found.push(Found {
+                    if found.len() - revision_start >= LARGE_CHANGES
+                        && revision_bytes > span.revision_bytes as u64
+                        && !groups.add_matching(&change.key, &mut matched)
+                    {
+                        continue;
+                    }
+                    let change = change.detached();
+                    let one = Found {
                         revision,
-                        change: change.detached(),
+                        change,
                         wanted,
-                    });
+                    };
+                    revision_bytes = revision_bytes.saturating_add(one.memory_bytes());
+                    found.push(one);
                     if revision_start > 0 && found.len() - revision_start >= LARGE_CHANGES {
                         found.truncate(revision_start);
                         return Ok((found, revision.main));
@@ -315,27 +348,39 @@ impl Reader<'_> {
     }
 
     /// Returns the [previous version](Self::previous_versions) of each change, stopping after the
-    /// revision that fills the page. The scan cannot apply this limit because it does not know the
-    /// sizes.
+    /// revision that fills the page, or before an oversized one. The scan cannot apply these limits
+    /// because it does not know the sizes.
     async fn page_previous_versions(&mut self, found: &[Found]) -> Result<Vec<Previous>> {
         let span = self.span;
         let first_changes = first_changes(found);
         let mut all = Vec::with_capacity(found.len());
         let (mut last, mut bytes) = (span.from, 0u64);
+        let (mut revision_start, mut revision_bytes) = (0, 0u64);
         while all.len() < found.len() {
             let rest = &found[all.len()..];
             let main = rest[0].revision.main;
             let alike = rest.iter().take(REVISION_LOADS_AT_ONCE);
             let alike = alike.take_while(|one| one.revision.main == main).count();
             let batch = &rest[..alike.max(LOADS_AT_ONCE).min(rest.len())];
-            let before = self.previous_versions(&first_changes, batch).await?;
+            let before = self.previous_versions(Some(&first_changes), batch).await?;
             for (one, before) in batch.iter().zip(before) {
                 let revision = one.revision.main;
                 if bytes >= span.page_bytes as u64 && revision != last {
                     return Ok(all);
                 }
-                last = revision;
-                bytes = bytes.saturating_add(before.0.as_ref().map_or(0, value_bytes));
+                if std::mem::replace(&mut last, revision) != revision {
+                    (revision_start, revision_bytes) = (all.len(), 0);
+                }
+                let before_bytes = before.0.as_ref().map_or(0, value_bytes);
+                bytes = bytes.saturating_add(before_bytes);
+                revision_bytes = revision_bytes
+                    .saturating_add(one.memory_bytes())
+                    .saturating_add(before_bytes);
+                // A single event cannot be divided.
+                if revision_bytes > span.revision_bytes as u64 && all.len() > revision_start {
+                    all.truncate(revision_start);
+                    return Ok(all);
+                }
                 all.push(before);
             }
             if batch.iter().any(|one| one.wanted.prev_kv) {
@@ -348,10 +393,10 @@ impl Reader<'_> {
 
     /// For each change that needs `prev_kv`, returns the version before its transaction and whether
     /// compaction has deleted that version. All changes step back together, with one batched read
-    /// per step.
+    /// per step. `first_changes` is `None` if the revision is not in memory as a whole.
     async fn previous_versions(
         &mut self,
-        first_changes: &HashMap<(i64, &Bytes), &Found>,
+        first_changes: Option<&HashMap<(i64, &Bytes), &Found>>,
         batch: &[Found],
     ) -> Result<Vec<Previous>> {
         let (span, state, layout) = (self.span, self.state, &self.history.layout);
@@ -390,10 +435,17 @@ impl Reader<'_> {
                     continue;
                 }
                 // The transaction replaced its own write, so step back further. If it deleted the
-                // key earlier, that deletion is on this page too.
-                let first = first_changes.get(&(main, key));
-                let deletion = first.filter(|first| first.revision < at);
-                let replaced = change.replaced.or_else(|| deletion?.change.replaced);
+                // key earlier, the version is the one that this deletion replaced.
+                let replaced = match (change.replaced, first_changes) {
+                    (Some(replaced), _) => Some(replaced),
+                    (None, Some(first_changes)) => {
+                        let first = first_changes.get(&(main, key));
+                        first
+                            .filter(|it| it.revision < at)
+                            .and_then(|it| it.change.replaced)
+                    }
+                    (None, None) => self.first_replaced(key, main).await?,
+                };
                 further.extend(replaced.map(|version| (index, version.revision)));
             }
             chains = further;
@@ -414,15 +466,20 @@ impl Reader<'_> {
     }
 
     /// Reads the values of the first few `changes`, and returns their events.
-    async fn events(&mut self, changes: &[(Found, Previous)]) -> Result<Vec<Event>> {
+    async fn events(
+        &mut self,
+        changes: &[(Found, Previous)],
+        bytes_max: u64,
+    ) -> Result<Vec<Event>> {
         let (mut values, mut count, mut bytes) = (Vec::new(), 0, 0);
-        while bytes < VALUES_BYTES
+        while bytes < bytes_max
             && let Some((found, (before, _))) = changes.get(count)
         {
             for version in found.change.put.iter().chain(before) {
                 bytes += value_bytes(version);
                 values.push(version.value.clone());
             }
+            bytes += found.change.key.len() as u64;
             count += 1;
         }
         let layout = &self.history.layout;

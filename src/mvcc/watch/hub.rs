@@ -74,6 +74,8 @@ pub(super) struct Limits {
     pub attach_events: usize,
     pub page_revisions: usize,
     pub page_bytes: usize,
+    /// The memory limit lowers this.
+    pub revision_bytes: usize,
 }
 
 impl Default for Limits {
@@ -87,6 +89,7 @@ impl Default for Limits {
             attach_events: ATTACH_EVENTS,
             page_revisions: PAGE_REVISIONS,
             page_bytes: PAGE_BYTES,
+            revision_bytes: usize::MAX,
         }
     }
 }

@@ -32,6 +32,7 @@ mod tests;
 pub use hub::{Hub, WatcherCounts};
 pub(crate) use previous::{MissingValues, Previous};
 pub use response::WatchOutput;
+pub(crate) use response::{WatchPiece, join};
 pub use stream::serve;
 pub(crate) use stream::serve_within;
 

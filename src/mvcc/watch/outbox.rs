@@ -1,5 +1,6 @@
 //! The ordered queue of responses for one watch stream.
 
+use super::history::StoredEvents;
 use super::reader_speed::{ReaderSpeed, Speed};
 use crate::error::Error;
 use crate::memory::{Memory, Queued};
@@ -25,6 +26,8 @@ pub(super) struct Delivery {
     /// The revision for the response header.
     pub revision: i64,
     pub events: Vec<Event>,
+    /// The events of an oversized revision, in place of `events`.
+    pub stored: Option<Box<StoredEvents>>,
     bytes: usize,
     encoded: OnceLock<Bytes>,
 }
@@ -35,9 +38,22 @@ impl Delivery {
         Self {
             revision,
             events,
+            stored: None,
             bytes,
             encoded: OnceLock::new(),
         }
+    }
+
+    pub fn stored(revision: i64, events: StoredEvents) -> Self {
+        Self {
+            stored: Some(Box::new(events)),
+            bytes: TIGHT_BYTES,
+            ..Self::new(revision, Vec::new())
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.events.is_empty() && self.stored.is_none()
     }
 
     /// Returns the encoded response without the watch ID. It is encoded once for all watchers.

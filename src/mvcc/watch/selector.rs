@@ -8,7 +8,7 @@ use crate::pb::etcdserverpb::watch_create_request::FilterType;
 use crate::pb::mvccpb::Event;
 use crate::pb::mvccpb::event::EventType;
 use bytes::Bytes;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 /// Range bounds are truncated to this length, which is longer than any key.
 const BOUND_BYTES: usize = 1 << 16;
@@ -101,7 +101,7 @@ pub(super) struct Groups<M> {
     next_id: GroupId,
 }
 
-type GroupId = u64;
+pub(super) type GroupId = u64;
 
 #[derive(Debug)]
 struct Group<M> {
@@ -190,6 +190,13 @@ impl<M> Groups<M> {
             });
         }
         picked
+    }
+
+    /// Adds the groups whose ranges contain `key` to `matched`. Returns whether one of them is new.
+    pub fn add_matching(&self, key: &[u8], matched: &mut HashSet<GroupId>) -> bool {
+        let before = matched.len();
+        self.index.stab(key, |ids| matched.extend(ids));
+        matched.len() > before
     }
 
     /// Returns what the groups need from a change to `key`, or `None` if no group matches.

@@ -1,15 +1,16 @@
 //! One client's watch stream: reads its requests and produces its responses.
 
 use super::WatchContext;
-use super::history::History;
+use super::history::{History, Pieces};
 use super::hub::{Request, StreamId};
 use super::outbox::{Delivery, Item, Outbox, Popped};
-use super::response::WatchOutput;
+use super::response::{WatchOutput, WatchPiece, join};
 use super::selector::Selector;
 use crate::error::Error;
 use crate::memory::{Account, Refusal, Reserved, Share};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{WatchCreateRequest, WatchRequest, WatchResponse};
+use crate::store::StoreError;
 use futures_util::{Stream, StreamExt, stream};
 use prost::Message;
 use std::collections::{HashMap, VecDeque};
@@ -33,15 +34,16 @@ pub fn serve(
     context: WatchContext,
     requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
 ) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
-    serve_within(context, None, requests)
+    join(serve_within(context, None, requests))
 }
 
-/// Like [`serve`], but the watchers also count against the `account` of the client's connection.
+/// Like [`serve`], but the watchers also count against the `account` of the client's connection,
+/// and an oversized revision comes in pieces.
 pub(crate) fn serve_within(
     context: WatchContext,
     account: Option<Arc<Account>>,
     requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
-) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
+) -> impl Stream<Item = Result<WatchPiece, Error>> + Send + 'static {
     let Some(memory) = context.reserve(STREAM_BYTES) else {
         return stream::iter([Err(Error::TooManyRequests)]).left_stream();
     };
@@ -73,10 +75,18 @@ struct Session {
     /// The delivery being sent, its recipients, and the index of the next recipient.
     sending: Option<(Arc<Vec<i64>>, Arc<Delivery>, usize)>,
     fragments: VecDeque<WatchResponse>,
+    /// The oversized revision being sent.
+    oversized: Option<Box<Oversized>>,
     ended: bool,
     /// The memory of the client's connection.
     account: Option<Arc<Account>>,
     _memory: OwnedSemaphorePermit,
+}
+
+struct Oversized {
+    pieces: Pieces,
+    /// The response without events, if the watcher accepts fragments.
+    fragment: Option<WatchResponse>,
 }
 
 struct Watcher {
@@ -107,20 +117,32 @@ impl Session {
             next_id: 0,
             sending: None,
             fragments: VecDeque::new(),
+            oversized: None,
             ended: false,
             account: None,
             _memory: memory,
         }
     }
 
-    async fn next(&mut self) -> Option<Result<WatchOutput, Error>> {
+    async fn next(&mut self) -> Option<Result<WatchPiece, Error>> {
         loop {
             if self.ended {
                 return None;
             }
-            let fragment = self.fragments.pop_front().map(WatchOutput::Own);
-            if let Some(output) = fragment.or_else(|| self.next_delivery_output()) {
-                return Some(Ok(output));
+            if let Some(fragment) = self.fragments.pop_front() {
+                return Some(Ok(WatchPiece::Whole(WatchOutput::Own(fragment))));
+            }
+            if let Some(oversized) = self.oversized.take() {
+                match Box::pin(self.read_piece(oversized)).await.transpose() {
+                    Some(piece) => return Some(piece.inspect_err(|_| self.ended = true)),
+                    None => continue,
+                }
+            }
+            if self.sending.is_some() {
+                match self.begin_message() {
+                    Some(piece) => return Some(Ok(piece)),
+                    None => continue,
+                }
             }
             // Stop reading requests from a client that is not reading responses, or they would pile
             // up.
@@ -132,7 +154,7 @@ impl Session {
                             self.context.hub.drained(self.stream);
                         }
                         if let Some(response) = self.open(item) {
-                            return Some(Ok(WatchOutput::Own(response)));
+                            return Some(Ok(WatchPiece::Whole(WatchOutput::Own(response))));
                         }
                     }
                     Popped::End(error) => {
@@ -165,8 +187,38 @@ impl Session {
         }
     }
 
-    /// Returns the message for the next recipient of the delivery being sent.
-    fn next_delivery_output(&mut self) -> Option<WatchOutput> {
+    /// Reads the next events of an oversized revision. Returns them, unless they become fragments.
+    async fn read_piece(
+        &mut self,
+        mut oversized: Box<Oversized>,
+    ) -> Result<Option<WatchPiece>, Error> {
+        let resources = self.context.hub.resources();
+        let memory = resources.memory.clone();
+        let read = async move { Ok((oversized.pieces.next(&memory).await?, oversized)) };
+        // Clients resume their watches after this error, and then learn of a compaction.
+        let (events, oversized) = resources.long.run(read).await.map_err(|error| {
+            let cause = format!("a large revision could not be sent ({error})");
+            StoreError::Unavailable(cause.into())
+        })?;
+        self.context.stats.events.add(events.len() as u64);
+        let (is_last, head) = (oversized.pieces.left_bytes == 0, oversized.fragment.clone());
+        self.oversized = Some(oversized).filter(|_| !is_last);
+        let Some(head) = head else {
+            return Ok(Some(WatchPiece::Events { events, is_last }));
+        };
+        self.fragments = fragments(
+            WatchResponse { events, ..head },
+            self.context.max_response_bytes,
+        );
+        self.fragments
+            .iter_mut()
+            .for_each(|it| it.fragment |= !is_last);
+        Ok(None)
+    }
+
+    /// Begins the message for the next recipient of the delivery being sent. Returns it or its first
+    /// piece, unless it becomes fragments or no recipient is left.
+    fn begin_message(&mut self) -> Option<WatchPiece> {
         let (watch_ids, delivery, index) = self.sending.as_mut()?;
         let (watch_id, accepts_fragments) = loop {
             let Some(watch_id) = watch_ids.get(*index).copied() else {
@@ -178,7 +230,7 @@ impl Session {
             // known whether it accepts fragments, and an oversized response would end the client's
             // whole stream.
             if let Some(watcher) = self.watchers.get_mut(&watch_id) {
-                watcher.quiet &= delivery.events.is_empty();
+                watcher.quiet &= delivery.is_empty();
                 break (watch_id, watcher.fragment);
             }
         };
@@ -189,9 +241,12 @@ impl Session {
         }
         let events = delivery.events.len() as u64;
         self.context.stats.events.add(events);
-        if !accepts_fragments {
+        if !accepts_fragments && delivery.stored.is_none() {
             let response = delivery.encoded(|revision| self.context.header(revision));
-            return Some(WatchOutput::Shared { watch_id, response });
+            return Some(WatchPiece::Whole(WatchOutput::Shared {
+                watch_id,
+                response,
+            }));
         }
         let response = WatchResponse {
             header: Some(self.context.header(delivery.revision)),
@@ -199,8 +254,17 @@ impl Session {
             events: delivery.events.clone(),
             ..WatchResponse::default()
         };
-        self.fragments = fragments(response, self.context.max_response_bytes);
-        self.fragments.pop_front().map(WatchOutput::Own)
+        let Some(stored) = &delivery.stored else {
+            self.fragments = fragments(response, self.context.max_response_bytes);
+            return None;
+        };
+        let has_fragments = accepts_fragments
+            && response.encoded_len() + stored.bytes >= self.context.max_response_bytes;
+        self.oversized = Some(Box::new(Oversized {
+            pieces: Pieces::new(stored),
+            fragment: has_fragments.then(|| response.clone()),
+        }));
+        (!has_fragments).then_some(WatchPiece::Head(response, stored.bytes))
     }
 
     async fn handle(&mut self, request: Option<(WatchRequest, Permitted)>) {

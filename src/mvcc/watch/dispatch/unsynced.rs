@@ -174,13 +174,18 @@ impl Dispatcher {
     pub(super) fn catch_up(&mut self) {
         while self.catch_ups < CATCH_UPS_AT_ONCE {
             let (newest, page_revisions) = (self.state.revision, self.limits.page_revisions);
+            let part_bytes = self.resources.memory.buffer_bytes() / CATCH_UPS_AT_ONCE;
+            let revision_bytes = self.limits.revision_bytes.min(part_bytes);
             // The other watchers keep their sweep, so that they do not starve.
             let order = [self.behind.is_sweeping, !self.behind.is_sweeping];
             let next = order.into_iter().find_map(|is_preferred| {
                 let page_bytes = self.page_bytes(is_preferred);
-                let cohort =
-                    self.queue(is_preferred)
-                        .take_cohort(newest, page_revisions, page_bytes)?;
+                let cohort = self.queue(is_preferred).take_cohort(
+                    newest,
+                    page_revisions,
+                    page_bytes,
+                    revision_bytes,
+                )?;
                 Some((cohort, page_bytes, is_preferred))
             });
             let Some((cohort, page_bytes, is_preferred)) = next else {
@@ -209,7 +214,7 @@ impl Dispatcher {
             threads.spawn(async move {
                 let is_sweep = cohort.is_sweep;
                 let passed = |watchers| inbox.push(Message::Passed(watchers));
-                let (mut watchers, compacted) = cohort.advance(source, passed).await;
+                let (mut watchers, compacted) = cohort.advance(source, &memory, passed).await;
                 // A watcher that an empty outbox refused would read the same events again at once,
                 // and would hold back the watchers that share that read.
                 let starved = watchers.extract_if(.., |(watcher, outcome)| {

@@ -2,6 +2,7 @@
 
 mod compacted;
 mod model;
+mod oversized;
 mod pages;
 mod progress;
 
@@ -44,6 +45,7 @@ const TINY: Limits = Limits {
     attach_events: 4,
     page_revisions: 4,
     page_bytes: 1200,
+    revision_bytes: 1400,
 };
 
 /// An instance without a sequencer: a history, a hub and the expected events.
@@ -205,6 +207,7 @@ impl World {
             newest: self.state.revision,
             page_revisions: 1000,
             page_bytes: 1 << 20,
+            revision_bytes: usize::MAX,
             was_synced: false,
         };
         match self.history().page(&span, groups, |_, _| {}).await.unwrap() {

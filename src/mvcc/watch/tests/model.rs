@@ -57,6 +57,17 @@ struct Observer {
 }
 
 impl Observer {
+    /// A stream may end only if a compaction has reached the oversized revision that it was sending.
+    fn see_end(&self, error: &crate::error::Error, world: &World) -> Result<(), TestCaseError> {
+        let is_overtaken =
+            |it: &Watched| !it.missing(&world.commits, world.state.compacted).is_empty();
+        prop_assert!(
+            error.is_transient() && self.watched.values().any(is_overtaken),
+            "{error}"
+        );
+        Ok(())
+    }
+
     fn see(&mut self, response: WatchResponse, world: &World) -> Result<(), TestCaseError> {
         let revision = response.header.unwrap().revision;
         let id = response.watch_id;
@@ -258,7 +269,10 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
                 for _ in 0..count {
                     let next = observers[client].client.responses.next().now_or_never();
                     if let Some(Some(response)) = next {
-                        observers[client].see(response.unwrap(), &world)?;
+                        match response {
+                            Ok(response) => observers[client].see(response, &world)?,
+                            Err(error) => return observers[client].see_end(&error, &world),
+                        }
                     }
                     tokio::task::yield_now().await;
                 }
@@ -280,7 +294,10 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
     let newest = world.state.revision;
     for observer in &mut observers {
         while let Some(response) = observer.client.next().await {
-            observer.see(response.unwrap(), &world)?;
+            match response {
+                Ok(response) => observer.see(response, &world)?,
+                Err(error) => return observer.see_end(&error, &world),
+            }
         }
         prop_assert!(observer.asked.is_empty());
         prop_assert!(observer.cancels.is_empty());

@@ -118,6 +118,7 @@ async fn blob_compacted_during_a_read_is_reported_as_incomplete() {
         newest: 3,
         page_revisions: 1000,
         page_bytes: 1 << 20,
+        revision_bytes: usize::MAX,
         was_synced: true,
     };
     let (history, groups) = (world.history(), all_with_prev_kv());
@@ -212,7 +213,7 @@ async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
     let mut arrivals = Vec::new();
     loop {
         while reads.len() < CATCH_UPS_AT_ONCE
-            && let Some(cohort) = behind.take_cohort(NEWEST, 1000, 1 << 20)
+            && let Some(cohort) = behind.take_cohort(NEWEST, 1000, 1 << 20, usize::MAX)
         {
             reads.push_back(cohort);
             pages += 1;
@@ -226,7 +227,11 @@ async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
             events: Vec::new(),
         };
         let page = Source::Memory(vec![Arc::new(last)]);
-        for (watcher, _) in cohort.advance(page, drop).await.0 {
+        for (watcher, _) in cohort
+            .advance(page, &crate::memory::Memory::unlimited(), drop)
+            .await
+            .0
+        {
             match watcher.cursor > NEWEST {
                 true => arrivals.push(pages),
                 false => behind.push(watcher),
