@@ -76,7 +76,7 @@ impl RangeWatch {
         })
     }
 
-    /// Like [`open`](Self::open), but asks for fragments only after a response was too large. The
+    /// Like [`open`](Self::open), but asks for fragments only after a response above `bytes_max`. The
     /// time that etcd needs to build a fragment is quadratic in the number of its events, which
     /// makes a large delete take many minutes. `start` must not be `0`, and the caller must adapt
     /// the range and the events to kine.
@@ -85,9 +85,10 @@ impl RangeWatch {
         range: KeyRange,
         start: i64,
         prev_kv: bool,
+        bytes_max: usize,
     ) -> Result<Self> {
         let client = client.watch.clone();
-        let mut client = client.max_decoding_message_size(UNFRAGMENTED_BYTES_MAX);
+        let mut client = client.max_decoding_message_size(bytes_max.min(UNFRAGMENTED_BYTES_MAX));
         let (requests, responses) = create(&mut client, &range, start, prev_kv, false).await?;
         Ok(Self {
             client,
@@ -125,6 +126,11 @@ impl RangeWatch {
             if let (Err(status), Some(start)) = (&response, self.unfragmented_from)
                 && matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted)
             {
+                tracing::info!(
+                    revision = start,
+                    "a watch response is too large for the memory limit; asking for fragments, \
+                     for which etcd can need minutes after a large delete"
+                );
                 self.reopen(start).await?;
                 continue;
             }

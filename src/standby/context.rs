@@ -86,7 +86,13 @@ impl<'a> Standby<'a> {
         let mut source = Upstream::over(dialer, last.insert(client).clone()).await?;
         self.check_identity(&source.client, source.cluster).await?;
         source.seen = self.checkpoint();
+        source.revision_bytes_max = self.revision_bytes_max();
         Ok(source)
+    }
+
+    /// Returns the memory that one revision of the source may take.
+    pub(super) fn revision_bytes_max(&self) -> usize {
+        self.instance.resources().memory.pool_bytes() / 2
     }
 
     /// Passes the stored URLs to the dialer. It keeps the previous ones while the store is

@@ -58,14 +58,20 @@ impl<'a> Replacer<'a> {
         Self { standby, new_copy }
     }
 
-    /// Replaces a copy that has fallen behind a compaction, and returns only if that is not the case.
-    pub(super) async fn heal(&self, mut source: Upstream<'_>) -> Result<(), SourceError> {
+    /// Replaces a copy that has fallen behind a compaction or cannot hold the next revision, and
+    /// returns only if that is not the case.
+    pub(super) async fn heal(
+        &self,
+        mut source: Upstream<'_>,
+        cause: &SourceError,
+    ) -> Result<(), SourceError> {
         let begun = Instant::now();
         let healing = async {
             source.reconnect().await?;
             let instance = &self.standby.instance;
             let revision = instance.state().revision;
-            if !source.has_compacted(revision).await? {
+            let is_too_large = matches!(cause, SourceError::RevisionTooLarge(_));
+            if !is_too_large && !source.has_compacted(revision).await? {
                 return Ok(());
             }
             // After a restore with a revision bump, the old copy may be the better one.
@@ -74,10 +80,13 @@ impl<'a> Replacer<'a> {
             if let Some(difference) = first_contradiction(&source, &old, newest).await? {
                 return Err(Mismatch::History.because(difference));
             }
-            tracing::warn!(
-                revision,
-                "the copy is behind a compaction; making a new one"
-            );
+            match is_too_large {
+                true => tracing::warn!("{cause}; making a new copy"),
+                false => tracing::warn!(
+                    revision,
+                    "the copy is behind a compaction; making a new one"
+                ),
+            }
             self.replace(source).await?;
             pending().await
         };
@@ -191,6 +200,7 @@ impl<'a> Replacer<'a> {
         let mut mirror = Mirror::open(store, &layout, source.cluster).await?;
         source.reconnect().await?;
         let wanted = source.revision().await?;
+        source.revision_bytes_max = self.standby.revision_bytes_max();
         let mut feed = Feed::open(&mut source, &mirror).await?;
         while mirror.revision() < wanted {
             feed.step(&mut source, &mut mirror, wanted).await?;

@@ -26,15 +26,15 @@ pub(super) struct Keyspace<'a> {
     pub(super) revision: i64,
 }
 
-/// Copies revisions, and makes a new copy if the source has compacted the next one.
+/// Copies revisions, and makes a new copy if the next one is compacted or too large for memory.
 pub(super) async fn copy_or_heal(
     standby: &Standby<'_>,
     replacer: &Replacer<'_>,
     source: Upstream<'_>,
 ) -> Result<Infallible, SourceError> {
     let Err(error) = copy_revisions(standby, source.clone()).await;
-    if let SourceError::HistoryGone(_) = error {
-        replacer.heal(source).await?;
+    if let SourceError::HistoryGone(_) | SourceError::RevisionTooLarge(_) = error {
+        replacer.heal(source, &error).await?;
     }
     Err(error)
 }

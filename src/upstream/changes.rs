@@ -14,6 +14,9 @@ use std::collections::VecDeque;
 /// A batch takes no further revision at this size. One response of etcd can have 1,000 revisions.
 const BATCH_BYTES: usize = 1 << 20;
 
+/// How many times its size a response with many small events takes once it is decoded.
+const DECODED_FACTOR: usize = 8;
+
 /// A watch on the source that continues where a copy ends. Its methods lose nothing if they are
 /// cancelled.
 pub struct Changes {
@@ -25,6 +28,9 @@ pub struct Changes {
     revision: i64,
     /// Changes that have not been returned yet.
     received: VecDeque<KeyValue>,
+    /// The memory of the changes that are waiting for the rest of their revision, and its limit.
+    partial_bytes: usize,
+    partial_bytes_max: usize,
     /// An error that follows the last batch.
     error: Option<SourceError>,
 }
@@ -45,7 +51,14 @@ impl Changes {
             start = revision;
         }
         let range = source.range.clone();
-        let watch = RangeWatch::open_unfragmented(&source.client, range, start, false).await?;
+        let watch = RangeWatch::open_unfragmented(
+            &source.client,
+            range,
+            start,
+            false,
+            source.revision_bytes_max / DECODED_FACTOR,
+        )
+        .await?;
         // kine's watches do not report a compaction.
         if source.has_compacted(revision).await? {
             return Err(SourceError::HistoryGone(revision));
@@ -60,6 +73,8 @@ impl Changes {
             is_kine: source.is_kine(),
             revision,
             received: VecDeque::new(),
+            partial_bytes: 0,
+            partial_bytes_max: source.revision_bytes_max,
             error: None,
         })
     }
@@ -104,11 +119,26 @@ impl Changes {
         let count = (self.received).partition_point(|kv| kv.mod_revision == revision);
         let (is_new, mut bytes) = (revision > self.revision, 0);
         for kv in self.received.drain(..count).filter(|_| is_new) {
-            bytes += size_of::<KeyValue>() + kv.key.len() + kv.value.len();
+            bytes += size_bytes(&kv);
             batch.push(kv);
         }
         self.revision = self.revision.max(revision);
         Ok(bytes)
+    }
+
+    /// Makes room for another response. Of the changes that the copy already has, the later ones are
+    /// enough for a comparison.
+    fn limit_memory(&mut self) -> Result<()> {
+        if self.partial_bytes > self.partial_bytes_max
+            && let Some(last) = self.received.back()
+        {
+            if last.mod_revision > self.revision {
+                return Err(SourceError::RevisionTooLarge(last.mod_revision));
+            }
+            self.received.clear();
+            self.partial_bytes = 0;
+        }
+        Ok(())
     }
 
     /// Waits until the first received revision from `least` on is whole, and returns it.
@@ -120,11 +150,20 @@ impl Changes {
             {
                 return Ok(first.mod_revision);
             }
+            self.limit_memory()?;
             let (step, is_fragment) = self.steps.next().await.context("the watch has ended")?;
             match step.map_err(|error| SourceError::WatchFailed(Box::new(error.into())))? {
                 Step::Events(events) => {
                     let changes = events.into_iter().filter_map(|it| change(it, self.is_kine));
-                    self.received.extend(changes);
+                    for kv in changes {
+                        let last = self.received.back().map(|it| it.mod_revision);
+                        if last != Some(kv.mod_revision) && kv.mod_revision > self.revision {
+                            self.partial_bytes = 0;
+                        }
+                        // The list grows by doubling, and is copied on its way to the store.
+                        self.partial_bytes += size_bytes(&kv) + 3 * size_of_val(&kv);
+                        self.received.push_back(kv);
+                    }
                     self.is_fragment = is_fragment;
                 }
                 Step::Reached(_) => {}
@@ -134,6 +173,10 @@ impl Changes {
             }
         }
     }
+}
+
+fn size_bytes(kv: &KeyValue) -> usize {
+    size_of_val(kv) + kv.key.len() + kv.value.len()
 }
 
 fn change(event: Event, is_kine: bool) -> Option<KeyValue> {

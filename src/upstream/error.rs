@@ -24,6 +24,9 @@ pub(crate) enum SourceError {
     /// The source no longer has all changes after this revision.
     #[error("the server has compacted its history beyond revision {0}, which is the copy's")]
     HistoryGone(i64),
+    /// This revision has too many changes to be held in memory.
+    #[error("revision {0} has more changes than fit in this server's memory")]
+    RevisionTooLarge(i64),
     /// The source has a CORRUPT alarm for this member.
     #[error(
         "the source has a CORRUPT alarm for member {0:x} and accepts no writes: another standby has \

@@ -57,6 +57,8 @@ pub struct Upstream<'a> {
     pub seen: Checkpoint,
     /// When the TTLs of all leases were last read.
     pub ttls_read_at: Option<Instant>,
+    /// The memory that the changes of one revision may take.
+    pub revision_bytes_max: usize,
 }
 
 impl<'a> Upstream<'a> {
@@ -74,6 +76,7 @@ impl<'a> Upstream<'a> {
             range: KeyRange::prefix(b""),
             seen: Checkpoint::default(),
             ttls_read_at: None,
+            revision_bytes_max: usize::MAX,
         };
         if let Some(kine) = Kine::detect(&mut source.client).await? {
             source.range = kine.widest;
