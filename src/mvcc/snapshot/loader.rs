@@ -17,7 +17,9 @@ pub const BATCH_OPS_MAX: usize = 4096;
 /// The operation limit when a batch should hold a whole revision. FoundationDB adds about 100 bytes
 /// per operation.
 const LARGE_BATCH_OPS_MAX: usize = 1 << 15;
-/// Attempts to write one batch.
+/// The memory of a live key besides its bytes, in a table that is growing.
+const LIVE_KEY_BYTES: usize = 160;
+/// Attempts to write one batch, or to read a key.
 const BATCH_ATTEMPTS_MAX: usize = 10;
 
 /// Writes a keyspace in batches. The keyspace cannot be opened while it is incomplete.
@@ -34,6 +36,11 @@ pub struct KeyspaceLoader<'a> {
     /// Each key's live version, which its next change replaces, and its lease. Keys are copied
     /// because a slice would pin the whole record.
     pub live: HashMap<Box<[u8]>, (Replaced, i64)>,
+    /// The approximate memory of `live`, and whether it has been emptied to limit that.
+    live_bytes: usize,
+    has_forgotten: bool,
+    /// The number of keys that the changes have created, less those that they have deleted.
+    pub keys: isize,
     /// The revision of the last change.
     pub newest: i64,
     /// Number of changes loaded.
@@ -60,6 +67,9 @@ impl<'a> KeyspaceLoader<'a> {
             },
             state: state.map(State::encode),
             live: HashMap::new(),
+            live_bytes: 0,
+            has_forgotten: false,
+            keys: 0,
             newest: state.map_or(1, |state| state.revision),
             changes: 0,
         }
@@ -69,6 +79,49 @@ impl<'a> KeyspaceLoader<'a> {
     pub fn compressing(mut self, compresses: bool) -> Self {
         self.id.sequence = State::initial(compresses).batch.sequence;
         self
+    }
+
+    /// Keeps `live` within `bytes_max` while the keyspace is incomplete. If that has dropped the version
+    /// which the change `next` replaces, it reads that from the store.
+    pub async fn prepare(&mut self, next: &KeyValue, bytes_max: usize) -> Result<()> {
+        if self.live.contains_key(&next.key[..]) {
+            return Ok(());
+        }
+        if self.live_bytes > bytes_max {
+            self.commit().await?;
+            self.live.clear();
+            (self.live_bytes, self.has_forgotten) = (0, true);
+        }
+        self.live_bytes += LIVE_KEY_BYTES + next.key.len();
+        // A key whose deletion is not committed yet can only be created, and so is never read.
+        if self.has_forgotten
+            && next.version != 1
+            && let Some(stored) = self.stored(&next.key).await?
+        {
+            self.live.insert(
+                Box::from(&next.key[..]),
+                (stored.as_replaced(), stored.lease),
+            );
+        }
+        Ok(())
+    }
+
+    /// Reads the version that a key has after the last commit.
+    async fn stored(&self, key: &[u8]) -> Result<Option<Current>> {
+        let keys = [self.layout.state(), self.layout.current(key)];
+        let mut consistency = Consistency::Serializable;
+        for _ in 0..BATCH_ATTEMPTS_MAX {
+            match async { self.store.view(consistency).await?.get_many(&keys).await }.await {
+                Ok(found) if found[0] == self.state => {
+                    return found[1].clone().map(Current::decode).transpose();
+                }
+                Ok(_) | Err(StoreError::ViewExpired | StoreError::Unavailable(_)) => {
+                    consistency = Consistency::Linearizable
+                }
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Err(StoreError::ViewExpired.into())
     }
 
     /// Adds one change in etcd's representation.
@@ -92,6 +145,7 @@ impl<'a> KeyspaceLoader<'a> {
             true => None,
             false => Some(self.version(at, stored).await?),
         };
+        self.keys += isize::from(put.is_some()) - isize::from(before.is_some());
         let lease = put.as_ref().map_or(0, |put| put.lease);
         if let Some((_, old)) = before.filter(|(_, old)| *old != 0 && *old != lease) {
             self.add(Op::Clear(layout.attachment(old, &key))).await?;

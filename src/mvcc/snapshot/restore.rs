@@ -12,6 +12,7 @@ use crate::mvcc::tenant::limits;
 use crate::mvcc::write::apply::alarm;
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::KeyValue;
+use crate::store::local::memory_limit_bytes;
 use crate::store::{Consistency, Direction, PageLimit, Store};
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
@@ -123,12 +124,19 @@ pub(crate) async fn restore_with_progress(
 
     let mut changes = records(bucket::KEY);
     let mut done_bytes = 0;
+    // Unit tests use a low limit, so that they reach it.
+    let live_bytes_max = if cfg!(test) {
+        400
+    } else {
+        memory_limit_bytes() / 8
+    };
     while let Some((at, value)) = changes.next().await? {
         done_bytes += value.len() as u64;
         progress(done_bytes, total_bytes);
         let (at, is_deletion) = revision(&at).ok_or(corrupt_file("invalid revision"))?;
         let stored =
             KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
+        loader.prepare(&stored, live_bytes_max).await?;
         loader.change(at, stored, is_deletion).await?;
     }
     let mut count = 0;
@@ -186,7 +194,7 @@ pub(crate) async fn restore_with_progress(
     let restored = Restored {
         revision,
         compacted,
-        keys: loader.live.len(),
+        keys: loader.keys.unsigned_abs(),
         changes: loader.changes,
         leases: count,
     };

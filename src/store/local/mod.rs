@@ -62,7 +62,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot, watch};
 use tree::Snapshot;
 pub use tree::{BlockCache, JOURNALS_BYTES, OPEN_FILES_MAX};
-pub(crate) use tree::{Descriptors, fit_memtables, memtable_bytes_within};
+pub(crate) use tree::{Descriptors, fit_memtables, memory_limit_bytes, memtable_bytes_within};
 use writer::Work;
 
 #[doc(hidden)]

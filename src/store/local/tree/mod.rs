@@ -37,7 +37,9 @@ pub(super) use major_compaction::spare_bytes;
 use major_compaction::{major_compaction_bytes, tables_bytes};
 pub(super) use measurement::{Measurement, entry_bytes};
 use merged::Contents;
-pub(crate) use process_limits::{Descriptors, fit_memtables, memtable_bytes_within};
+pub(crate) use process_limits::{
+    Descriptors, fit_memtables, memory_limit_bytes, memtable_bytes_within,
+};
 use shutdown::ShutdownSignal;
 use split::Range;
 pub(super) use split::Trees;

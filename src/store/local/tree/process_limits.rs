@@ -13,8 +13,8 @@ const MEMTABLE_BYTES_MIN: usize = 2 << 20;
 /// new files before it frees any.
 const REWRITTEN_FILES_MAX: usize = 200;
 
-/// The size of a full memtable. A memory limit applies to the process, and so to all its trees.
-static MEMTABLE_BYTES: AtomicUsize = AtomicUsize::new(MEMTABLE_BYTES_MAX);
+/// The memory limit. It applies to the process, and so to all its trees.
+static LIMIT_BYTES: AtomicUsize = AtomicUsize::new(usize::MAX);
 
 /// Returns the size of a full memtable in a process with this memory limit.
 pub(crate) fn memtable_bytes_within(limit_bytes: usize) -> usize {
@@ -23,12 +23,17 @@ pub(crate) fn memtable_bytes_within(limit_bytes: usize) -> usize {
 
 /// Sizes the memtables of all trees for this memory limit.
 pub(crate) fn fit_memtables(limit_bytes: usize) {
-    MEMTABLE_BYTES.store(memtable_bytes_within(limit_bytes), Relaxed);
+    LIMIT_BYTES.store(limit_bytes, Relaxed);
+}
+
+/// Returns the limit that [`fit_memtables`] was last given.
+pub(crate) fn memory_limit_bytes() -> usize {
+    LIMIT_BYTES.load(Relaxed)
 }
 
 /// Returns the size of a full memtable.
 pub(super) fn memtable_bytes() -> u64 {
-    MEMTABLE_BYTES.load(Relaxed) as u64
+    memtable_bytes_within(memory_limit_bytes()) as u64
 }
 
 /// The file descriptors of a tree.
