@@ -1,7 +1,7 @@
 //! Keeps the store, the caches and the clients within the memory limit while the server runs.
 
-use super::memory_limit;
 use super::settings::memory::MemoryPlan;
+use super::{allocator, memory_limit};
 use crate::memory::Share;
 use crate::mvcc::Resources;
 use crate::store::local::fit_memtables;
@@ -9,37 +9,35 @@ use std::time::Duration;
 
 /// How often the server reads the limit and divides it again.
 const INTERVAL: Duration = Duration::from_millis(250);
+/// With less free memory than this, the allocator must not keep freed pages.
+const ALLOCATOR_HEADROOM_BYTES: usize = 128 << 20;
+/// With less free memory than this, the caches shrink. A few lists can take it within one interval.
+const CACHE_HEADROOM_BYTES: usize = 56 << 20;
 
 /// Divides the memory by what the caches and the clients hold at present.
 pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
-    balance_at(plan, resources, memory_limit::resident_bytes());
-}
-
-fn balance_at(plan: &MemoryPlan, resources: &Resources, resident: Option<usize>) {
+    let resident = memory_limit::resident_bytes();
     let Resources { memory, caches, .. } = resources;
     fit_memtables(plan.limit_bytes);
     let (limit, calls) = (plan.limit_bytes, memory.used_bytes(Share::Calls));
     let pinned = calls + memory.used_bytes(Share::Requests);
-    // The accounts are estimates, so the resident size has the last word. The caches shrink from
-    // 80% of the limit on, and the clients' shares at 90%.
-    let (tenth, planned) = (limit / 10, plan.all_caches_bytes(pinned));
-    let excess = resident.unwrap_or(0).saturating_sub(8 * tenth);
-    let all_caches = planned
-        .saturating_sub(excess.saturating_mul(4))
-        .max(planned / 16);
-    let cached = caches.divide(plan.cache_bytes(), all_caches);
-    memory.set_overloaded(excess > tenth);
+    // The accounts are estimates, so the resident size has the last word.
+    let headroom = limit.saturating_sub(resident.unwrap_or(0));
+    allocator::release_immediately(headroom < ALLOCATOR_HEADROOM_BYTES.max(limit / 5));
+    memory.set_overloaded(headroom < limit / 10);
+    let lacking = CACHE_HEADROOM_BYTES.max(limit / 5).saturating_sub(headroom);
+    let planned = plan.all_caches_bytes(pinned);
+    let withheld = (4 * lacking).min(planned - planned / 16);
+    let cached = caches.divide(plan.cache_bytes(), planned - withheld);
     // The plan reserves what the store needs under full load. While most of the memory is in fact
     // free, clients may use more. Of their memory, only the share for calls is certain to be part
     // of the resident size already.
     let free = resident.and_then(|bytes| (limit / 16 * 9).checked_sub(bytes));
     let pool = plan
-        .client_bytes(cached)
+        .client_bytes(cached + withheld)
         .max(free.map_or(0, |free| calls + free));
     memory.resize(pool);
-    memory.set_exhausted(
-        calls > memory.usable_bytes() && resident.is_some_and(|bytes| bytes > limit / 4 * 3),
-    );
+    memory.set_exhausted(calls > pool && resident.is_some_and(|bytes| bytes > limit / 4 * 3));
 }
 
 /// Balances the memory until the future is dropped, and follows a limit that was detected.

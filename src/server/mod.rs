@@ -26,6 +26,7 @@
 // - `systemd`: readiness notifications for systemd.
 // - `file_limit`: raises the limit on open files and derives the connection limit from it.
 
+mod allocator;
 mod backend;
 pub(crate) mod discovery;
 pub(crate) mod dns_discovery;

@@ -1,0 +1,34 @@
+//! Tells mimalloc when to return freed memory to the operating system.
+//!
+//! It keeps freed pages for reuse, which saves page faults. After a few large responses, that can be
+//! 60 MiB, which an idle thread never returns.
+#![allow(unsafe_code)]
+
+use mimalloc as _;
+use std::ffi::{c_int, c_long};
+use std::sync::LazyLock;
+
+/// The value of `mi_option_purge_delay`.
+const PURGE_DELAY: c_int = 15;
+
+// SAFETY: the declarations match `mimalloc.h`. The functions take no pointers and check the option's
+// number. An option is one machine word, and each of its values is valid at any time.
+unsafe extern "C" {
+    safe fn mi_collect(force: bool);
+    safe fn mi_option_get(option: c_int) -> c_long;
+    safe fn mi_option_set(option: c_int, value: c_long);
+}
+
+/// mimalloc's default, or the value of `MIMALLOC_PURGE_DELAY`.
+static USUAL_DELAY_MS: LazyLock<c_long> = LazyLock::new(|| mi_option_get(PURGE_DELAY));
+
+/// Sets whether the whole process returns its freed pages immediately.
+pub(super) fn release_immediately(is_immediate: bool) {
+    let usual_ms = *USUAL_DELAY_MS;
+    let delay_ms = if is_immediate { 0 } else { usual_ms };
+    if delay_ms != mi_option_get(PURGE_DELAY) {
+        // Without a delay, mimalloc no longer looks at the pages that are already waiting.
+        mi_collect(true);
+        mi_option_set(PURGE_DELAY, delay_ms);
+    }
+}
