@@ -19,6 +19,9 @@ const TIGHT_BYTES: usize = 32 << 10;
 /// An outbox counts against the server's memory in steps of this size, so that small events do not
 /// touch the shared counter.
 const STEP_BYTES: usize = 4 << 10;
+/// A stream that keeps up may queue this many times the usual bytes. One batch of compressed values
+/// can have several megabytes of events, and must not make its watchers unsynced.
+const FAST_FACTOR: usize = 16;
 
 /// The events of one response, shared by all watchers that receive exactly these events.
 #[derive(Debug)]
@@ -178,8 +181,7 @@ impl Outbox {
 
     fn try_push(&self, delivery: Arc<Delivery>, watch_ids: impl FnOnce() -> Arc<Vec<i64>>) -> bool {
         let mut inner = self.inner.lock();
-        let is_full = inner.items.len() >= self.items_max || inner.bytes >= self.bytes_max;
-        if is_full || !inner.has_memory_for(delivery.bytes) {
+        if self.is_full(&inner) || !inner.has_memory_for(delivery.bytes) {
             inner.refused = true;
             return false;
         }
@@ -195,6 +197,17 @@ impl Outbox {
             self.push(&mut inner, item);
         }
         true
+    }
+
+    fn is_full(&self, inner: &Inner) -> bool {
+        let may_exceed = || {
+            let memory = inner.memory.memory();
+            inner.bytes / FAST_FACTOR < self.bytes_max
+                && inner.bytes < memory.buffer_bytes()
+                && inner.speed.get() == Speed::Fast
+                && !memory.is_tight()
+        };
+        inner.items.len() >= self.items_max || (inner.bytes >= self.bytes_max && !may_exceed())
     }
 
     /// Queues a response even if the queue is full. The excess is small, because requests are read
@@ -302,5 +315,36 @@ impl Outbox {
     fn is_low(&self, inner: &Inner) -> bool {
         let is_half = inner.items.len() <= self.items_max / 2 && inner.bytes <= self.bytes_max / 2;
         is_half && (inner.bytes == 0 || !inner.memory.memory().is_tight())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::pb::mvccpb::KeyValue;
+    use std::time::Duration;
+
+    #[tokio::test(start_paused = true)]
+    async fn stream_that_keeps_up_takes_a_large_batch() {
+        let outbox = Outbox::new(1024, 1 << 20, &Memory::unlimited());
+        let kv = Some(KeyValue {
+            value: vec![0; 64 << 10].into(),
+            ..KeyValue::default()
+        });
+        let delivery = Arc::new(Delivery::new(
+            2,
+            vec![Event {
+                kv,
+                ..Event::default()
+            }],
+        ));
+        let push = || outbox.push_events(Arc::new(vec![0]), delivery.clone());
+        let fill = || std::iter::repeat_with(push).take_while(|it| *it).count();
+        assert_eq!(fill(), 16);
+        while outbox.try_pop().is_some() {}
+        assert_eq!(fill(), 256);
+        outbox.try_pop().unwrap();
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        assert_eq!(fill(), 0, "the stream has stalled");
     }
 }
