@@ -11,6 +11,8 @@ mod operators;
 mod recovery;
 mod switch;
 
+pub use operators::methods;
+
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod containers;
+mod large_data;
 mod memory;
 mod pressure;
 mod protocol;

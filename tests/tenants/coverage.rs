@@ -1,7 +1,6 @@
 //! Lists every subcommand and RPC, with what it does for an operator who names no tenant. None may
 //! cover only the server's own instance in silence, so a new one must be added here.
 
-use super::operators::methods;
 use super::*;
 use crate::support::keyspace::put_request;
 

@@ -8,7 +8,7 @@ use tonic::codegen::http;
 use tower::ServiceExt;
 
 /// Returns the path of every method in the contracts below `directory`.
-pub(super) fn methods(directory: &Path) -> Vec<String> {
+pub fn methods(directory: &Path) -> Vec<String> {
     let mut paths = Vec::new();
     for entry in directory.read_dir().unwrap().map(|it| it.unwrap().path()) {
         if entry.is_dir() {
