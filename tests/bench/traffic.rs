@@ -157,3 +157,13 @@ async fn reuse_writes_only_missing_objects_and_knows_their_revisions() {
     run(&flags);
     assert_eq!(calls(&server, "Txn").await, before + 5.0);
 }
+
+#[test]
+fn whole_list_with_pods_of_a_larger_run_is_noted() {
+    let data = tempfile::tempdir().unwrap();
+    let (_server, flags) = metered(&Program::Kvtool, data.path());
+    let flags = format!("--only pod-update --whole-lists 1 {flags}");
+    run(&flags);
+    let stderr = text(&bench(&format!("kubernetes --nodes 1 --pods-per-node 5 {flags}")).stderr);
+    assert!(stderr.contains("10 pods instead of 5"), "{stderr}");
+}

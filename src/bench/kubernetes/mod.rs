@@ -298,11 +298,12 @@ impl KubernetesArgs {
         bounded("--pods-per-node", self.pods_per_node, PODS_PER_NODE_MAX)?;
         bounded("--api-servers", self.api_servers, API_SERVERS_MAX)?;
         bounded("--tenants", self.tenants.unwrap_or(1), TENANTS_MAX)?;
-        bounded("--watches", self.watches, WATCHES_MAX)?;
         let all_nodes = self.nodes * self.tenants.unwrap_or(1);
         bounded("--nodes times --tenants", all_nodes, NODES_MAX)?;
-        if self.watches < Resource::WATCHED.len() as u64 {
-            return Err(UsageError::new("--watches must be 3 or more"));
+        if !(Resource::WATCHED.len() as u64..=WATCHES_MAX).contains(&self.watches) {
+            return Err(UsageError::new(format!(
+                "--watches must be from 3 to {WATCHES_MAX}"
+            )));
         }
         if self.tenants.is_some() && crate::client::tenant::selected().is_some() {
             return Err(UsageError::new("give either --tenant or --tenants"));

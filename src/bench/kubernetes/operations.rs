@@ -8,6 +8,7 @@ use super::objects::Objects;
 use super::traffic::Version;
 use crate::bench::record::Record;
 use crate::client::errors::status_message;
+use crate::output::progress;
 use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
 use tonic::Status;
@@ -116,7 +117,9 @@ impl Operations {
             }
             Verb::List if self.version < Version::LISTS_FROM_CACHE => {
                 let namespace = objects.namespace(resource, index);
-                client.list(&namespace, 0, PAGE_KEYS).await?;
+                if client.list(&namespace, 0, PAGE_KEYS).await? == 0 {
+                    return Err(missing_key());
+                }
             }
             _ => {
                 let revision = client.revision(&objects.directory(resource)).await?;
@@ -185,10 +188,19 @@ impl Operations {
         let revision = client.revision(&directory).await?;
         tokio::time::sleep(WHOLE_LIST_AGE).await;
         let due = Instant::now();
-        if client.list_whole(&directory, revision).await? < objects.count(resource) {
+        let listed = client.list_whole(&directory, revision).await?;
+        let expected = objects.count(resource);
+        if listed < expected {
             return Err(missing_key());
         }
         if resource == Resource::Pod {
+            // A pod that is being replaced exists twice.
+            if listed > expected + expected.div_ceil(10) {
+                progress::note(format!(
+                    "a whole list had {listed} pods instead of {expected}; use another --prefix \
+                     to leave out those of earlier runs"
+                ));
+            }
             self.done(WHOLE_LIST, due);
         }
         Ok(())
