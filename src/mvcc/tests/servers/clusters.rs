@@ -272,3 +272,22 @@ async fn check_behave_as_one_etcd(servers: Vec<Server>) {
         server.instance.close().await;
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn busy_server_does_not_starve_a_slower_one() {
+    let memory = Memory::shared();
+    let busy = Server::open(&memory, "busy", LEADS).await;
+    let slow = Server::open(&memory, "slow", FOLLOWS).await;
+    busy.store.delay_commits(Duration::from_millis(10));
+    slow.store.delay_commits(Duration::from_millis(15));
+    let load = async {
+        for _ in 0..200 {
+            busy.put("load", "", 0).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = load => panic!("the slower server has not written for two seconds"),
+        _ = slow.put("key", "", 0) => {}
+    }
+}

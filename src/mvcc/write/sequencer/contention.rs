@@ -1,10 +1,17 @@
 //! Backoff for servers that write to the store concurrently. Only one batch can follow a given
 //! state, so the others conflict.
 
+use super::Context;
+use crate::error::Result;
+use crate::mvcc::cluster::registry;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::clock;
 use crate::mvcc::write::forward;
 use crate::mvcc::write::queue::Pending;
+use crate::store::Consistency;
 use std::collections::VecDeque;
 use std::time::Duration;
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 /// Number of consecutive conflicts that are retried without a pause.
@@ -17,12 +24,22 @@ const CONFLICT_PAUSE_MAX: Duration = Duration::from_millis(16);
 const CONTENTION_WINDOW: Duration = Duration::from_secs(1);
 /// Longest pause when yielding to other writers.
 const MAX_YIELD: Duration = Duration::from_millis(64);
+/// How long a server may commit back to back before it looks for servers that it could be starving.
+const BUSY_MAX: Duration = Duration::from_secs(1);
+/// Longest pause for those servers.
+const TURN_MAX: Duration = Duration::from_millis(250);
 
 /// Tracks whether other servers are competing to write.
 #[derive(Default)]
 pub struct Contention {
     /// When a batch last conflicted with another server's.
     last_conflict: Option<Instant>,
+    /// When the first and the last of the current back-to-back commits ended.
+    busy: Option<(Instant, Instant)>,
+    /// A count of the instance's servers that is in progress.
+    counting: Option<JoinHandle<Result<usize>>>,
+    /// Whether the other servers get a turn after the next commit.
+    owes_turn: bool,
 }
 
 impl Contention {
@@ -31,22 +48,53 @@ impl Contention {
         self.last_conflict = Some(Instant::now());
     }
 
-    /// Returns whether there was a conflict recently.
+    /// Returns whether a pause will follow the next commit.
     pub fn is_active(&self) -> bool {
-        self.last_conflict
-            .is_some_and(|at| at.elapsed() < CONTENTION_WINDOW)
+        self.owes_turn
+            || self
+                .last_conflict
+                .is_some_and(|at| at.elapsed() < CONTENTION_WINDOW)
     }
 
     /// Pauses after a commit, in proportion to its latency, if other servers are competing.
     ///
     /// The server that just committed knows the newest state and is ready first. Without a pause it
     /// would starve the others.
-    pub async fn yield_to_others(&self, latency: Duration) {
-        if self.is_active() {
+    pub async fn yield_to_others(&mut self, latency: Duration, context: &Context) {
+        // This is enough to learn of a conflict, to back off, to catch up and to commit.
+        let turn = (3 * latency + 2 * CONFLICT_PAUSE_MAX).min(TURN_MAX);
+        if std::mem::take(&mut self.owes_turn) {
+            sleep(turn).await;
+        } else if self.is_active() {
             let pause = latency.mul_f64(2.0 * rand::random::<f64>());
             sleep(pause.min(MAX_YIELD)).await;
+        } else if context.tailer.is_some() && !context.job.store.is_on_disk() {
+            self.look_for_others(turn + latency, context).await;
         }
     }
+
+    /// A server that always wins sees no conflict. So it checks whether some server does not forward
+    /// to it, as long as its commits end within `gap` of each other.
+    async fn look_for_others(&mut self, gap: Duration, context: &Context) {
+        let now = Instant::now();
+        let busy = self.busy.filter(|(_, last)| now - *last < gap);
+        let first = busy.map_or(now, |(first, _)| first);
+        self.busy = Some((first, now));
+        if let Some(counting) = self.counting.take_if(|it| it.is_finished()) {
+            let forwarding = context.relay.listeners();
+            self.owes_turn = matches!(counting.await, Ok(Ok(servers)) if servers > 1 + forwarding);
+        } else if now - first >= BUSY_MAX && self.counting.is_none() {
+            self.busy = None;
+            self.counting = Some(tokio::spawn(count_servers(context.job.clone())));
+        }
+    }
+}
+
+async fn count_servers(job: Job) -> Result<usize> {
+    let view = job.store.view(Consistency::Serializable).await?;
+    Ok(registry::all(&view, &job.layout, clock::now_ms())
+        .await?
+        .len())
 }
 
 /// Returns waiting requests to their submitters if the leader is reachable again, since forwarding

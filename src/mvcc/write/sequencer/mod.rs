@@ -183,7 +183,9 @@ impl Sequencer {
             };
             match result {
                 Ok(Step::Done) => {
-                    self.contention.yield_to_others(started.elapsed()).await;
+                    self.contention
+                        .yield_to_others(started.elapsed(), &self.context)
+                        .await;
                     return Ok(());
                 }
                 Ok(Step::Conflict(requests)) if self.unresolved.is_empty() => {
