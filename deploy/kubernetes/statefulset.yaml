@@ -17,11 +17,11 @@ spec:
     - ports: [{port: 2379}, {port: 2380}]
       from:
         - podSelector:
-            matchLabels: {app.kubernetes.io/name: kvtool}
+            matchLabels: {"app.kubernetes.io/name":"kvtool"}
     - ports: [{port: 2379}]
       from:
         - podSelector:
-            matchLabels: {app.kubernetes.io/name: kvtool-backup}
+            matchLabels: {"app.kubernetes.io/name":"kvtool-backup"}
     - ports: [{port: 2379}]
       from: [{"podSelector":{}}]
     - ports: [{port: 2381}]
@@ -34,7 +34,7 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app.kubernetes.io/name: kvtool}
+    matchLabels: {"app.kubernetes.io/name":"kvtool"}
 ---
 # The servers read this again while they run, so a change restarts no pod.
 apiVersion: v1
@@ -51,10 +51,11 @@ metadata:
 spec:
   type: ClusterIP
   ipFamilyPolicy: PreferDualStack
-  selector: {app.kubernetes.io/name: kvtool}
+  selector: {"app.kubernetes.io/name":"kvtool"}
+  # Istio reads appProtocol. The client port carries both gRPC and HTTP/1, so a mesh must pass it on as TCP.
   ports:
-    - {name: client, port: 2379}
-    - {name: metrics, port: 2381}
+    - {name: client, port: 2379, appProtocol: tcp}
+    - {name: metrics, port: 2381, appProtocol: http}
 ---
 apiVersion: v1
 kind: Service
@@ -64,10 +65,10 @@ spec:
   clusterIP: None
   # The members must find each other before any of them can be ready.
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: kvtool}
+  selector: {"app.kubernetes.io/name":"kvtool"}
   ports:
-    - {name: client, port: 2379}
-    - {name: peer, port: 2380}
+    - {name: client, port: 2379, appProtocol: tcp}
+    - {name: peer, port: 2380, appProtocol: tcp}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -83,11 +84,12 @@ spec:
   replicas: 3
   # A member is ready only with a quorum, so the pods must start together.
   podManagementPolicy: Parallel
+  # This selector cannot change. It may match other pods, but a StatefulSet manages only those named after it.
   selector:
     matchLabels: {app.kubernetes.io/name: kvtool}
   template:
     metadata:
-      labels: {"app.kubernetes.io/name":"kvtool"}
+      labels: {"app.kubernetes.io/name":"kvtool","kvtool/cluster":"kvtool"}
     spec:
       automountServiceAccountToken: false
       # Service links would add KVTOOL_* variables that are not settings.
@@ -95,7 +97,7 @@ spec:
       securityContext: {"fsGroup":10001,"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}
       terminationGracePeriodSeconds: 3630
       topologySpreadConstraints:
-        - {"labelSelector":{"matchLabels":{"app.kubernetes.io/name":"kvtool"}},"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsatisfiable":"ScheduleAnyway"}
+        - {"labelSelector":{"matchLabels":{"app.kubernetes.io/name":"kvtool","kvtool/cluster":"kvtool"}},"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsatisfiable":"ScheduleAnyway"}
       containers:
         - name: kvtool
           image: "registry.example/kvtool:0.4.0"
@@ -126,20 +128,20 @@ spec:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
-          startupProbe:
-            httpGet: {path: /livez, port: metrics}
-            timeoutSeconds: 5
-            periodSeconds: 2
-            failureThreshold: 300
           livenessProbe:
             httpGet: {path: /livez, port: metrics}
-            timeoutSeconds: 5
             failureThreshold: 6
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
-            timeoutSeconds: 5
-            periodSeconds: 2
             failureThreshold: 5
+            periodSeconds: 2
+            timeoutSeconds: 5
+          startupProbe:
+            httpGet: {path: /livez, port: metrics}
+            failureThreshold: 300
+            periodSeconds: 2
+            timeoutSeconds: 5
           resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"1Gi"}}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}

@@ -10,8 +10,14 @@ fullnameOverride: ""
 # compatibility.openshift.adaptSecurityContext (auto, force or disabled).
 global: {}
 # The changes that `helm upgrade` refuses unless they are listed here: tls, auth, backup, instance,
-# addresses and operators.
+# addresses, operators and empty.
 confirm: []
+# Whether the chart uses the names, the defaults and the values (see bitnami.yaml) of Bitnami's etcd chart.
+# By default, it does so if it has the alias etcd and gets one of those values. This cannot change later.
+bitnami: null
+# Whether the Services and policies also select by the label kvtool/cluster, which pods of the chart 0.4.0
+# lack. By default, they do so if Helm can see that no such pod exists.
+strictSelectors: null
 
 image:
   # kvtool is in no registry. `packaging/build image` makes an image with this name.
@@ -31,6 +37,8 @@ shutdownWaitSeconds: 3600
 keepPods: 0
 
 storage:
+  # The prefix of the claims' names. It cannot change later.
+  name: data
   size: 10Gi
   # The default is the cluster's default class.
   className: null
@@ -45,7 +53,8 @@ tls:
   # cert-manager: cert-manager creates both and renews the certificates.
   # existing: the Secrets NAME-server, NAME-client and NAME-peer have tls.crt, tls.key and ca.crt.
   # none: traffic is neither encrypted nor authenticated.
-  mode: generated
+  # The default is generated, or none with `bitnami`.
+  mode: ""
   # Whether clients need a certificate. Without one, they need a password (`auth`).
   clientAuth: true
   # With cert-manager, your issuer of the server's and the client's certificate, such as
@@ -86,6 +95,14 @@ restore:
   from: ""
   # A moment in the archive, such as 2026-12-26T14:03:00Z. The default is the latest.
   at: ""
+
+# A new cluster can start as a standby, which copies a running etcd or kvtool and passes writes on to it.
+# It logs in there with the root password of `auth`. docs/guides/bitnami.md has the steps.
+follow:
+  # The source's client URL. Remove it after `kvtool promote`.
+  url: ""
+  # For an https URL, a Secret with ca.crt. With tls.clientAuth, it also needs tls.crt and tls.key.
+  tlsSecret: ""
 
 backup:
   # An s3://, gs:// or az:// URL, or /archive with `volume`. Without it, there is no backup.

@@ -1,15 +1,24 @@
 {{/* The name of the StatefulSet, and the prefix of all other names. */}}
 {{- define "kvtool.name" -}}
 {{- $default := contains "kvtool" .Release.Name | ternary .Release.Name (print .Release.Name "-kvtool") -}}
-{{- .Values.fullnameOverride | default (empty .Values.nameOverride | ternary $default (print .Release.Name "-" .Values.nameOverride)) -}}
+{{- with .Values.nameOverride }}{{ $default = print $.Release.Name "-" . }}{{ end -}}
+{{- if .Values.bitnami }}{{ $default = include "kvtool.bitnami.name" (list . (.Values.nameOverride | default "etcd")) }}{{ end -}}
+{{- .Values.fullnameOverride | default $default -}}
+{{- end -}}
+
+{{/* The name of the Service that gives each server its DNS name. */}}
+{{- define "kvtool.members" -}}
+{{- include "kvtool.name" . }}-{{ if .Values.bitnami }}headless{{ else }}members{{ end -}}
 {{- end -}}
 
 {{/*
-Adds the defaults of the values that 0.3.0 lacks, because `helm upgrade --reuse-values` does not.
-Every template starts with this.
+Adds the defaults of the values that earlier releases lack, because `helm upgrade --reuse-values` does not.
+Every template starts with this. The first call does the work, and leaves its findings in .Values.derived.
 */}}
 {{- define "kvtool.defaults" -}}
+{{- if not .Values.derived -}}
 {{- range $path, $default := dict
+  "follow" dict "storage.name" "data"
   "auth" dict "restore" dict "service" dict "global" dict "confirm" list
   "shutdownWaitSeconds" 3600 "podSecurityContext" dict "containerSecurityContext" dict
   "tls.clientAuth" true "tls.secrets" dict
@@ -19,6 +28,39 @@ Every template starts with this.
 {{- $key := splitList "." $path | last -}}
 {{- if not (hasKey $parent $key) }}{{ $_ := set $parent $key $default }}{{ end -}}
 {{- end -}}
+{{- /* Even an empty list has fields, whereas `helm template` gets nothing. */ -}}
+{{- $_ := set .Values "derived" (dict "seesCluster" (not (empty (lookup "apps/v1" "StatefulSet" .Release.Namespace "")))) -}}
+{{- include "kvtool.bitnami" . -}}
+{{- $_ := set .Values.tls "mode" (.Values.tls.mode | default "generated") -}}
+{{- $_ := set .Values.derived "labels" (include "kvtool.clusterLabel" . | fromYaml) -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+The label that keeps the pods of other charts out of our selectors. Pods of 0.4.0 lack it, and would lose
+their clients and their DNS names, so this is empty while such pods may exist.
+*/}}
+{{- define "kvtool.clusterLabel" -}}
+{{- $name := include "kvtool.name" . -}}
+{{- $pods := list (lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" dict) -}}
+{{- range until 9 }}{{ $pods = append $pods (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .)) }}{{ end -}}
+{{- $hasOldPods := false -}}
+{{- range compact $pods }}{{ if not (dig "metadata" "labels" "kvtool/cluster" "" .) }}{{ $hasOldPods = true }}{{ end }}{{ end -}}
+{{- $isStrict := .Values.strictSelectors -}}
+{{- if and $isStrict $hasOldPods -}}
+{{- fail "strictSelectors=true would cut off the running pods: upgrade without it first, and wait until all pods have restarted" -}}
+{{- else if not (kindIs "bool" $isStrict) -}}
+{{- $isStrict = or .Values.bitnami (and .Values.derived.seesCluster (not $hasOldPods)) -}}
+{{- if and .Values.fullnameOverride (not (or $isStrict .Values.derived.seesCluster (contains "kvtool" $name))) -}}
+{{- fail (printf "other charts may also label their pods %s, and this chart cannot see the cluster: set strictSelectors=true. If pods of the chart 0.4.0 or older are running, set it to false until all have restarted." $name) -}}
+{{- end -}}
+{{- end -}}
+{{- if $isStrict }}kvtool/cluster: {{ quote $name }}{{ end -}}
+{{- end -}}
+
+{{/* The labels that select pods. The argument is a list of the root and the pods' name. */}}
+{{- define "kvtool.selector" -}}
+{{- merge (dict "app.kubernetes.io/name" (last .)) (first .).Values.derived.labels | toJson -}}
 {{- end -}}
 
 {{- define "kvtool.scheme" -}}
@@ -41,14 +83,14 @@ enableServiceLinks: false
 {{- if or (eq $adapt "force") (and (eq $adapt "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
 {{- $context = omit $context "fsGroup" }}
 {{- end }}
-securityContext: {{ mergeOverwrite $context .Values.podSecurityContext | toJson }}
+securityContext: {{ mergeOverwrite $context (omit .Values.podSecurityContext "enabled") | toJson }}
 {{- range $key := list "serviceAccountName" "priorityClassName" "nodeSelector" "tolerations" }}
 {{- with get $.Values $key }}
 {{ $key }}: {{ toJson . }}
 {{- end }}
 {{- end }}
-{{- $secrets := .Values.image.pullSecrets | default list }}
-{{- range .Values.global.imagePullSecrets }}
+{{- $secrets := list }}
+{{- range concat (.Values.image.pullSecrets | default list) (.Values.global.imagePullSecrets | default list) }}
 {{- $secrets = append $secrets (kindIs "string" . | ternary (dict "name" .) .) }}
 {{- end }}
 {{- with $secrets }}
@@ -59,7 +101,7 @@ imagePullSecrets: {{ toJson . }}
 {{/* The labels and annotations of a pod. The argument is a list of the root and the pod's name. */}}
 {{- define "kvtool.podMetadata" -}}
 {{- $values := (first .).Values -}}
-labels: {{ merge (dict "app.kubernetes.io/name" (last .)) ($values.podLabels | default dict) | toJson }}
+labels: {{ merge (dict "app.kubernetes.io/name" (last .) "kvtool/cluster" (include "kvtool.name" (first .))) ($values.podLabels | default dict) | toJson }}
 {{- $annotations := $values.podAnnotations | default dict | deepCopy }}
 {{- /* A new password restarts the pods. */}}
 {{- with $values.auth.rootPassword }}
@@ -72,7 +114,8 @@ annotations: {{ toJson . }}
 
 {{- define "kvtool.containerSecurity" -}}
 {{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
-{{- mergeOverwrite $context .Values.containerSecurityContext | toJson -}}
+{{- if and .Values.bitnami (not (dig "enabled" true .Values.containerSecurityContext)) }}{{ $context = dict }}{{ end -}}
+{{- mergeOverwrite $context (omit .Values.containerSecurityContext "enabled") | toJson -}}
 {{- end -}}
 
 {{/* The fields that their containers share. */}}
@@ -100,7 +143,10 @@ securityContext: {{ include "kvtool.containerSecurity" . }}
 {{- end }}
 {{- end }}
 {{- if or $values.auth.secret $values.auth.rootPassword }}
-root: {{ $values.auth.secret | default (print $name "-root") | quote }}
+root: {{ $values.auth.secret | default (empty $values.bitnami | ternary (print $name "-root") $name) | quote }}
+{{- end }}
+{{- with and $values.follow.url $values.follow.tlsSecret }}
+source: {{ quote . }}
 {{- end }}
 {{- if not $isRaft }}
 {{- with $values.foundationdb.tlsSecret }}
@@ -113,7 +159,7 @@ archive-key: {{ quote $values.backup.identitySecret }}
 
 {{/* What a Raft cluster restores if all its volumes are empty. */}}
 {{- define "kvtool.restoreFrom" -}}
-{{- if not (include "kvtool.fdb" .) -}}
+{{- if not (or (include "kvtool.fdb" .) .Values.follow.url) -}}
 {{- .Values.restore.from | default (.Values.backup.restore | ternary .Values.backup.url "") -}}
 {{- end -}}
 {{- end -}}
@@ -183,13 +229,14 @@ archive-key: {{ quote $values.backup.identitySecret }}
 {{/* The certificates, with the CA that signs each. */}}
 {{- define "kvtool.certificates" -}}
 {{- $name := include "kvtool.name" . -}}
+{{- $members := include "kvtool.members" . -}}
 {{- $hosts := list "localhost" -}}
 {{- range $suffix := list "" (print "." .Release.Namespace) (print "." .Release.Namespace ".svc") (print "." .Release.Namespace ".svc." .Values.clusterDomain) -}}
 {{- $hosts = concat $hosts (list (print $name $suffix)) -}}
-{{- if $suffix }}{{ $hosts = append $hosts (print "*." $name "-members" $suffix) }}{{ end -}}
+{{- if $suffix }}{{ $hosts = append $hosts (print "*." $members $suffix) }}{{ end -}}
 {{- end -}}
 {{- $peers := list -}}
-{{- range until 9 }}{{ $peers = append $peers (printf "%s-%d.%s-members" $name . $name) }}{{ end -}}
+{{- range until 9 }}{{ $peers = append $peers (printf "%s-%d.%s" $name . $members) }}{{ end -}}
 server: {ca: client-ca, commonName: server, hosts: {{ concat $hosts .Values.tls.hosts | toJson }}, addresses: {{ toJson .Values.tls.addresses }}}
 client: {ca: client-ca, commonName: {{ first .Values.tenants.operators | quote }}, hosts: []}
 peer: {ca: peer-ca, commonName: peer, hosts: {{ toJson $peers }}}

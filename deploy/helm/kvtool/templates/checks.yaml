@@ -28,6 +28,12 @@
 {{- if and (or .Values.restore.from .Values.restore.at) (not (and $isRaft .Values.restore.from)) }}
 {{- fail "restore.at needs restore.from, and both need the Raft backend: for FoundationDB, use `kvtool snapshot restore`" }}
 {{- end }}
+{{- if and .Values.follow.url (or .Values.restore.from .Values.tenants.enabled (not $isRaft)) }}
+{{- fail "follow.url needs the Raft backend, and conflicts with restore.from and tenants.enabled" }}
+{{- end }}
+{{- if and .Values.follow.url (not $secrets.client) (ne (.Values.service.type | default "ClusterIP") "ClusterIP") }}
+{{- fail "a standby asks for passwords only if its source does: change service.type once follow.url is removed" }}
+{{- end }}
 {{- if $backup.url }}
 {{- if not (or $backup.recipients $backup.unencrypted) }}
 {{- fail "backup.url needs backup.recipients, or else backup.unencrypted=true" }}
@@ -41,15 +47,19 @@
 {{- end }}
 
 {{- /* The remaining checks compare an upgrade with the running release. `helm template` skips them. */}}
+{{- include "kvtool.bitnami.checks" . }}
 {{- $unless := "If the values of the release are missing, add --reuse-values. Otherwise" }}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
 {{- $annotations := .metadata.annotations | default dict }}
+{{- if and $.Values.follow.url (regexMatch (printf `"--follow=https?://%s[.:]` $name) (toJson .spec.template.spec.containers)) }}
+{{- fail (printf "%s still follows %s, and could fence it: promote that standby and remove its follow.url first" .metadata.name $name) }}
+{{- end }}
 {{- $isOwn := eq (get $annotations "kvtool/chart") $.Chart.Name }}
 {{- if and (eq $.Chart.Name "kvtool") (not (hasKey $annotations "kvtool/chart")) }}
 {{- $isOwn = contains (print "$(POD)." .metadata.name "-members.$(NAMESPACE)") (toJson .spec.template.spec.containers) }}
 {{- end }}
 {{- if and $isOwn (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (ne .metadata.name $name) }}
-{{- fail (printf "the name %s would replace %s with an empty cluster. %s keep nameOverride and fullnameOverride as they were." $name .metadata.name $unless) }}
+{{- fail (printf "the name %s would replace %s with an empty cluster. %s keep bitnami, nameOverride and fullnameOverride as they were." $name .metadata.name $unless) }}
 {{- end }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
@@ -58,6 +68,9 @@
 {{- range $container.args }}{{ $_ := set $flags (splitn "=" 2 .)._0 ((splitn "=" 2 .)._1 | default "true") }}{{ end }}
 {{- if ne (not (empty .spec.volumeClaimTemplates)) $isRaft }}
 {{- fail (printf "an upgrade cannot change the backend. %s install another release, and move the data with `kvtool migrate`." $unless) }}
+{{- end }}
+{{- if or (ne .spec.serviceName (include "kvtool.members" $)) (and $isRaft (ne (first .spec.volumeClaimTemplates).metadata.name $.Values.storage.name)) }}
+{{- fail (printf "an upgrade cannot rename the members or their volumes. %s keep the values bitnami and storage.name as they were." $unless) }}
 {{- end }}
 {{- if and $isRaft (ne (hasKey $flags "--peer-cert-file") (hasKey $secrets "peer")) }}
 {{- fail (printf "an upgrade cannot turn TLS on or off, because that changes the peer URLs. %s install a release with another name." $unless) }}
@@ -102,7 +115,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if and (hasKey $flags "--root-password-file") (not $secrets.root) }}
+{{- if and (or (hasKey $flags "--root-password-file") (hasPrefix "/tls/root/" (get $flags "--follow-password-file"))) (not $secrets.root) }}
 {{- $_ := set $changes "auth" "removes the root password from the pods, while authentication stays on" }}
 {{- end }}
 {{- if and (lookup "apps/v1" "Deployment" $.Release.Namespace (print $name "-backup")) (not $backup.url) }}

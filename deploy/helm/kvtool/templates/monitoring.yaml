@@ -8,6 +8,9 @@ metadata:
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
   selector:
+    {{- with .Values.derived.labels }}
+    matchLabels: {{ toJson . }}
+    {{- end }}
     matchExpressions:
       - {key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup]}
   podMetricsEndpoints:

@@ -1,4 +1,6 @@
+{{- include "kvtool.defaults" . -}}
 {{- $name := include "kvtool.name" . -}}
+{{- if dig "create" true (.Values.pdb | default dict) -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -6,7 +8,8 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app.kubernetes.io/name: {{ $name }}}
+    matchLabels: {{ include "kvtool.selector" (list . $name) }}
+{{- end }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 # This policy has an effect only if the cluster's network plugin enforces policies.
@@ -16,17 +19,20 @@ metadata:
   name: {{ $name }}
 spec:
   podSelector:
+    {{- with .Values.derived.labels }}
+    matchLabels: {{ toJson . }}
+    {{- end }}
     matchExpressions:
       - {key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup]}
   ingress:
     - ports: [{port: 2379}, {port: 2380}]
       from:
         - podSelector:
-            matchLabels: {app.kubernetes.io/name: {{ $name }}}
+            matchLabels: {{ include "kvtool.selector" (list . $name) }}
     - ports: [{port: 2379}]
       from:
         - podSelector:
-            matchLabels: {app.kubernetes.io/name: {{ $name }}-backup}
+            matchLabels: {{ include "kvtool.selector" (list . (print $name "-backup")) }}
     - ports: [{port: 2379}]
       from: {{ toJson .Values.networkPolicy.clients }}
     - ports: [{port: 2381}]

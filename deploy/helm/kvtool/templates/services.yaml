@@ -11,23 +11,24 @@ spec:
   {{- $type := .Values.service.type | default "ClusterIP" }}
   type: {{ $type }}
   ipFamilyPolicy: PreferDualStack
-  selector: {app.kubernetes.io/name: {{ $name }}}
+  selector: {{ include "kvtool.selector" (list . $name) }}
+  # Istio reads appProtocol. The client port carries both gRPC and HTTP/1, so a mesh must pass it on as TCP.
   ports:
-    - {name: client, port: 2379}
+    - {name: {{ .Values.service.clientPortNameOverride | default "client" }}, port: 2379, appProtocol: tcp}
     {{- /* The metrics port has no authentication. */}}
     {{- if eq $type "ClusterIP" }}
-    - {name: metrics, port: 2381}
+    - {name: {{ .Values.service.metricsPortNameOverride | default "metrics" }}, port: 2381, appProtocol: http}
     {{- end }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-members
+  name: {{ include "kvtool.members" . }}
 spec:
   clusterIP: None
   # The members must find each other before any of them can be ready.
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: {{ $name }}}
+  selector: {{ include "kvtool.selector" (list . $name) }}
   ports:
-    - {name: client, port: 2379}
-    - {name: peer, port: 2380}
+    - {name: {{ .Values.service.clientPortNameOverride | default "client" }}, port: 2379, appProtocol: tcp}
+    - {name: {{ .Values.service.peerPortNameOverride | default "peer" }}, port: 2380, appProtocol: tcp}

@@ -1,12 +1,13 @@
 {{- define "kvtool.serve" -}}
 {{- $name := include "kvtool.name" . -}}
+{{- $members := include "kvtool.members" . -}}
 {{- $scheme := include "kvtool.scheme" . -}}
 {{- $secrets := include "kvtool.secrets" . | fromYaml -}}
 - serve
 - --name=$(POD)
 - --listen-client-urls={{ $scheme }}://0.0.0.0:2379
 - --listen-metrics-urls=http://0.0.0.0:2381
-- --advertise-client-urls={{ $scheme }}://$(POD).{{ $name }}-members.$(NAMESPACE).svc:2379
+- --advertise-client-urls={{ $scheme }}://$(POD).{{ $members }}.$(NAMESPACE).svc:2379
 {{- if $secrets.server }}
 - --cert-file=/tls/server/tls.crt
 - --key-file=/tls/server/tls.key
@@ -15,8 +16,26 @@
 - --trusted-ca-file=/tls/server/ca.crt
 - --client-cert-auth
 {{- end }}
+{{- $password := print "/tls/root/" (.Values.auth.key | default "password") }}
+{{- if .Values.follow.url }}
+- {{ print "--follow=" .Values.follow.url | quote }}
+- --follow-proxy
 {{- if $secrets.root }}
-- {{ print "--root-password-file=/tls/root/" (.Values.auth.key | default "password") | quote }}
+- --follow-user=root
+- {{ print "--follow-password-file=" $password | quote }}
+{{- end }}
+{{- if $secrets.source }}
+- --follow-cacert=/tls/source/ca.crt
+{{- end }}
+{{- if and $secrets.source $secrets.client }}
+- --follow-cert=/tls/source/tls.crt
+- --follow-key=/tls/source/tls.key
+{{- end }}
+{{- else if $secrets.root }}
+- {{ print "--root-password-file=" $password | quote }}
+{{- end }}
+{{- range $flag, $value := .Values.derived.flags }}
+- {{ print "--" $flag "=" (toJson $value | trimAll `"`) | quote }}
 {{- end }}
 {{- if .Values.tenants.enabled }}
 - --instance-from={{ .Values.tenants.from }}
@@ -32,8 +51,8 @@
 - --data-dir=/var/lib/kvtool/data
 - --cluster-size=/etc/kvtool/size
 - --listen-peer-urls={{ $scheme }}://0.0.0.0:2380
-- --initial-advertise-peer-urls={{ $scheme }}://$(POD).{{ $name }}-members:2380
-- --initial-cluster={{ range $index := until 9 }}{{ if $index }},{{ end }}{{ $name }}-{{ $index }}={{ $scheme }}://{{ $name }}-{{ $index }}.{{ $name }}-members:2380{{ end }}
+- --initial-advertise-peer-urls={{ $scheme }}://$(POD).{{ $members }}:2380
+- --initial-cluster={{ range $index := until 9 }}{{ if $index }},{{ end }}{{ $name }}-{{ $index }}={{ $scheme }}://{{ $name }}-{{ $index }}.{{ $members }}:2380{{ end }}
 {{- end }}
 {{- if $secrets.peer }}
 - --peer-cert-file=/tls/peer/tls.crt
@@ -80,7 +99,7 @@ data:
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $name }}-root
+  name: {{ $secrets.root }}
 data:
   {{ $.Values.auth.key | default "password" | quote }}: {{ b64enc . }}
 ---
@@ -95,10 +114,11 @@ metadata:
     kvtool/tls-mode: {{ .Values.tls.mode }}
     kvtool/hosts: {{ concat .Values.tls.hosts .Values.tls.addresses | join " " | quote }}
 spec:
-  serviceName: {{ $name }}-members
+  serviceName: {{ include "kvtool.members" . }}
   replicas: {{ max .Values.replicas .Values.keepPods }}
   # A member is ready only with a quorum, so the pods must start together.
   podManagementPolicy: Parallel
+  # This selector cannot change. It may match other pods, but a StatefulSet manages only those named after it.
   selector:
     matchLabels: {app.kubernetes.io/name: {{ $name }}}
   template:
@@ -115,7 +135,7 @@ spec:
       topologySpreadConstraints:
         {{- $byNode := dict "topologyKey" "kubernetes.io/hostname" "maxSkew" 1 "whenUnsatisfiable" "ScheduleAnyway" }}
         {{- range .Values.topologySpreadConstraints | default (list $byNode) }}
-        - {{ merge (deepCopy .) (dict "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" $name))) | toJson }}
+        - {{ merge (deepCopy .) (dict "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" $name "kvtool/cluster" $name))) | toJson }}
         {{- end }}
       {{- with include "kvtool.libraries" . }}
       initContainers: {{- . | nindent 8 }}
@@ -160,26 +180,20 @@ spec:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
-          startupProbe:
-            httpGet: {path: /livez, port: metrics}
-            timeoutSeconds: 5
-            periodSeconds: 2
-            failureThreshold: 300
-          livenessProbe:
-            httpGet: {path: /livez, port: metrics}
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
-            timeoutSeconds: 5
-            periodSeconds: 2
-            failureThreshold: 5
+          {{- range $probe, $timing := dict
+            "startupProbe" (dict "timeoutSeconds" 5 "periodSeconds" 2 "failureThreshold" 300)
+            "livenessProbe" (dict "timeoutSeconds" 5 "failureThreshold" 6)
+            "readinessProbe" (dict "timeoutSeconds" 5 "periodSeconds" 2 "failureThreshold" 5) }}
+          {{ $probe }}:
+            httpGet: {path: {{ eq $probe "readinessProbe" | ternary "/readyz" "/livez" }}, port: metrics}
+            {{- mergeOverwrite $timing (omit (get $.Values $probe | default dict) "enabled") | toYaml | nindent 12 }}
+          {{- end }}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/kvtool, readOnly: true}
             {{- if $isRaft }}
-            - {name: data, mountPath: /var/lib/kvtool}
+            - {name: {{ .Values.storage.name }}, mountPath: /var/lib/kvtool}
             {{- else }}
             - {name: libraries, mountPath: /fdb, readOnly: true}
             {{- end }}
@@ -210,7 +224,7 @@ spec:
   {{- if $isRaft }}
   volumeClaimTemplates:
     - metadata:
-        name: data
+        name: {{ .Values.storage.name }}
       spec:
         accessModes: [ReadWriteOnce]
         {{- if kindIs "string" .Values.storage.className }}
