@@ -131,6 +131,9 @@ shares .Values with this one, so the values that it reads, such as fullnameOverr
 {{- if and $client.enabled (eq $tls.mode "generated") (not (deepEqual $files (list $client.existingSecret $client.certFilename $client.certKeyFilename))) -}}
   {{- fail (printf "the application needs the generated certificate: set auth.tls.existingSecret=%s, auth.tls.certFilename=tls.crt and auth.tls.certKeyFilename=tls.key, or use tls.mode=existing" (first $files)) -}}
 {{- end -}}
+{{- if and $client.enabled $tls.clientAuth (ne $tls.mode "existing") (or .Values.auth.secret .Values.auth.rootPassword) -}}
+  {{- fail "with authentication, the JSON gateway that APISIX uses refuses a certificate with a common name: set tls.clientAuth=false" -}}
+{{- end -}}
 {{- end -}}
 
 {{/*
