@@ -1,11 +1,14 @@
 //! Recovers clusters whose servers have different histories, and starts none by mistake.
 
+use super::liveness::assert_done;
 use super::site::{KVTOOL, Site, copy, kvtool};
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::wait::eventually;
+use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::process::Command;
+use std::time::Duration;
 
 #[tokio::test]
 async fn a_reply_from_another_server_starts_no_empty_cluster() {
@@ -90,8 +93,15 @@ async fn a_majority_with_other_writes_waits_and_keeps_them_when_it_joins() {
     site.wait_for_status(1, "no quorum").await;
     site.group.start(0);
     site.put("forced").await;
+    // The command outlasts a pause of the cluster that is longer than two surveys.
+    let pid = Pid::from_raw(site.group.server(0).pid() as i32).unwrap();
+    kill_process(pid, Signal::STOP).unwrap();
+    std::thread::spawn(move || {
+        std::thread::sleep(Duration::from_secs(8));
+        kill_process(pid, Signal::CONT)
+    });
     for number in 1..3 {
-        assert!(site.force(number, &["--keep=cluster"]).0);
+        assert_done(site.force(number, &["--keep=cluster"]));
     }
     site.settle().await;
     assert_eq!(site.keys(1).await, "a forced");
@@ -111,7 +121,7 @@ async fn a_majority_with_other_writes_waits_and_keeps_them_when_it_joins() {
 async fn the_operator_can_keep_the_history_of_a_waiting_server() {
     let site = split().await;
     assert!(!site.force(1, &[]).0);
-    assert!(site.force(1, &["--keep=own"]).0);
+    assert_done(site.force(1, &["--keep=own"]));
     site.settle().await;
     assert_eq!(site.keys(0).await, "a majority");
     assert!(site.replaced(0).contains("forced"));

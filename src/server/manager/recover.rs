@@ -93,6 +93,8 @@ impl Manager {
             match plan(&survey, pending.request, archived) {
                 // The others may just have failed, or may be restarting for the same command.
                 Err(Refusal::Alive(_)) if may_wait && has_recent_contact(&survey) => {}
+                // The running cluster may have missed one survey, or be electing a leader.
+                Err(Refusal::NothingToJoin) if may_wait => {}
                 Err(Refusal::RevisionBehind) if begin.elapsed() < REVISION_WAIT => {}
                 Err(refusal) => bail!(explain(&survey, refusal)),
                 Ok(plan) => {
