@@ -80,6 +80,7 @@ kinds! {
         (Some(Mismatch::Cluster), _) => Kind::Break(Cause::OtherCluster),
         (Some(_), _) => Kind::Break(Cause::OtherHistory),
         (_, SourceError::HistoryGone(_)) => Kind::Break(Cause::Compacted),
+        (_, SourceError::RevisionTooLarge(_)) => Kind::Break(Cause::LargeRevision),
         (_, SourceError::Usage(_)) => Kind::Usage,
         _ => Kind::Other,
     },

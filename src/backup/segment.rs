@@ -20,6 +20,7 @@ const MAGIC: &str = "kvtool-backup";
 pub(super) const FORMAT: u32 = 2;
 /// The limit on the first two lines. A header with the most marks has a tenth of this size.
 pub(super) const HEADER_BYTES_MAX: usize = 4 << 20;
+const RECORD_CHANGES_MAX: usize = 4096;
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Header {
@@ -74,7 +75,10 @@ pub(crate) enum Cause {
     #[default]
     #[error("the archive was empty")]
     First,
-    #[error("the source compacted revisions that the backup lacks, or was restored with a bump")]
+    #[error(
+        "the source compacted revisions that the backup lacks, was restored with a bump, or had a \
+         revision that was too large for the backup's memory"
+    )]
     Compacted,
     #[error("the source has another cluster ID, so it was restored or replaced")]
     OtherCluster,
@@ -84,6 +88,10 @@ pub(crate) enum Cause {
     OtherKeys,
     #[error("objects of the archive were missing or corrupt")]
     DataLoss,
+    /// Earlier releases reject a cause that they do not know, so this one is stored as the nearest.
+    #[error("a revision was too large for the backup's memory limit")]
+    #[serde(rename(serialize = "compacted"))]
+    LargeRevision,
 }
 
 /// Says that the source was seen at `revision` from one time to another.
@@ -174,7 +182,8 @@ impl Segment {
     }
 }
 
-/// Whole revisions, or an observation of what has no revisions.
+/// Changes, or an observation of what has no revisions. A revision can span several records, but not
+/// several segments.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Record {
     /// A deletion has the version 0.
@@ -205,6 +214,18 @@ impl Record {
         records.extend((self.encoded_len() as u64).to_be_bytes());
         // A vector always has space.
         let _ = self.encode(records);
+    }
+
+    /// Like [`write`](Self::write), but splits very many changes, because a restore holds a whole record.
+    pub(super) fn write_in_parts(mut self, records: &mut Vec<u8>) {
+        let mut changes = std::mem::take(&mut self.changes).into_iter();
+        loop {
+            self.changes = changes.by_ref().take(RECORD_CHANGES_MAX).collect();
+            std::mem::take(&mut self).write(records);
+            if changes.len() == 0 {
+                return;
+            }
+        }
     }
 
     /// Reads the next record, if there is one.

@@ -9,7 +9,9 @@ use crate::pb::mvccpb::{Event, KeyValue};
 use anyhow::Context;
 use futures_util::FutureExt;
 use futures_util::stream::{self, LocalBoxStream, StreamExt};
+use std::cell::Cell;
 use std::collections::VecDeque;
+use std::rc::Rc;
 
 /// A batch takes no further revision at this size. One response of etcd can have 1,000 revisions.
 const BATCH_BYTES: usize = 1 << 20;
@@ -33,6 +35,8 @@ pub struct Changes {
     partial_bytes_max: usize,
     /// An error that follows the last batch.
     error: Option<SourceError>,
+    /// The number of responses with events. It also grows while a large revision is arriving.
+    pub responses: Rc<Cell<u64>>,
 }
 
 impl Changes {
@@ -76,6 +80,7 @@ impl Changes {
             partial_bytes: 0,
             partial_bytes_max: source.revision_bytes_max,
             error: None,
+            responses: Rc::default(),
         })
     }
 
@@ -160,11 +165,11 @@ impl Changes {
                         if last != Some(kv.mod_revision) && kv.mod_revision > self.revision {
                             self.partial_bytes = 0;
                         }
-                        // The list grows by doubling, and is copied on its way to the store.
-                        self.partial_bytes += size_bytes(&kv) + 3 * size_of_val(&kv);
+                        self.partial_bytes += held_bytes(&kv);
                         self.received.push_back(kv);
                     }
                     self.is_fragment = is_fragment;
+                    self.responses.set(self.responses.get() + 1);
                 }
                 Step::Reached(_) => {}
                 // A compaction has only shortened the overlap.
@@ -173,6 +178,12 @@ impl Changes {
             }
         }
     }
+}
+
+/// Returns what a change counts against [`Upstream::revision_bytes_max`]. The list of changes grows by
+/// doubling, and is copied on its way to the store.
+pub fn held_bytes(kv: &KeyValue) -> usize {
+    size_bytes(kv) + 3 * size_of_val(kv)
 }
 
 fn size_bytes(kv: &KeyValue) -> usize {

@@ -3,6 +3,7 @@
 use super::*;
 use crate::metrics::Page;
 use crate::snapshots::{etcdutl, run};
+use crate::support::cgroup::Cgroup;
 use crate::support::keyspace::put_request;
 use crate::support::server::free_port;
 use crate::support::wait::block_until;
@@ -86,6 +87,8 @@ impl Source {
 pub struct Archive {
     pub url: String,
     pub variables: Vec<(&'static str, String)>,
+    /// The cgroup in which all commands run.
+    pub cgroup: Option<Cgroup>,
     directory: TempDir,
 }
 
@@ -96,12 +99,21 @@ impl Archive {
         Self {
             url,
             variables: Vec::new(),
+            cgroup: None,
             directory,
         }
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(KVTOOL);
+        if let Some(cgroup) = &self.cgroup {
+            command = Command::new("/bin/sh");
+            command.args([
+                "-ec",
+                &format!(r#"{}; exec "$0" "$@""#, cgroup.entry()),
+                KVTOOL,
+            ]);
+        }
         // The machine's own credentials, endpoints and proxies must have no effect.
         command.env_clear().env("TMPDIR", self.directory.path());
         command.envs(self.variables.clone()).args(arguments);

@@ -2,6 +2,8 @@
 
 use super::archive::{catch_up, metric};
 use super::*;
+use crate::support::cgroup::Cgroup;
+use crate::support::keyspace::put_request;
 use crate::support::wait::block_until;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -139,4 +141,68 @@ async fn another_cluster_continues_a_stopped_archive_only_on_request() {
     let id = advice.split(' ').next().unwrap();
     let _backup = archive.run(&source.server, &["--new-cluster-id", id]);
     assert_eq!(archive.restore(&[]).1["timeline"], 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn revision_that_is_too_large_for_the_memory_starts_one_timeline() {
+    let (mut source, mut archive) = (Source::start(&Program::Kvtool).await, Archive::new());
+    // The files of a tmpfs would count against the limit.
+    let scratch = env!("CARGO_TARGET_TMPDIR").to_owned();
+    archive.variables.push(("TMPDIR", scratch));
+    archive.cgroup = Cgroup::new("a backup in a small container", 128);
+    if archive.cgroup.is_none() {
+        return;
+    }
+    for (prefix, key_bytes, count) in [("a", 8, 5000), ("b", 3000, 13_000)] {
+        for first in (0..count).step_by(100) {
+            let put = |it| {
+                request_op::Request::RequestPut(put_request(
+                    format!("{prefix}{it:0key_bytes$}"),
+                    "",
+                ))
+            };
+            let success = Vec::from_iter((first..first + 100).map(|it| RequestOp {
+                request: Some(put(it)),
+            }));
+            source
+                .client
+                .kv
+                .txn(TxnRequest {
+                    success,
+                    ..TxnRequest::default()
+                })
+                .await
+                .unwrap();
+        }
+    }
+    let mut backup = archive.run(&source.server, &[]);
+    for (key, range_end) in [("a", "b"), ("b", "c")] {
+        let (key, range_end, prev_kv) = (key.into(), range_end.into(), false);
+        source
+            .client
+            .kv
+            .delete_range(DeleteRangeRequest {
+                key,
+                range_end,
+                prev_kv,
+            })
+            .await
+            .unwrap();
+        catch_up(&backup, &source).await;
+    }
+    source.put("after", "1").await;
+    catch_up(&backup, &source).await;
+    assert!(backup.terminate().success());
+    assert_eq!(backup.logged("starting timeline"), 1, "{}", backup.log());
+    assert_eq!(backup.logged("too large for the backup's memory"), 1);
+    for (timeline, keys) in [("--timeline=1", 13_000), ("--timeline=2", 1)] {
+        let (file, _) = archive.restore(&[timeline]);
+        let mut dump = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let output = dump
+            .args(["inspect-keyspace", "-o=json", "--snapshot", text(&file)])
+            .output();
+        let report: serde_json::Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+        assert_eq!(report["total"]["keys"], keys, "{timeline}");
+        fs::remove_file(file).unwrap();
+    }
 }

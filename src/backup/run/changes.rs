@@ -3,6 +3,7 @@
 use crate::backup::encryption::Recipients;
 use crate::backup::segment::{Cause, Header, hex};
 use crate::pb::mvccpb::KeyValue;
+use crate::store::local::memory_limit_bytes;
 use crate::upstream::SourceError;
 use aws_lc_rs::hmac;
 use std::time::Duration;
@@ -10,6 +11,11 @@ use tokio::time::timeout;
 
 /// How long the source may take to send the archive's last revision again.
 const FIRST_EVENT_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Returns the memory for one revision. The backup stores a new base instead of a larger one.
+pub(super) fn revision_bytes_max() -> usize {
+    memory_limit_bytes() / 4
+}
 
 /// Returns why the source cannot continue the segment `last`, unless the changes that it has
 /// `repeated` are those of that segment's last revision.

@@ -134,7 +134,7 @@ impl Candidate<'_> {
     pub(super) fn takeover_wait(&self, cause: Cause, last: &Header, now: Time) -> Duration {
         let is_other = match cause {
             Cause::OtherCluster | Cause::OtherHistory | Cause::OtherKeys => true,
-            Cause::First | Cause::Compacted | Cause::DataLoss => false,
+            Cause::First | Cause::Compacted | Cause::DataLoss | Cause::LargeRevision => false,
         };
         match is_other && !last.is_final && !self.has_started {
             true => (IDLE_INTERVAL + TAKEOVER_DELAY).saturating_sub(now.since(last.time)),

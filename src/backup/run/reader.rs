@@ -10,6 +10,7 @@ use crate::timers;
 use crate::upstream::changes::Changes;
 use crate::upstream::{Upstream, logged_in};
 use anyhow::anyhow;
+use std::cell::Cell;
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
@@ -32,8 +33,14 @@ pub(super) struct Reader<'a> {
 impl Reader<'_> {
     /// Runs until the source fails, or until all that it had at a request to stop has been read.
     pub(super) async fn run(&self, changes: Changes) -> Result<()> {
-        let polls =
-            async { tokio::try_join!(self.poll_revision(), self.poll_leases(), self.poll_auth()) };
+        let responses = changes.responses.clone();
+        let polls = async {
+            tokio::try_join!(
+                self.poll_revision(&responses),
+                self.poll_leases(),
+                self.poll_auth()
+            )
+        };
         tokio::select! {
             result = self.read_changes(changes) => result,
             result = polls => result.map(drop),
@@ -65,9 +72,9 @@ impl Reader<'_> {
 
     /// Records when the source had which revision. After a request to stop, it returns once the
     /// revision of that moment has been read.
-    async fn poll_revision(&self) -> Result<()> {
+    async fn poll_revision(&self, responses: &Cell<u64>) -> Result<()> {
         let (mut source, progress) = (self.source.clone(), &self.link.progress);
-        let (mut had, mut heard_at, mut stop_at) = (0, Instant::now(), None);
+        let (mut had, mut heard_at, mut stop_at) = ((0, 0), Instant::now(), None);
         loop {
             let (has, is_stopping) = (progress.borrow().revision, self.backup.stop.initialized());
             let mut revision = logged_in(&mut source, async |it| it.revision().await).await?;
@@ -75,8 +82,9 @@ impl Reader<'_> {
             if revision < has && !source.is_kine() {
                 Err(anyhow!("the revision of the source went back"))?;
             }
-            if has != had || revision <= has || progress.borrow().is_full {
-                (had, heard_at) = (has, Instant::now());
+            let heard = (has, responses.get());
+            if heard != had || revision <= has || progress.borrow().is_full {
+                (had, heard_at) = (heard, Instant::now());
             }
             if is_stopping {
                 stop_at.get_or_insert(revision);

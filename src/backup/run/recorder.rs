@@ -21,6 +21,7 @@ pub(super) async fn record(
     base: Base,
 ) -> Result<Step> {
     source.seen.raft_index = last.raft_index;
+    source.revision_bytes_max = changes::revision_bytes_max();
     let (enabled, revision) = last.auth;
     let auth = AuthState { enabled, revision };
     let mut watch = Changes::after(&mut source, last.revision, auth, 0).await?;

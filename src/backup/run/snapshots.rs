@@ -1,7 +1,7 @@
 //! Takes a snapshot of the source and stores it as a base.
 
 use super::Backup;
-use super::changes::fingerprint;
+use super::changes::{fingerprint, revision_bytes_max};
 use crate::backup::encryption::Recipients;
 use crate::backup::error::Result;
 use crate::backup::segment::{Base, Header};
@@ -10,6 +10,7 @@ use crate::error::Error;
 use crate::mvcc::snapshot::extension::Auth;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::upstream::Upstream;
+use crate::upstream::changes::held_bytes;
 use crate::upstream::snapshot::database;
 use anyhow::anyhow;
 use rustix::fs::fstatvfs;
@@ -70,14 +71,22 @@ pub(super) async fn store(
 fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<String>)> {
     let reader = SnapshotReader::new(database(file)?.0)?;
     let (mut revision, mut last) = (reader.compacted.max(1), Vec::new());
+    let mut last_bytes = 0;
     reader.changes::<Error>(|change| {
         let mut change = change?;
         change.kv.mod_revision = change.at.main;
         if change.at.main > revision {
-            revision = change.at.main;
+            (revision, last_bytes) = (change.at.main, 0);
             last.clear();
         }
-        last.extend((change.at.main == revision).then_some(change.kv));
+        if change.at.main == revision {
+            last_bytes += held_bytes(&change.kv);
+            last.push(change.kv);
+        }
+        // The watch could not hold this revision for a comparison, so it gets no fingerprint.
+        if last_bytes > revision_bytes_max() {
+            last.clear();
+        }
         Ok(())
     })?;
     let auth = Auth::read(&reader.database)?;

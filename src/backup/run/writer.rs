@@ -138,7 +138,6 @@ impl<'a> Writer<'a> {
         match self.updates.recv().await {
             None => self.is_open = false,
             Some(Update::Record(record)) => {
-                record.write(&mut self.pending.records);
                 if let Some(last) = record.changes.last() {
                     next.revision = last.mod_revision;
                     next.fingerprint = fingerprint(&self.backup.recipients, &record.changes);
@@ -146,6 +145,7 @@ impl<'a> Writer<'a> {
                 if let Some(auth) = &record.auth {
                     next.auth = (auth.enabled, auth.revision);
                 }
+                record.write_in_parts(&mut self.pending.records);
                 self.publish();
             }
             Some(Update::Mark(revision, time)) => {
