@@ -96,13 +96,22 @@ impl Registration {
 
     /// Removes the record.
     pub async fn withdraw(&self) {
+        const RETRY_PAUSE: Duration = Duration::from_millis(10);
         let key = self.key();
-        let withdrawn = async {
+        let attempt = async || {
             let found = get(&self.job, &key).await?;
             if self.is_own(found.as_ref()) == Some(true) {
                 replace(&self.job, &key, found, None).await?;
             }
             Ok::<_, Error>(())
+        };
+        let withdrawn = async {
+            loop {
+                match attempt().await {
+                    Err(error) if error.is_transient() => tokio::time::sleep(RETRY_PAUSE).await,
+                    done => return done,
+                }
+            }
         };
         if let Err(error) = with_shutdown_timeout(withdrawn).await {
             tracing::debug!(%error, "could not remove this server's registry record; leaving it to garbage \
