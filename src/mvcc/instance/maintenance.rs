@@ -3,6 +3,7 @@
 use super::corruption_check::{Comparison, KvHash};
 use super::{Inner, Instance, corruption_check, unexpected_response};
 use crate::error::{Error, Result};
+use crate::memory::Reservation;
 use crate::mvcc::auth::Caller;
 use crate::mvcc::keyspace::bump::revision_after;
 use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, clock, identity, lookup};
@@ -214,22 +215,34 @@ impl Instance {
         let Inner { store, layout, .. } = &*self.inner;
         let mut views = Views::begin(store, layout, view).await?;
         let mut in_progress = None;
+        let mut memory = Reservation::new(&self.inner.resources.memory, None);
         let digest = loop {
             let hashing = async {
                 let hashing = match &mut in_progress {
                     Some(hashing) => hashing,
                     None => in_progress.insert(begin_hash(&views, layout, revision).await?),
                 };
-                let mut digest = hashing.resume(&views.view, layout).await?;
+                let mut digest = hashing
+                    .resume_within(&views.view, layout, &mut memory)
+                    .await?;
                 if with_leases {
                     digest.hash = hash::with_leases(digest.hash, &views.view, layout).await?;
                 }
                 Ok::<_, Error>(digest)
             };
             match hashing.await {
+                Err(Error::MemoryLimit) => {
+                    in_progress = None;
+                    if let Err(error) = memory.wait().await {
+                        break Err(error);
+                    }
+                }
                 Err(error) => match views.renew(error).await {
                     Ok(true) => {}
-                    Ok(false) => in_progress = None,
+                    Ok(false) => {
+                        in_progress = None;
+                        memory.restart();
+                    }
                     Err(error) => break Err(error),
                 },
                 digest => break digest,
@@ -331,8 +344,9 @@ impl Instance {
         let (store, layout) = (self.inner.store.clone(), self.inner.layout.clone());
         let about = self.snapshot_meta(version);
         let (parts, mut unsent) = mpsc::channel(snapshot::UNSENT_PARTS_MAX);
+        let memory = Reservation::new(&self.inner.resources.memory, None);
         self.inner.resources.long.spawn(async move {
-            let sent = snapshot::send(&store, &layout, &about, &parts).await;
+            let sent = snapshot::send(&store, &layout, &about, &parts, memory).await;
             drop((permits, store));
             if let Err(error) = sent
                 && !parts.is_closed()
@@ -562,6 +576,42 @@ mod tests {
             .expect("dropping a snapshot should release its permit");
         one.close().await;
         other.close().await;
+    }
+
+    #[tokio::test]
+    async fn hashes_and_snapshots_reserve_what_they_hold() {
+        let opened = Instance::open(Store::Memory(Memory::new()), "one", Options::default()).await;
+        let instance = opened.unwrap();
+        for id in 1..=40 {
+            let key = (id % 20).to_string().into();
+            instance
+                .put(PutRequest {
+                    key,
+                    ..PutRequest::default()
+                })
+                .await
+                .unwrap();
+            instance
+                .lease_grant(LeaseGrantRequest { id, ttl: 600 })
+                .await
+                .unwrap();
+        }
+        instance
+            .compact(CompactionRequest {
+                revision: 21,
+                physical: true,
+            })
+            .await
+            .unwrap();
+        for (pool_bytes, error) in [
+            (1000, Some(Error::ReadTooLarge { max: 1000 })),
+            (1 << 20, None),
+        ] {
+            instance.inner.resources.memory.resize(pool_bytes);
+            assert_eq!(instance.hash().await.err(), error);
+            assert_eq!(instance.stream_snapshot("3.7.0".into()).await.err(), error);
+        }
+        instance.close().await;
     }
 
     /// The shared Raft index would reveal how much other tenants write.

@@ -1,6 +1,7 @@
 //! Keyspace hashes, used to compare members.
 
 use crate::error::Result;
+use crate::memory::Reservation;
 use crate::mvcc::keyspace::{Change, Layout, Revision, changes, lookup, successor};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::{Direction, PageLimit, View};
@@ -13,6 +14,9 @@ const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
+
+/// The memory for one replaced change, with the spare room of its table.
+const REPLACED_BYTES: usize = 64;
 
 /// Number of recently returned hashes that a server caches.
 const REMEMBERED_MAX: usize = 64;
@@ -89,6 +93,17 @@ impl KvHasher {
 
     /// Continues hashing to the end. After an error, it can be called again with a new view.
     pub async fn resume(&mut self, view: &View, layout: &Layout) -> Result<KvHash> {
+        self.resume_within(view, layout, &mut Reservation::up_to(usize::MAX))
+            .await
+    }
+
+    /// Like [`resume`](Self::resume), and reserves the memory for the replaced changes.
+    pub(crate) async fn resume_within(
+        &mut self,
+        view: &View,
+        layout: &Layout,
+        memory: &mut Reservation,
+    ) -> Result<KvHash> {
         // A negative revision covers no changes.
         let until = self.revision.max(-1);
         while let Some(start) = &self.replacing {
@@ -98,6 +113,7 @@ impl KvHasher {
                     continue;
                 };
                 if replaced.main <= self.compacted {
+                    memory.add(REPLACED_BYTES)?;
                     self.replaced.insert(replaced, at.main <= self.compacted);
                 } else {
                     self.live -= 1;

@@ -6,6 +6,7 @@
 use super::*;
 use crate::bolt::Writer;
 use crate::error::Result;
+use crate::memory::Reservation;
 use crate::mvcc::keyspace::{Layout, Revision, State, changes, lookup, prefix_end, successor};
 use crate::mvcc::lease;
 use crate::mvcc::read::pinned::Views;
@@ -79,12 +80,13 @@ pub async fn save(
         }
         Ok(file.0)
     };
-    let sending = async move { send(store, layout, about, &parts).await };
+    let sending =
+        async move { send(store, layout, about, &parts, Reservation::up_to(usize::MAX)).await };
     let (file, sent): (Result<File>, _) = tokio::join!(writing, sending);
     file.and_then(|file| sent.map(|()| file))
 }
 
-/// Like [`save`], but sends the snapshot to `parts`.
+/// Like [`save`], but sends the snapshot to `parts`, and holds the leases in `memory`.
 ///
 /// If a view expires or the store is temporarily unavailable, the copy continues in a new view. The
 /// snapshot has the state of the view in which the first pass ends.
@@ -93,6 +95,7 @@ pub(crate) async fn send(
     layout: &Layout,
     about: &SnapshotMeta,
     parts: &mpsc::Sender<Result<Part>>,
+    mut memory: Reservation,
 ) -> Result<()> {
     let view = match store.view(Consistency::Linearizable).await {
         // A cluster that has lost quorum is recovered from one member's local state.
@@ -104,7 +107,8 @@ pub(crate) async fn send(
     let mut views = Views::begin(store, layout, view).await?;
     let sending = async {
         views.hold().await?;
-        let (outline, others) = measure(&mut views, layout, about).await?;
+        let (outline, others) = measure(&mut views, layout, about, &mut memory).await?;
+        memory.trim();
         send_measured(&mut views, layout, Outlet { outline, parts }, others).await
     };
     let sent = tokio::select! {
@@ -127,13 +131,14 @@ async fn measure(
     views: &mut Views<'_>,
     layout: &Layout,
     about: &SnapshotMeta,
+    memory: &mut Reservation,
 ) -> Result<(Outline, OtherBuckets)> {
     let mut changes = Changes::begin(layout)?;
     loop {
         let Views { view, state, .. } = &*views;
         let copying = async {
             changes.copy(view, layout, state.revision, None).await?;
-            other_buckets(view, layout, state, about).await
+            other_buckets(view, layout, state, about, memory).await
         };
         match copying.await {
             Ok(others) => {
@@ -145,6 +150,7 @@ async fn measure(
                 };
                 return Ok((outline, others));
             }
+            Err(Error::MemoryLimit) => memory.wait().await?,
             Err(error) => {
                 if !views.renew(error).await? {
                     changes = Changes::begin(layout)?;
@@ -329,6 +335,7 @@ async fn other_buckets(
     layout: &Layout,
     state: &State,
     about: &SnapshotMeta,
+    memory: &mut Reservation,
 ) -> Result<OtherBuckets> {
     let record = |key: &str, value: &[u8]| (key.into(), value.to_vec());
     let raised = alarm::decode(view.get(&layout.meta(alarm::META)).await?)?;
@@ -341,7 +348,9 @@ async fn other_buckets(
         (AUTH_ENABLED, vec![u8::from(state.auth.enabled)]),
         (AUTH_REVISION, state.auth.revision.to_be_bytes().to_vec()),
     ];
-    let leases = lease::all(view, layout).await?;
+    memory.restart();
+    let leases = lease::all_within(view, layout, memory).await?;
+    memory.add(leases.len() * size_of::<Record>())?;
     let leases = leases.into_iter().map(|(id, lease)| {
         let stored = StoredLease {
             id,
