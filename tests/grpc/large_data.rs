@@ -413,3 +413,21 @@ async fn many_keys_stay_within_the_limit() {
     })
     .await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn long_keys_stay_within_the_limit() {
+    let data = Data {
+        keys: 24_000,
+        key_bytes: 1500,
+        value_bytes: 1,
+    };
+    let mut site = Limited::start(&[]).await;
+    data.write(site.client.clone()).await;
+    site.client
+        .kv
+        .delete_range(delete_all(false))
+        .await
+        .unwrap();
+    data.expect_deletions(&site.server, 1, true).await;
+    site.assert_within_limit("a delete of long keys");
+}

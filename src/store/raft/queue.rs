@@ -1,5 +1,6 @@
 //! A queue of Raft messages, limited by both count and size because the consumer may be slow.
 
+use crate::store::local::memory_limit_bytes;
 use raft::eraftpb::Message;
 use std::iter;
 use std::sync::Arc;
@@ -7,13 +8,20 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 /// Maximum bytes in one queue. A larger message is accepted only into an empty queue.
 const BYTES_MAX: usize = 64 << 20;
+/// The size under a low memory limit. All messages for a peer that is catching up must fit.
+const BYTES_MIN: usize = 16 << 20;
 
 /// Creates a queue that holds at most `messages_max` messages.
 pub fn message_queue(messages_max: usize) -> (MessageSender, MessageReceiver) {
     let (messages, waiting) = mpsc::channel(messages_max);
-    let capacity = Arc::new(Semaphore::new(BYTES_MAX));
+    let bytes_max = (memory_limit_bytes() / 16).clamp(BYTES_MIN, BYTES_MAX);
+    let capacity = Arc::new(Semaphore::new(bytes_max));
     (
-        MessageSender { messages, capacity },
+        MessageSender {
+            messages,
+            capacity,
+            bytes_max,
+        },
         MessageReceiver(waiting),
     )
 }
@@ -26,12 +34,13 @@ type Waiting = (Message, OwnedSemaphorePermit);
 pub struct MessageSender {
     messages: mpsc::Sender<Waiting>,
     capacity: Arc<Semaphore>,
+    bytes_max: usize,
 }
 
 impl MessageSender {
     /// Queues a message. Drops it and returns `false` if the queue is full.
     pub fn send(&self, message: Message) -> bool {
-        let bytes = size_bytes(&message).min(BYTES_MAX) as u32;
+        let bytes = size_bytes(&message).min(self.bytes_max) as u32;
         let room = self.capacity.clone().try_acquire_many_owned(bytes);
         room.is_ok_and(|room| self.messages.try_send((message, room)).is_ok())
     }

@@ -36,6 +36,16 @@ pub(super) fn memtable_bytes() -> u64 {
     memtable_bytes_within(memory_limit_bytes()) as u64
 }
 
+/// Returns whether the indexes of the tables must be small, even if reads become slower.
+pub(super) fn is_memory_low() -> bool {
+    memory_limit_bytes() <= 256 << 20
+}
+
+/// Returns the size of a table's blocks. Its index holds one whole key for each of them.
+pub(super) fn block_bytes() -> u32 {
+    if is_memory_low() { 16 << 10 } else { 4 << 10 }
+}
+
 /// The file descriptors of a tree.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Descriptors {

@@ -23,6 +23,7 @@ use super::major_compaction::{
 use super::measurement::Measurement;
 use super::memtable::Memtable;
 use super::merged::Contents;
+use super::process_limits::{block_bytes, is_memory_low};
 use super::shutdown::ShutdownSignal;
 use super::snapshots::Views;
 use super::watermark::Watermark;
@@ -34,7 +35,7 @@ use crate::store::apply::ChangeSet;
 use crate::store::local::POINT_KEY;
 use bytes::Bytes;
 use fjall::config::{
-    BloomConstructionPolicy, CompressionPolicy, FilterPolicy, FilterPolicyEntry,
+    BlockSizePolicy, BloomConstructionPolicy, CompressionPolicy, FilterPolicy, FilterPolicyEntry,
     PartitioningPolicy, RestartIntervalPolicy,
 };
 use fjall::{AbstractTree, AnyTree, CompressionType, KvSeparationOptions, SeqNo};
@@ -194,7 +195,8 @@ fn open(
     let rare = BloomConstructionPolicy::FalsePositiveRate(0.0001);
     // The engine pins a new table's filter and index in memory unless they are partitioned.
     // Unpartitioned ones are faster, so use them for tables that will soon be compacted.
-    let partitioning = PartitioningPolicy::new([is_ordered, is_ordered, is_ordered, true]);
+    let is_early = is_ordered || is_memory_low();
+    let partitioning = PartitioningPolicy::new([is_early, is_early, is_early, true]);
     let folder = data.join(BLOBS_FOLDER);
     // Without the folder, the engine assumes that there never were blobs. With an empty one, it
     // detects that they are missing.
@@ -225,6 +227,7 @@ fn open(
         Config::new(data, seqno.clone(), SequenceNumberCounter::default())
             .use_cache(cache.clone())
             .use_descriptor_table(Some(files.clone()))
+            .data_block_size_policy(BlockSizePolicy::all(block_bytes()))
             .data_block_restart_interval_policy(RestartIntervalPolicy::new([10, 16]))
             .filter_policy(FilterPolicy::new([
                 FilterPolicyEntry::Bloom(rare),
