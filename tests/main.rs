@@ -35,6 +35,7 @@ mod grpc;
 mod guides;
 mod kubernetes;
 mod large_delete;
+mod leader_priority;
 mod locks;
 mod managed;
 mod members;

@@ -207,6 +207,11 @@ async fn serve_store(
     if let (Store::Fdb(fdb), true) = (&store, extras.reports_load) {
         fdb.report_load();
     }
+    match (extras.skips_syncs, store.member()) {
+        (true, Some(raft)) => raft.skip_syncs(),
+        (true, None) => tracing::warn!("--unsafe-no-fsync has an effect only with --store raft"),
+        (false, _) => {}
+    }
     let options = opened.instance_options(settings, &ports.served.clients);
     let serving = Serving {
         settings,
@@ -225,6 +230,7 @@ async fn serve_store(
         witness,
         tenancy_change: extras.tenancy_change,
         root_password: extras.root_password,
+        leader_priority: extras.leader_priority,
         manager,
         host,
     };

@@ -57,6 +57,7 @@ pub(super) struct Serving<'a> {
     pub witness: &'a Witness,
     pub tenancy_change: u64,
     pub root_password: Option<String>,
+    pub leader_priority: i64,
     pub manager: Option<&'a Arc<Manager>>,
     pub host: Host<'a>,
 }
@@ -135,6 +136,7 @@ impl Serving<'_> {
             port.accept_forwarded(&instance);
         }
         self.memory_plan.into_iter().for_each(log_plan);
+        self.set_leader_priority(Some(self.leader_priority));
         log_ready(&ports);
         let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
         (self.host.ready)(&ports.clients);
@@ -154,6 +156,7 @@ impl Serving<'_> {
                 return;
             }
             bound = None;
+            self.set_leader_priority(None);
             if let Some(port) = &self.peer_port {
                 port.refuse_forwarded();
             }
@@ -277,6 +280,12 @@ impl Serving<'_> {
             }
         }
         Ok(Some(instance))
+    }
+
+    fn set_leader_priority(&self, priority: Option<i64>) {
+        if let Some(raft) = self.store.member() {
+            raft.set_leader_priority(priority);
+        }
     }
 
     fn wish(&self, options: &Options) -> Wish {

@@ -5,7 +5,8 @@ use crate::server::settings::defaults::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 21] = [
+const KVTOOL_ONLY: [&str; 22] = [
+    "leader-priority",
     "compress-values",
     "watch-extra-progress-interval",
     "cluster-size",
@@ -156,7 +157,6 @@ pub(super) const GO_ONLY_CIPHERS: [&str; 16] = [
 pub(super) const WAL_DIR: &str = "wal-dir";
 
 const DISK: &str = "kvtool does not use etcd's file formats";
-const EVERY_WRITE: &str = "every acknowledged write is synced to disk";
 const TRACING: &str = "distributed tracing is not supported";
 const SLOW: &str = "request latencies are available at /metrics";
 
@@ -202,7 +202,6 @@ const IGNORED_FLAGS: &[(&str, Kind, &str)] = &[
     ("backend-batch-interval", Kind::Duration, DISK),
     ("backend-batch-limit", Kind::Signed, DISK),
     ("bootstrap-defrag-threshold-megabytes", Kind::Unsigned, DISK),
-    ("unsafe-no-fsync", Kind::Switch, EVERY_WRITE),
     ("pre-vote", Kind::Switch, "pre-vote is always enabled"),
     (
         "raft-read-timeout",
@@ -360,10 +359,11 @@ const OLD: [&str; 13] = [
 ];
 
 /// Boolean flags, which take either no value or `=BOOL`.
-const SWITCHES: [&str; 15] = [
+const SWITCHES: [&str; 16] = [
     "version",
     "help",
     "h",
+    "unsafe-no-fsync",
     "auto-tls",
     "client-cert-auth",
     "peer-auto-tls",

@@ -26,6 +26,10 @@ pub(crate) struct Extras {
     pub(crate) cache: Option<disk_cache::Options>,
     /// Whether a Raft member repairs its corrupt state.
     pub(crate) may_repair: bool,
+    /// How much a Raft member is preferred as the leader.
+    pub(crate) leader_priority: i64,
+    /// Whether a Raft member acknowledges entries before they are durable.
+    pub(crate) skips_syncs: bool,
     /// Whether the server compresses the values that it writes.
     pub(crate) compresses: bool,
     /// The least time between two extra progress notifications, or zero for none.
@@ -70,6 +74,8 @@ impl Extras {
             compresses: parse(layers.get("compress-values"), str::parse)?,
             extra_progress_interval: extra_progress_interval(layers)?,
             may_repair: parse(layers.get("auto-repair"), str::parse)?,
+            leader_priority: leader_priority(layers, settings)?,
+            skips_syncs: parse(layers.get("unsafe-no-fsync"), str::parse)?,
         })
     }
 }
@@ -80,6 +86,15 @@ fn extra_progress_interval(layers: &Layers) -> Result<Duration, UsageError> {
     match interval.is_zero() || (1..=100).contains(&interval.as_millis()) {
         true => Ok(interval),
         false => Err(setting.refuse("must be from 1ms to 100ms, or 0 for no extra notifications")),
+    }
+}
+
+fn leader_priority(layers: &Layers, settings: &Settings) -> Result<i64, UsageError> {
+    let setting = layers.get("leader-priority");
+    match setting.text.parse() {
+        Ok(priority) if priority == 0 || settings.group.is_some() => Ok(priority),
+        Ok(_) => Err(setting.refuse("applies only to the members of a Raft cluster")),
+        Err(_) => Err(setting.refuse("must be a whole number, such as 1 or -1")),
     }
 }
 

@@ -332,6 +332,7 @@ impl Driver {
         self.transfer_if_corrupt();
         self.transfer_if_stalled();
         self.watch_disks();
+        self.update_standing();
         self.shorten_log()?;
         self.drop_cancelled_reads();
         self.discard_stale_snapshot();

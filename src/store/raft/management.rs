@@ -12,6 +12,8 @@ use tokio::sync::oneshot;
 
 /// The most earlier stores that a status names.
 const NAMED_MAX: usize = 8;
+const NO_SYNCS: &str = "--unsafe-no-fsync is set, so a power loss or a crash of the machine can \
+    lose acknowledged writes or corrupt the data directory: use it only for tests";
 
 /// The state of a server that manages its membership. It outlives each of the server's members.
 #[derive(Debug, Default)]
@@ -94,6 +96,15 @@ impl Management {
 }
 
 impl Raft {
+    /// Acknowledges entries from now on without a sync of the log.
+    pub(crate) fn skip_syncs(&self) {
+        tracing::warn!("{NO_SYNCS}");
+        self.driver
+            .status
+            .skips_syncs
+            .store(true, Ordering::Relaxed);
+    }
+
     /// Records that the server manages its membership.
     pub(crate) fn set_management(&self, management: Arc<Management>) {
         self.driver.status.management.get_or_init(|| management);
@@ -136,10 +147,14 @@ impl Raft {
     /// Returns `None` while the member has no state.
     pub(crate) fn summary(&self) -> Option<Summary> {
         let management = self.management();
+        let mut warnings = management.map(Management::warnings).unwrap_or_default();
+        if self.driver.status.skips_syncs.load(Ordering::Relaxed) {
+            warnings.push(NO_SYNCS.to_owned());
+        }
         Some(Summary {
             generation: self.generation()?,
             site: management.map_or(0, |it| it.site),
-            warnings: management.map(Management::warnings).unwrap_or_default(),
+            warnings,
         })
     }
 }

@@ -139,16 +139,24 @@ impl Raft {
         Ok(matches!(led, Ok(Ok(_))))
     }
 
+    /// Sets the value of `--leader-priority`, or `None` while the server serves no clients.
+    pub(crate) fn set_leader_priority(&self, priority: Option<i64>) {
+        *self.driver.status.leader_priority.lock() = priority;
+    }
+
     /// Transfers leadership to the best candidate, if this member is the leader. Call this before
     /// shutdown so that the cluster does not have to wait for an election timeout.
     pub async fn step_down(&self) {
         let (reply, response) = oneshot::channel();
         let transfer = async {
             if let Ok(Some(transferee)) = self
-                .call_driver(DriverRequest::Transferee(reply), response)
+                .call_driver(DriverRequest::StepDown(reply), response)
                 .await
             {
-                let _ = self.transfer(transferee).await;
+                let _ = self
+                    .leadership()
+                    .wait_for(|it| it.leader == Some(transferee))
+                    .await;
             }
         };
         // If the transfer fails, the other members fall back to an election.

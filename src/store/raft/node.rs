@@ -26,11 +26,15 @@
 //! - `propose`: appends proposals, or forwards them to the leader.
 //! - `replication`: the leader's keepalives, flow control and snapshots.
 //! - `peers`: which peers are active, and how much of the log they need.
+//! - `priority`: moves the leadership to the preferred member.
 
 mod election_timer;
 mod peers;
+mod priority;
 mod propose;
 mod replication;
+
+pub(super) use priority::Standing;
 
 use super::fork::{self, Detector, Fork};
 use super::log::{Log, LogStorage, Point};
@@ -42,6 +46,7 @@ use super::{Token, logger};
 use bytes::Bytes;
 use election_timer::ElectionTimer;
 use peers::PeerActivity;
+use priority::Priorities;
 use propose::Forwarding;
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeV2, Entry, EntryType, HardState, Message, MessageType};
@@ -103,6 +108,7 @@ pub struct Node<L: Log> {
     /// Messages that did not come from raft-rs.
     outbox: Vec<Message>,
     peers: PeerActivity,
+    priorities: Priorities,
     /// See [`want_state`](Self::want_state).
     wants_state: bool,
     repair_snapshots: RepairSnapshots,
@@ -156,6 +162,7 @@ impl<L: Log> Node<L> {
             fork: None,
             outbox: Vec::new(),
             peers: PeerActivity::new(settings.election_ticks),
+            priorities: Priorities::new(settings.election_ticks),
             wants_state: false,
             repair_snapshots: RepairSnapshots::default(),
             is_commit_unwritten: false,
@@ -170,6 +177,7 @@ impl<L: Log> Node<L> {
         self.proposals.tick(self.is_leader());
         self.raw.tick();
         self.send_keepalives();
+        self.tick_priorities();
         self.peers.update_restoring(&self.raw);
         self.override_timeout();
     }
@@ -205,6 +213,7 @@ impl<L: Log> Node<L> {
             self.check_history(&message)?;
         }
         self.peers.record_message(message.from);
+        self.step_priorities(&message);
         if message.get_msg_type() == MessageType::MsgPropose {
             self.handle_forwarded(message);
             return Ok(());
@@ -288,6 +297,7 @@ impl<L: Log> Node<L> {
     /// Starts a leadership transfer, if this member is the leader.
     pub fn transfer(&mut self, to: u64) {
         if self.is_leader() {
+            self.priorities.is_requested = false;
             self.raw.transfer_leader(to);
             self.override_timeout();
         }
@@ -322,6 +332,7 @@ impl<L: Log> Node<L> {
             send.append(&mut late);
         }
         self.detector.describe(&self.raw.raft.raft_log, &mut send);
+        send.iter_mut().for_each(|it| self.priorities.describe(it));
         Some(ReadyBatch {
             send,
             write: Write {
@@ -371,6 +382,7 @@ impl<L: Log> Node<L> {
         send.append(&mut light.take_messages());
         self.detector.describe(&self.raw.raft.raft_log, &mut send);
         for message in &mut send {
+            self.priorities.describe(message);
             if message.get_msg_type() == MessageType::MsgHeartbeatResponse {
                 message.request_snapshot = self.wants_state.into();
             }

@@ -76,6 +76,18 @@ pub(super) struct ClusterFlags {
     /// --heartbeat-interval, and at most 50000. Also accepts a duration, such as 2s.
     #[arg(long, value_name = "MS", help_heading = "Cluster")]
     election_timeout: Option<String>,
+    /// Prefer the member with the highest number as the leader [default: 0]
+    ///
+    /// Any member can win an election. It then transfers the leadership to a member with a higher
+    /// priority, once that one is healthy and has caught up. Give -1 to a member that should not stay
+    /// the leader. `kvtool move-leader` overrides the priorities for 300 election timeouts.
+    #[arg(
+        long,
+        value_name = "NUMBER",
+        allow_negative_numbers = true,
+        help_heading = "Cluster"
+    )]
+    leader_priority: Option<String>,
     /// Connect to peers from the advertised address [default: false]
     ///
     /// The source address is the first non-loopback IP address in --initial-advertise-peer-urls.

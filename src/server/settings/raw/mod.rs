@@ -45,7 +45,8 @@ pub struct RawSettings {
     store: Option<String>,
     /// Instance (isolated keyspace) to serve [default: default]
     ///
-    /// One store can hold many instances, which cannot see each other's data.
+    /// One store can hold many instances, which cannot see each other's data. An instance is
+    /// not a server. With --instance-from, each tenant has an instance, and this one is the operators'.
     #[arg(long, value_name = "NAME")]
     instance: Option<String>,
     /// Compress values above 1 KiB [default: true]
@@ -56,6 +57,13 @@ pub struct RawSettings {
     /// copied into a new cluster is compressed either way.
     #[arg(long, boolean())]
     compress_values: Option<String>,
+    /// Acknowledge writes before they are on disk, for tests only [default: false]
+    ///
+    /// The Raft log is not synced after each write. No write is lost if the process is killed, but a
+    /// power loss or a crash of the machine can lose writes or corrupt the data directory. It has an
+    /// effect only with --store raft.
+    #[arg(long, boolean())]
+    unsafe_no_fsync: Option<String>,
 
     #[command(flatten)]
     #[serde(flatten)]

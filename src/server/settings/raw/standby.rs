@@ -15,6 +15,9 @@ pub(super) struct StandbyFlags {
     /// first start. The standby finds the source's other members by itself. After the promotion, the
     /// setting keeps the former source fenced. On a fenced server, it names the source for `kvtool
     /// resync`.
+    ///
+    /// A standby is a cluster of its own, and not a Raft follower of its source. `kvtool migrate
+    /// --follow` also keeps a copy current, but does not serve it.
     #[arg(long, value_name = "URL,...", help_heading = "Standby")]
     follow: Option<String>,
     /// Send writes to the source instead of refusing them [default: false]

@@ -25,8 +25,8 @@ pub(in crate::store::raft) enum DriverRequest {
     Change(Change, oneshot::Sender<Result<(), NotChanged>>),
     /// Transfers leadership to the given member.
     Transfer(u64, oneshot::Sender<()>),
-    /// Returns the best candidate for a leadership transfer.
-    Transferee(oneshot::Sender<Option<u64>>),
+    /// Transfers leadership to the best candidate, and returns that member.
+    StepDown(oneshot::Sender<Option<u64>>),
     /// Returns what the member knows about its cluster and its log.
     Facts(oneshot::Sender<Facts>),
     /// Responds once a linearizable read is safe.

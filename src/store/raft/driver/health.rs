@@ -2,6 +2,7 @@
 
 use super::Driver;
 use crate::store::raft::Role;
+use crate::store::raft::node::Standing;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -12,6 +13,37 @@ const UNAPPLIED_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 3 } else
 const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
 impl Driver {
+    /// Tells the node whether this member should get the leadership. It should not if it would give
+    /// it up again.
+    pub(super) fn update_standing(&mut self) {
+        let status = &self.publisher.status;
+        let is_stopping = status
+            .management
+            .get()
+            .is_some_and(|it| it.is_stopping.load(Ordering::Relaxed));
+        let is_full = self.shared.disk.lock().is_full;
+        let is_healthy = !is_stopping
+            && !is_full
+            && self.shared.corruption().is_none()
+            && self.unapplied.stalled_for() < self.election_timeout;
+        let members = &self.node.point().members;
+        let is_reached =
+            |id: &&u64| **id == self.id || !self.transport.connected_for(**id).is_zero();
+        let reached = members
+            .voters
+            .iter()
+            .chain(&members.learners)
+            .filter(is_reached);
+        let reach = if is_healthy {
+            reached.count() as u64
+        } else {
+            0
+        };
+        let priority = *status.leader_priority.lock();
+        self.node
+            .set_standing(priority.map(|priority| Standing { priority, reach }));
+    }
+
     /// Transfers leadership if the state is corrupt. This member still votes and stores entries,
     /// because its log is intact.
     pub(super) fn transfer_if_corrupt(&mut self) {

@@ -28,6 +28,9 @@ pub(in crate::store::raft) struct Status {
     pub(in crate::store::raft) repairs: RepairStatus,
     pub(in crate::store::raft) generation: Mutex<Option<Generation>>,
     pub(in crate::store::raft) management: OnceLock<Arc<Management>>,
+    pub(in crate::store::raft) leader_priority: Mutex<Option<i64>>,
+    /// Whether the server has `--unsafe-no-fsync`.
+    pub(in crate::store::raft) skips_syncs: AtomicBool,
     /// Why the driver has failed. It is set just before the store shuts down.
     pub(in crate::store::raft) failure: OnceLock<Failure>,
 }
@@ -59,6 +62,8 @@ impl Publisher {
                 repairs: RepairStatus::default(),
                 generation: Mutex::default(),
                 management: OnceLock::new(),
+                leader_priority: Mutex::default(),
+                skips_syncs: AtomicBool::default(),
                 failure: OnceLock::new(),
             }),
         }

@@ -5,6 +5,7 @@ use super::Driver;
 use crate::store::raft::Point;
 use crate::store::raft::failure::Failure;
 use raft::eraftpb::{Message, MessageType};
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Instant;
 
 impl Driver {
@@ -18,6 +19,7 @@ impl Driver {
             return Ok(false);
         };
         let mut unreached = self.send(std::mem::take(&mut ready.send))?;
+        ready.write.must_sync &= !self.publisher.status.skips_syncs.load(Relaxed);
         let committed = self.node.committed_before(&mut ready);
         if !committed.is_empty() {
             self.take_committed(committed)?;

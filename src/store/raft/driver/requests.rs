@@ -64,11 +64,12 @@ impl Driver {
             }
             DriverRequest::Change(change, reply) => self.change(change, reply),
             DriverRequest::Transfer(to, reply) => {
-                self.node.transfer(to);
+                self.node.transfer_on_request(to);
                 let _ = reply.send(());
             }
-            DriverRequest::Transferee(reply) => {
-                let _ = reply.send(self.node.transferee(|_| true));
+            DriverRequest::StepDown(reply) => {
+                let transferee = self.node.transferee(|_| true);
+                let _ = reply.send(transferee.inspect(|to| self.node.transfer(*to)));
             }
             DriverRequest::Facts(reply) => {
                 let _ = reply.send(Facts {

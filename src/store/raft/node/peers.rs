@@ -103,8 +103,9 @@ impl<L: Log> Node<L> {
         }
     }
 
-    /// Returns the best target for a leadership transfer: the active voter with the longest log
-    /// among those that `may` accepts. Returns `None` if this member is not the leader.
+    /// Returns the best target for a leadership transfer: of the active voters that `may` accepts, the
+    /// healthy one with the highest priority, and then the one with the longest log.
+    /// Returns `None` if this member is not the leader.
     pub fn transferee(&self, may: impl Fn(u64) -> bool) -> Option<u64> {
         let raft = &self.raw.raft;
         let active = self.peer_health().active;
@@ -113,7 +114,7 @@ impl<L: Log> Node<L> {
             id != raft.id && is_voter && active.contains(&id) && may(id)
         };
         let others = raft.prs().iter().filter(|(id, _)| is_eligible(**id));
-        let transferee = others.max_by_key(|(_, progress)| progress.matched);
+        let transferee = others.max_by_key(|(id, it)| (self.priorities.of(**id), it.matched));
         transferee.map(|(id, _)| *id).filter(|_| self.is_leader())
     }
 

@@ -7,7 +7,7 @@ use super::random::Random;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::apply::evaluate;
 use crate::store::raft::members::{MEMBERS_KEY, Members};
-use crate::store::raft::node::{Node, Settings};
+use crate::store::raft::node::{Node, Settings, Standing};
 use crate::store::raft::ready::{Committed, Effects, Payload, ReadyBatch};
 use crate::store::raft::repair::{replay, skip_batches};
 use crate::store::raft::{Log, NodeStatus, NotProposed, Point, Refused, Token, encode};
@@ -93,6 +93,7 @@ pub struct Member {
     pub starts: u64,
     /// Whether the state is a placeholder for a corrupt one.
     pub is_corrupt: bool,
+    pub standing: Option<Standing>,
 }
 
 /// The volatile state that a crash loses.
@@ -119,6 +120,7 @@ impl Member {
             process: None,
             starts: 0,
             is_corrupt: false,
+            standing: None,
         }
     }
 
@@ -276,6 +278,7 @@ impl Scene<'_> {
                 if let Some(transferee) = core.transferee(|_| member.is_corrupt) {
                     core.transfer(transferee);
                 }
+                core.set_standing(member.standing);
                 return core.tick();
             }
             Input::SnapshotSent {
@@ -283,7 +286,7 @@ impl Scene<'_> {
                 term,
                 has_arrived,
             } => return core.snapshot_sent(to, term, has_arrived),
-            Input::Transfer(to) => return core.transfer(to),
+            Input::Transfer(to) => return core.transfer_on_request(to),
             Input::Read(token) if is_hasty => {
                 let point = self.member(id).disk.state().0.clone();
                 return self.out.push(Output::State(token, point));

@@ -1,7 +1,7 @@
 //! The simulated network, which loses, duplicates and delays messages.
 
 use super::random::Random;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The fault rates and delays of a network.
 #[derive(Debug, Clone, Copy)]
@@ -27,6 +27,8 @@ pub struct Network {
     pub conditions: Conditions,
     /// The links that are cut, as `(from, to)`.
     cut: BTreeSet<(u64, u64)>,
+    /// The further delay of the messages from and to a member at another site.
+    pub distances: BTreeMap<u64, u64>,
 }
 
 impl Network {
@@ -34,6 +36,7 @@ impl Network {
         Self {
             conditions,
             cut: BTreeSet::new(),
+            distances: BTreeMap::new(),
         }
     }
 
@@ -49,8 +52,12 @@ impl Network {
             return Vec::new();
         }
         let copies = 1 + u64::from(random.below(1000) < doubled);
+        let distance: u64 = [from, to]
+            .iter()
+            .filter_map(|it| self.distances.get(it))
+            .sum();
         (0..copies)
-            .map(|_| random.between(delay.0, delay.1) as u64)
+            .map(|_| distance + random.between(delay.0, delay.1) as u64)
             .collect()
     }
 
@@ -65,6 +72,10 @@ impl Network {
                 }
             }
         }
+    }
+
+    pub fn connects(&self, one: u64, other: u64) -> bool {
+        !self.cut.contains(&(one, other)) && !self.cut.contains(&(other, one))
     }
 
     pub fn heal(&mut self) {

@@ -118,7 +118,7 @@ async fn removed_member_stops() {
     let (reply, response) = oneshot::channel();
     assert!(
         leader
-            .call_driver(DriverRequest::Transferee(reply), response)
+            .call_driver(DriverRequest::StepDown(reply), response)
             .await
             .is_ok()
     );

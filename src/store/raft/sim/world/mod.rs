@@ -1,6 +1,7 @@
 //! The simulator's event loop, which runs members, clients and faults one event at a time.
 
 mod faults;
+mod priorities;
 
 use super::checker::Checker;
 use super::disk::Map;
@@ -51,6 +52,8 @@ pub struct World {
     next_member: u64,
     paused: BTreeMap<u64, u64>,
     slow: BTreeMap<u64, u64>,
+    /// The members that have a leader priority.
+    priorities: BTreeMap<u64, i64>,
     sabotage: Sabotage,
     is_calm: bool,
     /// Whether to print every event.
@@ -110,6 +113,7 @@ impl World {
             paused: BTreeMap::new(),
             slow: BTreeMap::new(),
             sabotage,
+            priorities: BTreeMap::new(),
             is_calm: false,
             is_verbose: false,
             counts: Counts::default(),
@@ -203,6 +207,7 @@ impl World {
             return;
         }
         self.restore_if_needed(id);
+        self.update_standing(id);
         self.deliver(id, Input::Tick);
         // Add jitter, because real clocks drift.
         let next = TICK - TICK / 10 + self.random.below(TICK / 5);
