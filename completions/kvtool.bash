@@ -821,13 +821,17 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__prune)
-            opts="-w -o -h -V --instance-credentials --keep --dry-run --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --retention --keep --dry-run --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
                 --keep)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --retention)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -912,7 +916,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__run)
-            opts="-w -o -h -V --instance-credentials --recipient --recipients-file --interval --base-interval --keep --new-cluster-id --take-over --listen-metrics --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --recipient --recipients-file --interval --base-interval --retention --keep --new-cluster-id --take-over --listen-metrics --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -946,6 +950,10 @@ _kvtool() {
                     return 0
                     ;;
                 --keep)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --retention)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8973,7 +8981,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__serve)
-            opts="-w -o -h -V --name --data-dir --store --instance --compress-values --instance-from --instance-from-change --instances-operators --instances-create --instances-max --instances-size --instances-requests --instances-write-bytes --listen-client-urls --listen-client-http-urls --listen-metrics-urls --listen-control-urls --enable-grpc-gateway --cors --host-whitelist --advertise-client-urls --forward-writes --grpc-keepalive-interval --grpc-keepalive-timeout --cert-file --key-file --trusted-ca-file --client-cert-auth --client-crl-file --client-cert-allowed-hostname --client-cert-allowed-cn --auto-tls --self-signed-cert-validity --tls-min-version --tls-max-version --cipher-suites --root-password-file --auth-token --auth-token-ttl --bcrypt-cost --listen-peer-urls --initial-advertise-peer-urls --initial-cluster --initial-cluster-state --initial-cluster-token --cluster-size --shutdown-wait --restore-from --restore-at --restore-identity --restore-instance-credentials --heartbeat-interval --election-timeout --set-member-localaddr --strict-reconfig-check --max-learners --corrupt-check-time --compact-hash-check-enabled --compact-hash-check-time --initial-corrupt-check --auto-repair --follow --follow-proxy --follow-cacert --follow-cert --follow-key --follow-user --follow-password-file --peer-cert-file --peer-key-file --peer-client-cert-file --peer-client-key-file --peer-trusted-ca-file --peer-auto-tls --peer-client-cert-auth --peer-crl-file --peer-cert-allowed-cn --peer-cert-allowed-hostname --peer-skip-client-san-verification --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --fdb-auto-throttle --fdb-create-instances --shard-group --shard-master --shard-cacert --shard-cert --shard-key --shard-user --shard-password-file --shard-auth-file --shard-allowed-hosts --shard-pipeline --shard-control-url --shard-snapshot-dir --max-request-bytes --max-txn-ops --quota-backend-bytes --max-memory --cache-bytes --cache-dir --cache-dir-bytes --max-concurrent-streams --auto-compaction-mode --auto-compaction-retention --watch-progress-notify-interval --watch-extra-progress-interval --log-level --warning-unary-request-duration --log-format --log-outputs --audit-log --etcd-version --config-file --endpoint --print-config --output --help --version"
+            opts="-w -o -h -V --name --data-dir --store --instance --compress-values --unsafe-no-fsync --instance-from --instance-from-change --instances-operators --instances-create --instances-max --instances-size --instances-requests --instances-write-bytes --listen-client-urls --listen-client-http-urls --listen-metrics-urls --listen-control-urls --enable-grpc-gateway --cors --host-whitelist --advertise-client-urls --forward-writes --grpc-keepalive-interval --grpc-keepalive-timeout --cert-file --key-file --trusted-ca-file --client-cert-auth --client-crl-file --client-cert-allowed-hostname --client-cert-allowed-cn --auto-tls --self-signed-cert-validity --tls-min-version --tls-max-version --cipher-suites --root-password-file --auth-token --auth-token-ttl --bcrypt-cost --listen-peer-urls --initial-advertise-peer-urls --initial-cluster --initial-cluster-state --initial-cluster-token --cluster-size --shutdown-wait --restore-from --restore-at --restore-identity --restore-instance-credentials --heartbeat-interval --election-timeout --leader-priority --set-member-localaddr --strict-reconfig-check --max-learners --corrupt-check-time --compact-hash-check-enabled --compact-hash-check-time --initial-corrupt-check --auto-repair --follow --follow-proxy --follow-cacert --follow-cert --follow-key --follow-user --follow-password-file --peer-cert-file --peer-key-file --peer-client-cert-file --peer-client-key-file --peer-trusted-ca-file --peer-auto-tls --peer-client-cert-auth --peer-crl-file --peer-cert-allowed-cn --peer-cert-allowed-hostname --peer-skip-client-san-verification --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --fdb-auto-throttle --fdb-create-instances --shard-group --shard-master --shard-cacert --shard-cert --shard-key --shard-user --shard-password-file --shard-auth-file --shard-allowed-hosts --shard-pipeline --shard-control-url --shard-snapshot-dir --max-request-bytes --max-txn-ops --quota-backend-bytes --max-memory --cache-bytes --cache-dir --cache-dir-bytes --max-concurrent-streams --auto-compaction-mode --auto-compaction-retention --watch-progress-notify-interval --watch-extra-progress-interval --log-level --warning-unary-request-duration --log-format --log-outputs --audit-log --etcd-version --config-file --endpoint --print-config --output --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8999,6 +9007,10 @@ _kvtool() {
                     return 0
                     ;;
                 --compress-values)
+                    COMPREPLY=($(compgen -W "true false" -- "${cur}"))
+                    return 0
+                    ;;
+                --unsafe-no-fsync)
                     COMPREPLY=($(compgen -W "true false" -- "${cur}"))
                     return 0
                     ;;
@@ -9257,6 +9269,10 @@ _kvtool() {
                     return 0
                     ;;
                 --election-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --leader-priority)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -35,7 +35,7 @@ complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "diff" -d 'Show the ke
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "compact" -d 'Discard old revisions'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
-complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "instance" -d 'List, create, limit, suspend, restore and delete instances'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "instance" -d 'List, create, limit, suspend, restore and delete the instances of tenants'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "member" -d 'List and change the members of the cluster'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "move-leader" -d 'Transfer leadership to another member'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'
@@ -57,6 +57,8 @@ fdb\t''
 memory\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance -d 'Instance (isolated keyspace) to serve [default: default]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l compress-values -d 'Compress values above 1 KiB [default: true]' -r -f -a "true\t''
+false\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l unsafe-no-fsync -d 'Acknowledge writes before they are on disk, for tests only [default: false]' -r -f -a "true\t''
 false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance-from -d 'Select each connection\'s instance by client certificate' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance-from-change -d 'Change --instance-from for the whole cluster [default: 0]' -r
@@ -113,6 +115,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l restore-instance
 false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l heartbeat-interval -d 'Raft heartbeat interval in milliseconds [default: 100]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l election-timeout -d 'Raft election timeout in milliseconds [default: 1000]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l leader-priority -d 'Prefer the member with the highest number as the leader [default: 0]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l set-member-localaddr -d 'Connect to peers from the advertised address [default: false]' -r -f -a "true\t''
 false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l strict-reconfig-check -d 'Reject membership changes that risk quorum [default: true]' -r -f -a "true\t''
@@ -957,7 +960,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_su
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l recipients-file -d 'Encrypt to the age public keys in this file, one per line' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l interval -d 'Time between two segments of changes' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l base-interval -d 'Longest time between two bases' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l keep -d 'Keep this much time, and prune and merge as `backup prune` does [default: delete nothing]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l keep -l retention -d 'Keep this much time, and prune and merge as `backup prune` does [default: delete nothing]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l new-cluster-id -d 'Let the cluster with this hexadecimal ID continue the archive of another one' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l take-over -d 'Let the generation with this hexadecimal ID continue the archive of another one' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l listen-metrics -d 'Serve /metrics over HTTP at this address' -r
@@ -1010,7 +1013,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_su
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l all-tenants -d 'Verify the archive of each instance that `backup run --all-tenants` has recorded'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l keep -d 'How far back restores must still reach' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l keep -l retention -d 'How far back restores must still reach' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -2277,7 +2280,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "compact" -d 'Discard old revisions'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "instance" -d 'List, create, limit, suspend, restore and delete instances'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "instance" -d 'List, create, limit, suspend, restore and delete the instances of tenants'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "member" -d 'List and change the members of the cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "move-leader" -d 'Transfer leadership to another member'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve status top dump load diff check compact inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'

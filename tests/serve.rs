@@ -511,3 +511,70 @@ fn half_closed_request_gets_its_response() {
         assert!(response.contains(expected), "{request}: {response}");
     }
 }
+
+#[test]
+fn variables_of_etcd_are_reported_without_their_values() {
+    let mut command = kvtool(&["--print-config"]);
+    command.env_clear().envs([
+        ("ETCD_DATA_DIR", "secret"),
+        ("ETCD_ROOT_PASSWORD", "secret"),
+        ("ETCD_SERVICE_HOST", "10.0.0.1"),
+        ("ETCD_PORT", "tcp://10.0.0.1:2379"),
+    ]);
+    assert_eq!(
+        String::from_utf8(command.output().unwrap().stderr).unwrap(),
+        "kvtool: warning: ETCD_DATA_DIR is ignored: use KVTOOL_DATA_DIR or --data-dir\n\
+         kvtool: warning: ETCD_ROOT_PASSWORD is ignored: use --root-password-file\n"
+    );
+}
+
+#[test]
+fn short_help_has_only_the_common_flags() {
+    let help = |flag| String::from_utf8(kvtool(&[flag]).output().unwrap().stdout).unwrap();
+    let short = help("-h");
+    assert!(
+        short.lines().count() <= 80 && short.contains("--cluster-size <"),
+        "{short}"
+    );
+    assert!(help("--help").contains("--bcrypt-cost"));
+}
+
+#[tokio::test]
+async fn without_fsync_the_log_is_not_synced_and_survives_a_kill() {
+    use crate::support::client::{Client, get};
+    let directory = TempDir::new().unwrap();
+    for (flag, is_synced, keys) in [
+        ("--unsafe-no-fsync", false, 0),
+        ("--unsafe-no-fsync=false", true, 100),
+    ] {
+        let address = ([127, 0, 0, 1], server::free_port()).into();
+        let mut command = kvtool(&[flag, &format!("--listen-client-urls=http://{address}")]);
+        command.arg("--data-dir").arg(directory.path());
+        let mut server = server::Server::launch(command, address);
+        let mut client = Client::connect(&server.endpoint()).await.unwrap();
+        assert_eq!(crate::support::keyspace::revision(&client).await, 1 + keys);
+        for number in 0..100 {
+            client
+                .kv
+                .put(put_request(number.to_string(), ""))
+                .await
+                .unwrap();
+        }
+        let page = get(server.port(), "/metrics").await;
+        let syncs = page
+            .lines()
+            .find_map(|it| it.strip_prefix("etcd_disk_wal_fsync_duration_seconds_count "));
+        assert_eq!(syncs.unwrap().parse::<u32>().unwrap() >= 100, is_synced);
+        for text in [
+            server.log(),
+            crate::compression::kvtool(&server.endpoint(), &["status"], 0),
+        ] {
+            assert_eq!(
+                text.contains("--unsafe-no-fsync is set"),
+                !is_synced,
+                "{text}"
+            );
+        }
+        server.kill();
+    }
+}

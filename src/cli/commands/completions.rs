@@ -64,7 +64,8 @@ fn completions(shell: Shell) -> Vec<u8> {
 
 fn man_page(command: Command) -> io::Result<(String, Vec<u8>)> {
     let notes = command
-        .get_after_help()
+        .get_after_long_help()
+        .or(command.get_after_help())
         .map(ToString::to_string)
         .unwrap_or_default();
     let with_options = command.get_arguments().next().is_some();

@@ -69,7 +69,8 @@ pub struct ForceArgs {
     online: bool,
     /// Which history to continue with [default: newest]
     ///
-    /// A server that gives up its data keeps it in the directory `replaced`.
+    /// A server that gives up its data keeps it in the directory `replaced`. Unlike --keep of
+    /// `kvtool backup`, this is not a length of time.
     #[arg(long, value_name = "HISTORY", requires = "online")]
     keep: Option<Keep>,
     /// Go on although the missing members seem to be alive

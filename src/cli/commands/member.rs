@@ -87,6 +87,8 @@ Examples:
         common: Common,
     },
     /// Promote a caught-up learner to a voting member
+    ///
+    /// To make a standby cluster writable, use `kvtool promote` instead.
     #[command(after_help = "Examples:\n  kvtool member promote 8211f1d0f64f3269")]
     Promote {
         /// Learner ID in hexadecimal

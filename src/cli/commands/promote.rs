@@ -35,6 +35,8 @@ const POLL: Duration = Duration::from_millis(50);
 /// command or its leader is killed. A switch that is 20 seconds old is undone instead. The command is
 /// safe to repeat. A fenced source still serves stale reads and renews leases, so stop it afterwards,
 /// or use --end-quorum.
+///
+/// To make a learner a voting member, use `kvtool member promote` instead.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

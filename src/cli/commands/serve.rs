@@ -6,18 +6,18 @@ use crate::server::settings::shard::NodeSettings;
 use crate::server::settings::{Layers, Log, RawSettings, Settings};
 use crate::server::{logging, serve};
 use anyhow::{Context, Result};
-use clap::Args;
+use clap::{Arg, Args};
 use serde_json::{Map, Value, json};
 use std::io::{self, Write};
 use std::path::PathBuf;
 
-/// Run an etcd v3 server
-///
-/// Every setting can be given as a flag (--data-dir), an environment variable (KVTOOL_DATA_DIR) or
-/// a config file key (data-dir). Flags override the environment, which overrides the config file.
-/// Sizes take units such as 2GiB, 2Gi or 2GB, and durations take units such as 500ms or 1h30m.
-#[derive(Debug, Args)]
-#[command(after_help = "\
+/// The flags that `-h` shows. `--help` shows all of them.
+const COMMON_FLAGS: &str = "name data-dir store config-file print-config listen-client-urls \
+    advertise-client-urls listen-metrics-urls cert-file key-file trusted-ca-file listen-peer-urls \
+    initial-advertise-peer-urls initial-cluster cluster-size fdb-cluster-file quota-backend-bytes \
+    max-memory auto-compaction-retention log-level";
+
+const EXAMPLES: &str = "\
 Examples:
   kvtool serve
   kvtool serve --data-dir /var/lib/kvtool --listen-client-urls http://0.0.0.0:2379 \\
@@ -25,11 +25,22 @@ Examples:
   kvtool serve --config-file kvtool.yaml --print-config
   kvtool serve --endpoint fdb://docker:docker@10.0.0.9:4500
   kvtool serve --name a --listen-peer-urls http://10.0.0.5:2380 \\
-      --initial-cluster a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380
+      --initial-cluster a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380";
+
+/// Run an etcd v3 server
+///
+/// Every setting can be given as a flag (--data-dir), an environment variable (KVTOOL_DATA_DIR) or
+/// a config file key (data-dir). Flags override the environment, which overrides the config file.
+/// Sizes take units such as 2GiB, 2Gi or 2GB, and durations take units such as 500ms or 1h30m.
+#[derive(Debug, Args)]
+#[command(mut_args = hide_unless_common)]
+#[command(after_help = format!("{EXAMPLES}\n\nThese are the most common flags. --help shows all of them."))]
+#[command(after_long_help = format!("\
+{EXAMPLES}
 
 On SIGTERM or SIGINT, the server stops accepting requests, gives requests in progress five seconds
 to finish, and closes the data directory. A second signal exits immediately. No acknowledged write
-is lost in either case.")]
+is lost in either case."))]
 pub struct ServeArgs {
     #[command(flatten)]
     settings: RawSettings,
@@ -65,6 +76,13 @@ pub struct ServeArgs {
     output: Option<Format>,
 }
 
+fn hide_unless_common(flag: Arg) -> Arg {
+    let is_common = COMMON_FLAGS
+        .split(' ')
+        .any(|it| flag.get_long() == Some(it));
+    flag.hide_short_help(!is_common)
+}
+
 /// Returns the connection string in a kine endpoint.
 fn connection_string(url: &str) -> Result<String, &'static str> {
     let string = url.strip_prefix("fdb://").filter(|rest| rest.contains('@'));
@@ -80,8 +98,12 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
     }
     let layers = Layers::of_process(&args.settings, args.config_file.as_deref())?;
     let log = Log::validate(&layers)?;
+    let mut warnings = layers.warnings().to_vec();
+    warnings.extend(std::env::vars_os().filter_map(|(name, value)| {
+        ignored_variable(&layers, name.to_str()?, &value.to_string_lossy())
+    }));
     if args.print_config {
-        for warning in layers.warnings() {
+        for warning in warnings {
             // The write fails if the terminal is gone, and there is nowhere to report that.
             let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
         }
@@ -91,13 +113,29 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
         return print_config(&layers, args.output.unwrap_or(Format::Yaml));
     }
     logging::start(&log)?;
-    for warning in layers.warnings() {
+    for warning in warnings {
         tracing::warn!(problem = warning, "check the configuration");
     }
     let mut settings = Settings::validate(&layers)?;
     let node = NodeSettings::validate(&layers, &mut settings)?;
     let extras = Extras::validate(&layers, &settings)?;
     serve(&settings, None, node, extras).await
+}
+
+/// Returns a warning if the variable is meant for etcd. It omits the value, which may be a password.
+fn ignored_variable(layers: &Layers, name: &str, value: &str) -> Option<String> {
+    let rest = name.strip_prefix("ETCD_").filter(|_| !value.is_empty())?;
+    // Kubernetes sets such variables for each Service whose name begins with etcd.
+    let is_of_service =
+        ["_SERVICE_", "_PORT_"].iter().any(|it| name.contains(it)) || value.starts_with("tcp://");
+    let key = rest.replace('_', "-").to_lowercase();
+    let advice = match key.as_str() {
+        _ if is_of_service => return None,
+        "root-password" => "use --root-password-file".to_owned(),
+        _ if layers.all().iter().any(|it| it.key == key) => format!("use KVTOOL_{rest} or --{key}"),
+        _ => "kvtool reads etcd's variables only when it runs under the name etcd".to_owned(),
+    };
+    Some(format!("{} is ignored: {advice}", name.escape_debug()))
 }
 
 fn print_config(layers: &Layers, format: Format) -> Result<()> {

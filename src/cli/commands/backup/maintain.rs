@@ -86,7 +86,7 @@ pub(super) struct PruneArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
     /// How far back restores must still reach
-    #[arg(long, value_name = "DURATION", value_parser = positive_duration)]
+    #[arg(long, visible_alias = "retention", value_name = "DURATION", value_parser = positive_duration)]
     keep: Duration,
     /// Show what would be deleted and merged
     #[arg(long)]

@@ -51,7 +51,7 @@ pub(super) struct RunArgs {
     #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = positive_duration)]
     base_interval: Duration,
     /// Keep this much time, and prune and merge as `backup prune` does [default: delete nothing]
-    #[arg(long, value_name = "DURATION", value_parser = positive_duration)]
+    #[arg(long, visible_alias = "retention", value_name = "DURATION", value_parser = positive_duration)]
     keep: Option<Duration>,
     /// Let the cluster with this hexadecimal ID continue the archive of another one
     #[arg(long, value_name = "ID", value_parser = |text: &str| u64::from_str_radix(text, 16))]

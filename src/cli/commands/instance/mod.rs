@@ -26,9 +26,10 @@ use connection::Common;
 use serde::Serialize;
 use tonic::{Response, Status};
 
-/// List, create, limit, suspend, restore and delete instances
+/// List, create, limit, suspend, restore and delete the instances of tenants
 ///
-/// An instance is an isolated keyspace. With --instance-from, a server selects the instance from
+/// An instance is an isolated keyspace, not a server. Each tenant has one, with the tenant's name.
+/// With --instance-from, a server selects the instance from
 /// each client's certificate. These subcommands connect to a running server's
 /// --listen-control-urls, or to --endpoints with an operator's certificate. If several servers share
 /// a store, any of them will do. Limits and suspensions are stored with the instance, and every

@@ -79,6 +79,9 @@ pub struct MigrateArgs {
     /// SIGTERM starts the cut-over: it copies the last changes, compares both sides and exits. The
     /// exit code is 0 only if the source had no further writes. A second signal interrupts it. The
     /// command fails if the source is restored, or fenced by `kvtool promote`.
+    ///
+    /// The copy serves no clients meanwhile. For a copy that does, run a standby with `kvtool serve
+    /// --follow`.
     #[arg(long)]
     follow: bool,
     /// Cut over when the source has had no writes for this long
