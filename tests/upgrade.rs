@@ -25,6 +25,7 @@ const FIRST_RELEASE: &str = "6bc1a0a";
 const SECOND_RELEASE: &str = "6b4aa21";
 const THIRD_RELEASE: &str = "6e229727";
 const FOURTH_RELEASE: &str = "6e578f9e";
+const FIFTH_RELEASE: &str = "cf98221e";
 const SERVERS: usize = 3;
 const INSTANCE: &str = "upgraded";
 
@@ -118,6 +119,11 @@ async fn managed_members_are_upgraded_from_the_fourth_release() {
     upgrade_members(FOURTH_RELEASE, &["--cluster-size=3"]).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn managed_members_are_upgraded_from_the_fifth_release() {
+    upgrade_members(FIFTH_RELEASE, &["--cluster-size=3"]).await;
+}
+
 async fn upgrade_members(release: &str, flags: &[&str]) {
     const TEST: &str = "rolling upgrade of three members";
     let Some(released) = &released(TEST, release) else {
@@ -194,6 +200,11 @@ async fn foundationdb_servers_are_upgraded_from_the_third_release() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn foundationdb_servers_are_upgraded_from_the_fourth_release() {
     upgrade_servers(FOURTH_RELEASE).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn foundationdb_servers_are_upgraded_from_the_fifth_release() {
+    upgrade_servers(FIFTH_RELEASE).await;
 }
 
 async fn upgrade_servers(release: &str) {

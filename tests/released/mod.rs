@@ -22,7 +22,15 @@ const SECOND_RELEASE: &str = "6b4aa21";
 const THIRD_RELEASE: &str = "6e229727";
 /// Version 0.3.0.
 const FOURTH_RELEASE: &str = "6e578f9e";
-const RELEASES: [&str; 4] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE];
+/// Version 0.4.0.
+const FIFTH_RELEASE: &str = "cf98221e";
+const RELEASES: [&str; 5] = [
+    FIRST_RELEASE,
+    SECOND_RELEASE,
+    THIRD_RELEASE,
+    FOURTH_RELEASE,
+    FIFTH_RELEASE,
+];
 
 fn sample(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -167,20 +175,28 @@ fn keyspace_format_6_opens() {
 
 #[test]
 fn released_tenants_and_their_archive_open_whole() {
-    let expected = unzipped(&format!("{FOURTH_RELEASE}/team-a.dump.jsonl.gz"));
-    let directory = unpacked(&format!("{FOURTH_RELEASE}/fleet.tar.gz"));
+    RELEASES[3..].iter().copied().for_each(assert_tenants_open);
+}
+
+fn assert_tenants_open(release: &str) {
+    let expected = unzipped(&format!("{release}/team-a.dump.jsonl.gz"));
+    let directory = unpacked(&format!("{release}/fleet.tar.gz"));
     let archive = directory.path().join("fleet");
     let dump = [
         "dump",
         "--tenant=team-a",
         "--backup",
-        archive.to_str().unwrap(),
+        archive.to_str().expect("UTF-8"),
     ];
     assert_prints(&dump, &expected);
 
-    let directory = unpacked(&format!("{FOURTH_RELEASE}/tenants.data.tar.gz"));
+    let directory = unpacked(&format!("{release}/tenants.data.tar.gz"));
     let data = directory.path().join("tenants.data");
-    let source = ["--instance=team-a", "--data-dir", data.to_str().unwrap()];
+    let source = [
+        "--instance=team-a",
+        "--data-dir",
+        data.to_str().expect("UTF-8"),
+    ];
     assert_offline(&source, &expected);
 }
 
