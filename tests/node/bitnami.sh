@@ -116,7 +116,8 @@ move_in() {
 move_back() {
     on a 'systemctl stop writer'
     step 'After the promotion' 1
-    step 'After the promotion' 2
+    step 'After the promotion' 2 || on a 'kubectl get pods,pvc,events
+        kubectl logs --selector app.kubernetes.io/instance=back --all-containers --prefix; false'
     step 'After the promotion' 3
     reconfigure
     gap_max_ms=600000 check_store 'the way back after the promotion'
