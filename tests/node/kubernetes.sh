@@ -88,6 +88,9 @@ kubernetesVersion: $kubernetes_version
 imageRepository: localhost
 controlPlaneEndpoint: "$3"
 networking: {podSubnet: "$4", serviceSubnet: "$5"}
+# A pod can stay Pending after its claim is bound, and by default the scheduler retries after five minutes.
+scheduler:
+  extraArgs: [{name: pod-max-in-unschedulable-pods-duration, value: 5s}]
 etcd:
   local: {imageRepository: $6, imageTag: 3.7.1}
 ---
