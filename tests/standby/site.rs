@@ -183,7 +183,20 @@ impl Site {
         for relay in &self.etcd.relays {
             relay.delay.send_replace(Some(Duration::from_millis(10)));
         }
-        let mut first = command("promote", &urls, &[]).spawn().unwrap();
+        let promote = || command("promote", &urls, &[]).spawn().unwrap();
+        let mut first = promote();
+        // On a busy machine, the standby can lag by so much that the command refuses.
+        crate::support::wait::block_until("the switch begins", || {
+            let code = first.try_wait().unwrap().map(|it| it.code());
+            if code != Some(Some(4)) {
+                return code.is_some()
+                    || self.standby.server(leader).logged("starting the switch") > 0;
+            }
+            let refused = std::mem::replace(&mut first, promote()).wait_with_output();
+            let reason = String::from_utf8(refused.unwrap().stderr).unwrap();
+            assert!(reason.contains("behind its source"), "{reason}");
+            false
+        });
         if let Some((victim, step)) = fault {
             let has_begun = self.standby.server(leader).wait_for_log(step);
             assert!(has_begun, "{:?}", first.wait_with_output());
