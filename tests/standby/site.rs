@@ -185,18 +185,21 @@ impl Site {
         }
         let promote = || command("promote", &urls, &[]).spawn().unwrap();
         let mut first = promote();
-        // On a busy machine, the standby can lag by so much that the command refuses.
-        crate::support::wait::block_until("the switch begins", || {
-            let code = first.try_wait().unwrap().map(|it| it.code());
-            if code != Some(Some(4)) {
-                return code.is_some()
-                    || self.standby.server(leader).logged("starting the switch") > 0;
+        let deadline = std::time::Instant::now() + crate::support::wait::TIMEOUT;
+        while self.standby.server(leader).logged("starting the switch") == 0 {
+            assert!(deadline.elapsed().is_zero(), "the switch does not begin");
+            match first.try_wait().unwrap() {
+                // A fault must follow its step closely.
+                None => std::thread::sleep(Duration::from_millis(2)),
+                Some(status) if status.success() => break,
+                // On a busy machine, the standby can lag by so much that the command refuses.
+                Some(_) => {
+                    let refused = std::mem::replace(&mut first, promote()).wait_with_output();
+                    let reason = String::from_utf8(refused.unwrap().stderr).unwrap();
+                    assert!(reason.contains("behind its source"), "{reason}");
+                }
             }
-            let refused = std::mem::replace(&mut first, promote()).wait_with_output();
-            let reason = String::from_utf8(refused.unwrap().stderr).unwrap();
-            assert!(reason.contains("behind its source"), "{reason}");
-            false
-        });
+        }
         if let Some((victim, step)) = fault {
             let has_begun = self.standby.server(leader).wait_for_log(step);
             assert!(has_begun, "{:?}", first.wait_with_output());
