@@ -133,6 +133,11 @@ async fn leader_with_a_nearly_full_disk_steps_down() {
     let moved = tokio::time::timeout(TIMEOUT, moved).await;
     moved.expect("a member with free space becomes the leader");
     assert_ne!(site.leader().await, full);
+    let status = crate::compression::kvtool(&site.group.endpoint(full), &["status"], 0);
+    assert!(
+        status.contains("warning: the disk is nearly full"),
+        "{status}"
+    );
     // With a second full disk, no quorum has free space.
     let second = site.leader().await;
     let filler = site.fill_disk(second, 48 << 20);

@@ -132,7 +132,9 @@ fn ignored_variable(layers: &Layers, name: &str, value: &str) -> Option<String> 
     let advice = match key.as_str() {
         _ if is_of_service => return None,
         "root-password" => "use --root-password-file".to_owned(),
-        _ if layers.all().iter().any(|it| it.key == key) => format!("use KVTOOL_{rest} or --{key}"),
+        _ if key == "config-file" || layers.all().iter().any(|it| it.key == key) => {
+            format!("use KVTOOL_{rest} or --{key}")
+        }
         _ => "kvtool reads etcd's variables only when it runs under the name etcd".to_owned(),
     };
     Some(format!("{} is ignored: {advice}", name.escape_debug()))

@@ -517,7 +517,13 @@ impl EtcdConfig {
             );
         }
         for origin in &self.unknown {
-            tracing::warn!(setting = origin, "ignoring unknown etcd setting");
+            let key = origin
+                .trim_start_matches("ETCD_")
+                .replace('_', "-")
+                .to_lowercase();
+            let is_own = layers.all().iter().any(|it| it.key == key);
+            let instead = is_own.then(|| variable(&key));
+            tracing::warn!(setting = origin, instead, "ignoring unknown etcd setting");
         }
         for warning in &self.warnings {
             tracing::warn!(problem = warning, "check the configuration");

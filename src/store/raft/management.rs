@@ -12,6 +12,8 @@ use tokio::sync::oneshot;
 
 /// The most earlier stores that a status names.
 const NAMED_MAX: usize = 8;
+const NEARLY_FULL: &str = "the disk is nearly full, so this member leaves the leadership to any \
+    member with more space: free some space, or enlarge the disk";
 const NO_SYNCS: &str = "--unsafe-no-fsync is set, so a power loss or a crash of the machine can \
     lose acknowledged writes or corrupt the data directory: use it only for tests";
 
@@ -150,6 +152,9 @@ impl Raft {
         let mut warnings = management.map(Management::warnings).unwrap_or_default();
         if self.driver.status.skips_syncs.load(Ordering::Relaxed) {
             warnings.push(NO_SYNCS.to_owned());
+        }
+        if self.is_disk_full() {
+            warnings.push(NEARLY_FULL.to_owned());
         }
         Some(Summary {
             generation: self.generation()?,
