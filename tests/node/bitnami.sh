@@ -85,6 +85,8 @@ change_too_early() {
 # Moves to the release kvtool, after a first attempt that is undone.
 move_out() {
     local heading='Move a running release'
+    on a "source /variables && ETCD=missing
+$(block bitnami "$heading" 2) || ! kubectl get secret kvtool-root"
     step "$heading" 2
     step "$heading" 3
     reconfigure
@@ -95,6 +97,7 @@ move_out() {
     check_store 'the way back before the promotion'
 
     step "$heading" 2
+    if step "$heading" 4; then return 1; fi
     step "$heading" 3
     reconfigure
     step "$heading" 4
@@ -109,6 +112,7 @@ move_in() {
     step 'Move on into the dependency' 1
     reconfigure
     step 'Move on into the dependency' 2
+    on a '! helm rollback shop'
     check_store 'the move into the dependency'
     patiently on a 'etcdctl --endpoints shop-etcd-2.shop-etcd-headless:2379 --user app:app-secret get written/0'
 }
