@@ -148,12 +148,20 @@ async fn find(
     }
     let period = select(&catalog, timeline, target)?;
     let point = Point::find(archive, period, target).await?;
-    if matches!((target, timeline), (Target::Latest, None)) && catalog.periods.len() > 1 {
+    if let (Target::Latest, None, [.., older, _]) = (target, timeline, &catalog.periods[..]) {
         progress::note(format_args!(
             "the newest timeline began at {} because {}; --timeline selects an older one",
             period.start().time,
             point.timeline.cause
         ));
+        let (from, to) = (older.end.revision, period.start().revision);
+        if to < from {
+            progress::warn(format_args!(
+                "the source's revision went back from {from} to {to} at that time: if it had lost \
+                 its data, restore timeline {}, which ends at {}",
+                older.end.timeline.number, older.end.time
+            ));
+        }
     }
     let highest = catalog.periods.iter().map(|it| it.end.revision).max();
     let restored = Restored {

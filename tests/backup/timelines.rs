@@ -49,10 +49,12 @@ async fn replaced_source_starts_a_timeline() {
     let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
     let backup = archive.run(&source.server, &[]);
     source.put("a", "old").await;
-    // The source is at the same revision, then at a lower one, and then has another ID.
+    source.put("b", "old").await;
+    let latest = || archive.kvtool(&["dump", "--backup", &archive.url]);
+    // The source is at the same revision, then at a lower one, and then is empty and has another ID.
     for (timeline, puts, flags, cause) in [
-        (2, 1, &[][..], "another history"),
-        (3, 0, &[], "another history"),
+        (2, 2, &[][..], "another history"),
+        (3, 1, &[], "another history"),
         (
             4,
             0,
@@ -69,13 +71,24 @@ async fn replaced_source_starts_a_timeline() {
             source.put("a", "new").await;
         }
         backup.signal("CONT");
+        if puts == 0 {
+            let errors = metric(&backup, "errors_total");
+            block_until("the backup has met the empty source", || {
+                metric(&backup, "errors_total") > errors + 3.0 || metric(&backup, "timeline") == 4.0
+            });
+            assert!(latest().1.contains("new"), "the latest state is empty");
+            source.put("a", "other").await;
+        }
         assert!(backup.wait_for_log(&format!("of timeline {timeline}")));
+        let warning =
+            "went back from 3 to 2 at that time: if it had lost its data, restore timeline 2";
+        assert_eq!(latest().2.contains(warning), timeline == 3);
         assert_eq!(
             backup.logged(&format!("{timeline}, because the source has {cause}")),
             1
         );
     }
-    archive.refuses(&["--to-revision=2"], 2, "timelines 1 and 2");
+    archive.refuses(&["--to-revision=3"], 2, "timelines 1 and 2");
     for (timeline, value) in [("--timeline=1", "old"), ("--timeline=2", "new")] {
         assert!(
             archive

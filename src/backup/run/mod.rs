@@ -55,6 +55,9 @@ use tonic::Code;
 /// An idle backup writes a segment this often, to record that the source has not changed.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
 
+const EMPTIED: &str = "the source has come back empty, so the archive keeps its latest state until \
+    the source gets a write: if it has lost its data, stop it and restore the archive";
+
 pub(crate) struct Backup {
     pub(crate) archive: Archive,
     pub(crate) dialer: Dialer,
@@ -227,10 +230,6 @@ impl Backup {
         if !self.is_abandoned(last, wait).await? {
             return Ok(Step::End(End::Overtaken));
         }
-        let number = last.timeline.number.max(self.status.newest().timeline) + 1;
-        if cause != Cause::First {
-            progress::warn(format_args!("starting timeline {number}, because {cause}"));
-        }
         // The server behind the endpoint may have been replaced since the connection was made.
         *source = Upstream::connect(&self.dialer).await?;
         let identity = identify(&source.client, source.cluster).await?;
@@ -238,6 +237,13 @@ impl Backup {
         (self.candidate(&identity)).check_generation(owner, origin, last.time)?;
         source.check_log().await?;
         let revision = source.revision().await?;
+        if self.candidate(&identity).is_emptied(cause, last, revision) {
+            return Err(anyhow!(EMPTIED).into());
+        }
+        let number = last.timeline.number.max(self.status.newest().timeline) + 1;
+        if cause != Cause::First {
+            progress::warn(format_args!("starting timeline {number}, because {cause}"));
+        }
         let (base, fingerprint) = snapshots::store(self, source, revision, last).await?;
         let mut header = Header {
             number: base.first_segment,

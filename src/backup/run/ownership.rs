@@ -129,6 +129,14 @@ impl Candidate<'_> {
         }
     }
 
+    /// Returns whether a running backup's source, now at `revision`, has come back without any write.
+    /// It has probably lost its disks, so the archive must keep `last` as its latest state. A tenant is
+    /// exempt, because it is empty after it was deleted and created again.
+    pub(super) fn is_emptied(&self, cause: Cause, last: &Header, revision: i64) -> bool {
+        let is_replaced = matches!(cause, Cause::OtherCluster | Cause::OtherHistory);
+        is_replaced && self.has_started && !self.is_part && revision <= 1 && last.revision > 1
+    }
+
     /// Returns how long the archive must get no segment after `last` before the candidate may start
     /// a timeline. A mistyped command thus cannot take the archive from a backup that still runs.
     pub(super) fn takeover_wait(&self, cause: Cause, last: &Header, now: Time) -> Duration {
