@@ -95,8 +95,8 @@ pub(crate) fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)>
         None if optional => {}
         None => {
             return Err(UsageError::new(format!(
-                "{shown} has no hash at its end, so it may not be a snapshot. If it is the \
-                 database of a stopped etcd, add --skip-hash-check"
+                "{shown} has no hash at its end, so it is truncated or not a snapshot. If it is \
+                 the database of a stopped etcd, add --skip-hash-check"
             ))
             .into());
         }

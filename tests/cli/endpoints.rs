@@ -36,6 +36,16 @@ async fn status_shows_each_endpoint_and_fails_when_one_is_down() {
         );
         assert!(keyspace.run(&["status"]).contains(&up));
 
+        let (data, token) = (TempDir::new().unwrap(), ["--initial-cluster-token=other"]);
+        let stranger = Server::start(&Program::Kvtool, data.path(), &token);
+        for (other, is_separate) in [(stranger.endpoint(), true), (up.clone(), false)] {
+            let check = ["status", "--check", "--endpoints", &format!("{up},{other}")];
+            let output = command("kvtool", &check).output().unwrap();
+            let text = String::from_utf8_lossy(&output.stderr);
+            assert!(output.status.success(), "{text}");
+            assert_eq!(text.contains("2 separate clusters"), is_separate, "{text}");
+        }
+
         let down = format!("http://127.0.0.1:{}", free_port());
         let list = format!("{down},{up}");
         let (code, out, error) = failed(command(

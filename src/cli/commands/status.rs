@@ -4,7 +4,7 @@ use super::tenant_load::alarm_texts;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
 use crate::client::{Client, ConnectError, Dialer, kine};
-use crate::output::{OutputArgs, bytes, or_dash, round, table};
+use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest};
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest};
@@ -13,6 +13,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 use futures_util::future::join_all;
 use serde::Serialize;
+use std::collections::HashSet;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
 use tonic::{Code, Status};
@@ -219,6 +220,13 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         (row.status.iter_mut()).for_each(|it| it.errors.extend(error.clone()));
     }
     args.output.print(&rows, |rows| draw(rows))?;
+    let statuses = rows.iter().flat_map(|row| &row.status);
+    // A script may check several clusters at once, so this does not fail --check.
+    if let count @ 2.. = HashSet::<_>::from_iter(statuses.map(|it| &it.cluster_id)).len() {
+        progress::warn(format_args!(
+            "the endpoints belong to {count} separate clusters, whose IDs -o json shows"
+        ));
+    }
     let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
     if unreachable > 0 {
         let all = rows.len();

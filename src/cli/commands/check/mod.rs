@@ -121,7 +121,7 @@ fn verdict(report: &Report) -> Result<()> {
     }
     if *problem_count > 0 {
         bail!(ConnectError::new(
-            "the check is incomplete: a member did not respond"
+            "the check is incomplete: not all members could be compared"
         ));
     }
     Ok(())
