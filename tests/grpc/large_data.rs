@@ -334,8 +334,9 @@ async fn run_reads(site: &Limited) {
 
 /// Runs everything on `data`, which `delete` must remove in one revision.
 async fn run(mut data: Data, delete: impl AsyncFnOnce(Client)) {
-    // The clients together ask for more than the limit. The long form has that much for each.
-    data.keys *= 1 + 7 * env_number("KVTOOL_TEST_LONG", 0);
+    // The clients together ask for more than the limit. With a factor of 8, each of them does, which
+    // takes too long on an unoptimized build.
+    data.keys *= env_number("KVTOOL_LARGE_DATA_FACTOR", 1);
     let site = Limited::start(&[]).await;
     data.write(site.client.clone()).await;
     run_reads(&site).await;
