@@ -116,6 +116,15 @@ struct Term {
     mark: u32,
 }
 
+impl Term {
+    /// Returns whether this may be the same term as `other`, which a shorter log has recorded.
+    fn begins_like(&self, other: &Self) -> bool {
+        let has_same_start = [self.mark, other.mark].contains(&UNKNOWN)
+            || (self.first == other.first && [NO_BATCH, self.mark].contains(&other.mark));
+        self.number == other.number && has_same_start
+    }
+}
+
 /// A member's generation and its committed entries.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub(crate) struct History {
@@ -224,13 +233,13 @@ impl History {
             true => (self, other, Relation::Contains),
             false => (other, self, Relation::Behind),
         };
-        let theirs = (longer.terms.iter()).rfind(|it| it.first <= shorter.committed);
-        let Some((theirs, last)) = theirs.zip(shorter.terms.last()) else {
+        let shared = (longer.terms.iter().rev()).skip_while(|it| it.first > shorter.committed);
+        let mut pairs = shared.zip(shorter.terms.iter().rev()).peekable();
+        if pairs.peek().is_none() {
             return Relation::Unknown;
-        };
-        let has_same_start = [theirs.mark, last.mark].contains(&UNKNOWN)
-            || (theirs.first == last.first && [NO_BATCH, theirs.mark].contains(&last.mark));
-        match theirs.number == last.number && has_same_start {
+        }
+        // The last term does not suffice: two forks can each begin that term at the same index.
+        match pairs.all(|(theirs, own)| theirs.begins_like(own)) {
             true => agreement,
             false => Relation::Forked,
         }
@@ -266,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn logs_are_compared_at_the_end_of_the_shorter_one() {
+    fn logs_are_compared_up_to_the_end_of_the_shorter_one() {
         for (one, other, expected) in [
             ("1ab2c", "1ab2c", Contains),
             ("1ab2c", "1a", Contains),
@@ -277,6 +286,11 @@ mod tests {
             // Two leaders have used the same term.
             ("1a2cd", "1a2x", Forked),
             ("1ab2cd", "1a2cd", Forked),
+            // After the fork, each side has held an election at the same index.
+            ("1a2c3d", "1a2x3", Forked),
+            ("1a2c3d", "1axy3", Forked),
+            ("1a2x3d", "1a2c3de", Forked),
+            ("1a2c3d", "1a2c3", Contains),
         ] {
             assert_eq!(log(one).compare(&log(other)), expected, "{one} {other}");
         }
