@@ -80,10 +80,9 @@ async fn subcommands_have_standalone_binaries() {
         assert!(help.contains(&format!("Usage: {program} ")), "{help}");
         assert!(help.contains("Examples:"), "{help}");
         let version = succeeded(command(program, &["--version"]));
-        assert_eq!(
-            version.trim_end(),
-            format!("{program} {}", env!("CARGO_PKG_VERSION"))
-        );
+        // An optimized build also prints its commit.
+        let words = Vec::from_iter(version.split_whitespace().take(2));
+        assert_eq!(words, [program, env!("CARGO_PKG_VERSION")]);
         let (code, _, error) = failed(command(program, &["--no-such-flag"]));
         assert_eq!(code, 2);
         assert!(error.contains(program), "{error}");

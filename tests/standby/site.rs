@@ -192,11 +192,12 @@ impl Site {
                 // A fault must follow its step closely.
                 None => std::thread::sleep(Duration::from_millis(2)),
                 Some(status) if status.success() => break,
-                // On a busy machine, the standby can lag by so much that the command refuses.
+                // On a busy machine, the command refuses while the standby lags or etcd is slow.
                 Some(_) => {
                     let refused = std::mem::replace(&mut first, promote()).wait_with_output();
                     let reason = String::from_utf8(refused.unwrap().stderr).unwrap();
-                    assert!(reason.contains("behind its source"), "{reason}");
+                    let passing = ["behind its source", "does not respond"];
+                    assert!(passing.iter().any(|it| reason.contains(it)), "{reason}");
                 }
             }
         }
