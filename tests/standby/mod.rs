@@ -60,7 +60,9 @@ impl Node {
     /// Starts an etcd, or a kvtool if no etcd is installed.
     async fn source() -> Self {
         let etcd = Etcd::reference("a standby of etcd");
-        Self::start(etcd.map_or(Program::Kvtool, Program::Etcd), &[]).await
+        // On a busy machine, logins at the default cost time out and then pile up in etcd.
+        let flags = ["--bcrypt-cost=4"];
+        Self::start(etcd.map_or(Program::Kvtool, Program::Etcd), &flags).await
     }
 
     async fn standby(source: &str, flags: &[&str]) -> Self {
