@@ -61,8 +61,8 @@ pub struct Publisher {
     /// Notified when this server has written a renewal that the leader could have kept in memory, or
     /// has had a conflict that forwarding would have avoided.
     pub(crate) leader_wanted: Notify,
-    /// Notified when the leader has been asked to open the instance, and has had time for that.
-    pub(crate) leader_asked: Notify,
+    /// Notified when the leader has opened the instance at this server's request.
+    pub(crate) leader_registered: Notify,
     /// The progress of a large transaction, for the writes that wait for it.
     pub last_step: LastStep,
     hub: Arc<Hub>,
@@ -82,7 +82,7 @@ impl Publisher {
             lease_clock: LeaseClock::new(clock::now_ms()),
             renewals: Renewals::default(),
             leader_wanted: Notify::new(),
-            leader_asked: Notify::new(),
+            leader_registered: Notify::new(),
             last_step: LastStep::default(),
             hub,
             order: Mutex::new(()),

@@ -6,7 +6,7 @@
 
 use crate::error::Result;
 use crate::mvcc::cluster::registry;
-use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::background::{Job, follow_record};
 use crate::mvcc::keyspace::{Layout, PeerRecord, State};
 use crate::mvcc::lease::{LEADER_CHANGE_GRACE, LOST_LEADER_GRACE};
 use crate::mvcc::publish::Publisher;
@@ -16,8 +16,8 @@ use crate::mvcc::tenant::wanted;
 use crate::mvcc::write::duplicates::RequestId;
 pub use crate::mvcc::write::request::{Call, Request, Response};
 use crate::store::Consistency;
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, ready};
+use futures_util::{FutureExt, StreamExt};
 use parking_lot::Mutex;
 use std::fmt;
 use std::pin::pin;
@@ -228,7 +228,7 @@ pub async fn connect_forever(
                 Err(_) => return,
             },
             () = retry => {}
-            () = tailer.publisher.leader_asked.notified() => pause = RETRY_PAUSE / 2,
+            () = tailer.publisher.leader_registered.notified() => pause = RETRY_PAUSE / 2,
         }
     }
 }
@@ -236,24 +236,34 @@ pub async fn connect_forever(
 /// Asks the leader to open the tenant `name` whenever this server has had to write a renewal, has had a
 /// conflict or has lost the previous leader. `own` is the layout of the server's own instance.
 pub(crate) async fn ask_for_leader_forever(
-    job: Job,
+    mut job: Job,
     own: Layout,
     name: String,
     publisher: Arc<Publisher>,
 ) {
     loop {
         publisher.leader_wanted.notified().await;
+        let leadership = *job.leadership.borrow();
+        let Some(leader) = leadership.leader.filter(|_| !leadership.is_leader) else {
+            continue;
+        };
         if let Err(error) = wanted::ask(&job.store, &own, &name).await {
             tracing::debug!(%error, "could not ask the leader to open the instance");
         }
-        // The leader may have many tenants to open.
-        let asked = tokio::time::Instant::now();
-        while asked.elapsed() < RETRY_PAUSE_MAX {
-            tokio::time::sleep(RETRY_PAUSE.mul_f64(rand::random_range(0.5..1.5))).await;
-            publisher.leader_asked.notify_waiters();
+        // The leader may have many tenants to open, and polling for them would slow it down.
+        let records = follow_record(job.store.clone(), job.layout.peer(leader));
+        let registered = records.filter_map(ready).for_each(|_| {
+            publisher.leader_registered.notify_one();
+            ready(())
+        });
+        tokio::select! {
+            _ = tokio::time::timeout(RETRY_PAUSE_MAX, registered) => {
+                // Renewals that were written before the leader could be reached need no further
+                // request.
+                publisher.leader_wanted.notified().now_or_never();
+            }
+            _ = job.leadership.wait_for(|it| it.leader != Some(leader)) => {}
         }
-        // Renewals that were written before the leader could be reached need no further request.
-        publisher.leader_wanted.notified().now_or_never();
     }
 }
 
