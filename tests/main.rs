@@ -25,7 +25,7 @@ mod dropin;
 mod embedded;
 mod etcdctl;
 mod faults;
-mod fdb_tls;
+mod fdb_client;
 mod fork;
 mod forward;
 mod fuzz;

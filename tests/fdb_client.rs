@@ -1,5 +1,4 @@
-//! Tests connecting to a TLS-only FoundationDB cluster with valid, missing and untrusted
-//! certificates, peer verification rules and nonexistent files.
+//! Tests the settings of FoundationDB's client on a real cluster: TLS and external libraries.
 
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
@@ -9,13 +8,13 @@ use crate::support::server::{Server, free_port};
 use std::ffi::OsString;
 use std::process::{Command, Output};
 
-/// Returns a `kvtool serve` command for `cluster` with the given TLS flags.
-fn serve(cluster: &Cluster, port: u16, tls: &[OsString]) -> Command {
+/// Returns a `kvtool serve` command for `cluster` with the given flags.
+fn serve(cluster: &Cluster, port: u16, flags: &[OsString]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
     command.args(["serve", "--listen-client-urls"]);
     command.arg(format!("http://127.0.0.1:{port}"));
     command.args(["--store", "fdb", "--fdb-cluster-file"]);
-    command.arg(cluster.file()).args(tls);
+    command.arg(cluster.file()).args(flags);
     for variable in ["CERTIFICATE_FILE", "KEY_FILE", "CA_FILE"] {
         command.env_remove(format!("FDB_TLS_{variable}"));
     }
@@ -96,4 +95,54 @@ async fn tls_cluster_is_reachable_only_with_valid_certificates() {
     let says_why = "none.pem cannot be read (No such file or directory";
     assert!(message.contains(names_it) && message.contains(says_why));
     assert_eq!(code, Some(1), "{message}");
+}
+
+/// During an upgrade of FoundationDB, only the external library can reach the cluster.
+#[tokio::test]
+async fn cluster_is_reachable_through_an_external_library() {
+    let Some(cluster) = Cluster::get("an external client library") else {
+        return;
+    };
+    let mut first = Server::spawn_on(cluster, "external-library", "first", free_port());
+    assert!(first.ready());
+    let maps = std::fs::read_to_string(format!("/proc/{}/maps", first.pid())).expect("it runs");
+    let library = maps.split_whitespace().find(|it| it.contains("/libfdb_c"));
+    // The usual directory for temporary files may not allow executable code.
+    let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
+    let external = directory.path().join("external.so");
+    std::fs::copy(library.expect("it is loaded"), external).expect("a copy");
+    assert!(first.terminate().success());
+
+    for is_one_unusable in [false, true] {
+        if is_one_unusable {
+            std::fs::write(directory.path().join("empty.so"), "").expect("a file");
+        }
+        let port = free_port();
+        let flags = ["--fdb-external-client-dir".into(), directory.path().into()];
+        let mut command = serve(cluster, port, &flags);
+        command.args(["--instance=external-library", "--fdb-datacenter-id=east"]);
+        command.env("FDB_NETWORK_OPTION_DISABLE_LOCAL_CLIENT", "");
+        let mut server = Server::launch(command, ([127, 0, 0, 1], port).into());
+        let mut client = Client::connect(&server.endpoint()).await.expect("connects");
+        client
+            .kv
+            .put(put_request("a", ""))
+            .await
+            .expect("a response");
+        let status = Command::new(env!("CARGO_BIN_EXE_kvtool"))
+            .args([
+                "status",
+                "--check",
+                "-o=json",
+                "--endpoints",
+                &server.endpoint(),
+            ])
+            .output()
+            .expect("it was built");
+        let report = String::from_utf8_lossy(&status.stdout);
+        assert!(report.contains("external.so"), "{status:?}");
+        assert_eq!(status.status.success(), !is_one_unusable, "{status:?}");
+        drop(client);
+        assert!(server.terminate().success());
+    }
 }
