@@ -3,6 +3,7 @@
 //! loaded, and which commit is being built.
 
 use protox::prost::Message;
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -59,13 +60,51 @@ fn main() -> Result<(), Box<dyn Error>> {
     fs::write(path, format!("[\n{methods}]"))?;
     let path = PathBuf::from(env::var("OUT_DIR")?).join("descriptors.bin");
     fs::write(path, descriptors.encode_to_vec())?;
+    let packages = BTreeSet::from_iter(
+        descriptors
+            .file
+            .iter()
+            .filter(|it| !it.service.is_empty())
+            .map(|it| it.package().to_owned()),
+    );
     tonic_prost_build::configure()
         .bytes(".")
         .codec_path("crate::pb::codec::Codec")
-        // `src/pb.rs` implements `Debug` for these and redacts passwords and tokens.
+        // `src/pb/mod.rs` implements `Debug` for these and redacts passwords and tokens.
         .skip_debug(SECRET)
         .compile_fds(descriptors)?;
+    for package in packages {
+        let path = PathBuf::from(env::var("OUT_DIR")?).join(package + ".rs");
+        fs::write(&path, share_unary_code(&fs::read_to_string(&path)?))?;
+    }
     Ok(())
+}
+
+/// Makes the generated unary methods use `src/pb/unary.rs`. A method that does not have the expected
+/// form stays as it is, and only takes longer to compile.
+fn share_unary_code(generated: &str) -> String {
+    const CODEC: &str = "crate::pb::codec::Codec::default()";
+    const CALLS: [(&str, &str); 2] = [
+        (
+            "grpc.unary(method, req)",
+            "grpc.unary(crate::pb::unary::Method::new(method), req)",
+        ),
+        (
+            "self.inner.unary(req, path, codec).await",
+            "let req = req.map(crate::pb::unary::Outgoing::new); \
+             crate::pb::unary::decode_response(self.inner.unary(req, path, codec).await?)",
+        ),
+    ];
+    // Each method creates its codec, and then makes one call.
+    let mut methods = generated.split(CODEC);
+    let mut shared = methods.next().unwrap_or_default().to_owned();
+    for method in methods {
+        shared += &match CALLS.iter().find(|(call, _)| method.contains(call)) {
+            Some((call, new)) => format!("crate::pb::unary::Codec{}", method.replace(call, new)),
+            None => format!("{CODEC}{method}"),
+        };
+    }
+    shared
 }
 
 /// Decides whether the FoundationDB backend is built, and how it gets its client library.

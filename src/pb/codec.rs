@@ -46,13 +46,21 @@ impl<T: prost::Message> Encoder for Writer<T> {
     type Error = Status;
 
     fn encode(&mut self, message: T, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        // Reserving up front avoids copying a large message each time the buffer grows.
-        buffer.reserve(message.encoded_len());
-        message.encode_raw(buffer);
+        encode(&message, buffer);
         Ok(())
     }
 
     fn buffer_settings(&self) -> BufferSettings {
-        BufferSettings::new(INITIAL_BUFFER_BYTES, YIELD_THRESHOLD_BYTES)
+        buffer_settings()
     }
+}
+
+pub(super) fn encode(message: &impl prost::Message, buffer: &mut EncodeBuf<'_>) {
+    // Reserving up front avoids copying a large message each time the buffer grows.
+    buffer.reserve(message.encoded_len());
+    message.encode_raw(buffer);
+}
+
+pub(super) fn buffer_settings() -> BufferSettings {
+    BufferSettings::new(INITIAL_BUFFER_BYTES, YIELD_THRESHOLD_BYTES)
 }

@@ -6,6 +6,7 @@
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod codec;
+mod unary;
 
 /// Keys, values and events.
 pub mod mvccpb {
