@@ -93,6 +93,7 @@ mod standby;
 pub mod stats;
 #[cfg_attr(doc, doc(hidden))]
 pub mod store;
+mod task;
 mod timers;
 #[cfg_attr(doc, doc(hidden))]
 pub mod units;

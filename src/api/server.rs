@@ -390,7 +390,7 @@ mod tests {
             keepalive_timeout: Duration::MAX,
         };
         let metrics = Metrics::new("3.7.1".parse().unwrap(), Duration::MAX, Arc::default());
-        tokio::spawn(run(ports, tenancy, metrics, limits, pending()));
+        crate::task::spawn(run(ports, tenancy, metrics, limits, pending()));
     }
 
     /// Opens a connection and sends the HTTP/2 preface so that it stays open.

@@ -9,6 +9,7 @@ use super::{Archive, ArchiveError};
 use crate::input::TemporaryFile;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
+use crate::task::spawn_blocking;
 use crate::upstream::snapshot::{database, hash_of};
 use anyhow::Context;
 use aws_lc_rs::digest;
@@ -23,7 +24,6 @@ use std::path::Path;
 use std::sync::Arc;
 use tokio::io::AsyncReadExt;
 use tokio::runtime::Handle;
-use tokio::task::spawn_blocking;
 
 /// The size of one part of an upload, unless that would make more parts than S3 allows.
 const PART_BYTES: u64 = 8 << 20;

@@ -163,7 +163,7 @@ impl Pruner<'_> {
             self.archive.add_to_index(kept.announced_in).await?;
         }
         let (archive, base) = (self.archive.clone(), kept.clone());
-        tokio::task::spawn_blocking(move || base::check(&archive, &base)).await??;
+        crate::task::spawn_blocking(move || base::check(&archive, &base)).await??;
         let mut previous = kept.previous.clone();
         let numbers = kept.first_segment..=last.announced_in;
         let mut segments = pin!(self.archive.segments(numbers));

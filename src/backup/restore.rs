@@ -198,7 +198,7 @@ pub(crate) async fn restore(
         drop(snapshot);
         Result::<()>::Ok(append_hash(&file).context("cannot write the snapshot")?)
     };
-    let Err(error) = tokio::task::spawn_blocking(write).await? else {
+    let Err(error) = crate::task::spawn_blocking(write).await? else {
         return Ok(restored);
     };
     if let Some(missing @ ArchiveError::Missing(_)) = error.data_loss()

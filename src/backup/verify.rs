@@ -61,7 +61,7 @@ pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<V
         }
         Ok(verified)
     };
-    tokio::task::spawn_blocking(check_bases).await?
+    crate::task::spawn_blocking(check_bases).await?
 }
 
 impl Verified {

@@ -162,12 +162,12 @@ impl H2Channel {
         let awaiting_headers = PendingCalls::default();
         let others = awaiting_headers.clone();
         let driven = driver.drive(connection, move || others.count() > 1);
-        let driving = tokio::spawn(driven.map(drop));
+        let driving = crate::task::spawn(driven.map(drop));
         let unfinished = PendingCalls::default();
         let (interval, ping_timeout) = (endpoint.keepalive_time, endpoint.keepalive_timeout);
         // As in etcdctl, an interval of 0 disables keepalive pings.
         if let Some(pings) = pings.filter(|_| !interval.is_zero()) {
-            tokio::spawn(keep_alive(
+            crate::task::spawn(keep_alive(
                 driving,
                 pings,
                 unfinished.clone(),
@@ -236,7 +236,7 @@ impl H2Channel {
         let mut upload = Box::pin(upload(body, stream));
         match upload.as_mut().now_or_never() {
             Some(sent) => sent?,
-            None => drop(tokio::spawn(upload)),
+            None => drop(crate::task::spawn(upload)),
         }
         Ok(response)
     }

@@ -439,7 +439,7 @@ fn stop_on_signals() -> Result<Arc<Stop>> {
     let (mut signals, mut hangup) = (Signals::listen()?, hangup()?);
     let stop: Arc<Stop> = Arc::default();
     let on_signal = stop.clone();
-    tokio::spawn(async move {
+    crate::task::spawn(async move {
         loop {
             tokio::select! {
                 () = signals.next() => {

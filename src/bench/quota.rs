@@ -57,7 +57,7 @@ impl QuotaGuard {
             let name = side.name.clone();
             check(&name, used.saturating_add(planned_bytes), quota)?;
             let (refusal, stop) = (self.refusal.clone(), stop.clone());
-            tokio::spawn(async move {
+            crate::task::spawn(async move {
                 while !stop.is_set() {
                     sleep(POLL_INTERVAL).await;
                     let Ok((status, _)) = client.status().await else {

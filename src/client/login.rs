@@ -113,7 +113,7 @@ impl SharedLogins {
         }
         let attempt = login.renew(last).boxed().shared();
         // The attempt goes on if its caller gives up.
-        tokio::spawn(attempt.clone());
+        crate::task::spawn(attempt.clone());
         attempts.insert(url.to_owned(), attempt.clone());
         attempt
     }

@@ -24,7 +24,7 @@ impl Metrics {
     pub(crate) async fn fetch(endpoint: &Endpoint) -> Result<Self> {
         let stream = endpoint.stream_for(HTTP1).await?;
         let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-        tokio::spawn(connection);
+        crate::task::spawn(connection);
         let host = endpoint.uri().authority().context("the URL has no host")?;
         let request = hyper::Request::get("/metrics").header(HOST, host.as_str());
         let response = sender.send_request(request.body(String::new())?).await?;

@@ -89,7 +89,7 @@ impl AuthServer {
             keepalive_timeout: Duration::from_secs(20),
         };
         let served = instance.clone();
-        tokio::spawn(server::run(ports, served, metrics, limits, pending()));
+        crate::task::spawn(server::run(ports, served, metrics, limits, pending()));
         Self { instance, client }
     }
 

@@ -2,6 +2,7 @@
 //! requests, and long work off the threads that serve short requests (ADR 59).
 
 use crate::error::{Error, Result};
+use futures_util::FutureExt;
 use tokio::runtime::Handle;
 use tokio::task::{JoinHandle, JoinSet};
 
@@ -29,8 +30,8 @@ impl Threads {
     /// Starts a task on these threads.
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
         match &self.0 {
-            Some(runtime) => runtime.spawn(task),
-            None => tokio::spawn(task),
+            Some(runtime) => runtime.spawn(task.boxed()),
+            None => crate::task::spawn(task),
         }
     }
 
@@ -40,7 +41,7 @@ impl Threads {
         T: Send + 'static,
         W: Future<Output = Result<T>> + Send + 'static,
     {
-        let mut tasks = JoinSet::new();
+        let (mut tasks, work) = (JoinSet::new(), work.boxed());
         match &self.0 {
             Some(runtime) => tasks.spawn_on(work, runtime),
             None => tasks.spawn(work),

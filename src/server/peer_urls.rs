@@ -33,7 +33,7 @@ pub(super) async fn find(
     let mut has_warned = false;
     loop {
         let (urls, candidates) = (urls.to_vec(), candidates.to_vec());
-        let finding = tokio::task::spawn_blocking(move || find_now(&urls, &candidates));
+        let finding = crate::task::spawn_blocking(move || find_now(&urls, &candidates));
         match finding.await.expect("comparing URLs does not panic") {
             Err(error) if Instant::now() < deadline => {
                 if !std::mem::replace(&mut has_warned, true) {

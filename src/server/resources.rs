@@ -60,7 +60,7 @@ impl OwnedResources {
     /// Waits until the threads have dropped their tasks and the audit log has its last lines.
     pub(super) async fn stop(mut self) {
         let runtimes = std::mem::take(&mut self.runtimes);
-        let stopping = tokio::task::spawn_blocking(move || drop((runtimes, self)));
+        let stopping = crate::task::spawn_blocking(move || drop((runtimes, self)));
         // The task fails only if it panics, which has then been reported.
         let _ = stopping.await;
     }

@@ -160,7 +160,7 @@ pub(crate) async fn serve_gateway(
     };
     let url = listeners::urls(&listeners);
     let service = Service::start(router.clone(), master, settings, None, control, &limits);
-    let serving = tokio::spawn(service.serve(service.api.clone(), listeners, &limits));
+    let serving = crate::task::spawn(service.serve(service.api.clone(), listeners, &limits));
     tracing::info!(%url, "ready to serve");
     notify_init("READY=1");
     signals.first().await;

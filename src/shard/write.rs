@@ -456,7 +456,7 @@ fn prune_if_due<K: Keyspace>(route: &Arc<Route<K>>, pending: &Pending) {
         && id.is_due_to_prune()
     {
         let route = route.clone();
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             if let Err(fault) = route.group.attempt(id.client.prune(id.acknowledged)).await {
                 tracing::debug!(?fault, "cannot delete acknowledged markers; retrying later");
             }

@@ -150,7 +150,7 @@ impl Source {
         let task = match self {
             Self::Server(server) => {
                 let server = server.clone();
-                tokio::spawn(async move {
+                crate::task::spawn(async move {
                     match is_history {
                         true => server.history(&query, &mut sink).await,
                         false => server.keys(&query, &mut sink).await,
@@ -177,7 +177,7 @@ impl Source {
             }
             Self::Store { stored, .. } => {
                 let stored = stored.clone();
-                tokio::spawn(async move {
+                crate::task::spawn(async move {
                     let read = match is_history {
                         true => stored.history(&query, &mut sink).await,
                         false => stored.keys(&query, &mut sink).await,

@@ -63,7 +63,7 @@ impl OpenStore {
             ));
         }
         let (original, copy) = (path.to_owned(), scratch.path());
-        let opened = tokio::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
+        let opened = crate::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
         let names = (
             scratch.path().display().to_string(),
             path.display().to_string(),

@@ -257,7 +257,7 @@ impl Source for Link {
 
     fn position(self: Arc<Self>, access: Access) -> BoxFuture<'static, Result<Position>> {
         // The caller may be a stream that is no longer polled, which must not keep the lock.
-        let task = tokio::spawn(self.shared_position(access));
+        let task = crate::task::spawn(self.shared_position(access));
         task.map(|it| it.unwrap_or(Err(Error::Stopped))).boxed()
     }
 

@@ -192,7 +192,7 @@ impl<'a> Upstream<'a> {
             }
         }
         let ttl_of = self.assumed_ttl();
-        let file = tokio::task::spawn_blocking(move || listing.finish(revision, ttl_of));
+        let file = crate::task::spawn_blocking(move || listing.finish(revision, ttl_of));
         let file = file.await.map_err(anyhow::Error::from)?;
         let (database, bytes) = database(&file.with_context(|| cannot_save(directory))?)?;
         Ok((Arc::new(database), bytes))

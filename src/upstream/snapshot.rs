@@ -31,7 +31,7 @@ pub(crate) async fn download(
     let written = file.try_clone()?;
     fetch(client, &file, check_room).await?;
     // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
-    let check = tokio::task::spawn_blocking(move || {
+    let check = crate::task::spawn_blocking(move || {
         // An unnamed file cannot outlast a crash, and its sync would delay those of a local server.
         if written.metadata()?.nlink() > 0 {
             written.sync_all()?;

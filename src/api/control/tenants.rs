@@ -218,7 +218,7 @@ impl tenants_server::Tenants for Control {
         let database = Arc::new(self.receive(messages, first.total_bytes).await?);
         let (control, (mut reply, replied)) = (self.clone(), oneshot::channel());
         // A separate task cleans up or finishes the replacement if the client cancels.
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             let restored = restore.run(database, reply.closed()).await;
             if let Ok(restored) = &restored {
                 let (name, revision) = (&restore.name, restored.revision);

@@ -99,7 +99,7 @@ impl Middleware {
             maker,
             tenants: RwLock::default(),
         });
-        tokio::spawn(forget_closed(Arc::downgrade(&shared), closed));
+        crate::task::spawn(forget_closed(Arc::downgrade(&shared), closed));
         Self { shared, last: None }
     }
 

@@ -129,7 +129,7 @@ fn termination(
         let (leadership, cut_off) = (authenticator.leadership(), authenticator.cut_off());
         // Use a separate task, because the returned future is polled for every response of the
         // stream.
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             tokio::select! {
                 () = leaderless(leadership) => {}
                 () = cut_off => {}

@@ -240,7 +240,7 @@ impl Drop for WaiterGuard {
             return;
         };
         let authenticator = self.authenticator.clone();
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             if let Err(error) = authenticator.clean_up(given_up).await {
                 tracing::debug!(%error, "failed to delete the key of a cancelled waiter; it will expire with its \
                      lease");

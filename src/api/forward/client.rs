@@ -98,7 +98,7 @@ pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Acce
 /// Upgrades an HTTP/1.1 connection to the forwarding protocol.
 async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Accepted, StdError> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    tokio::spawn(connection.with_upgrades());
+    crate::task::spawn(connection.with_upgrades());
     let request = hyper::Request::get(PATH)
         .header(HOST, "localhost")
         .header(CONNECTION, "upgrade")
@@ -163,8 +163,8 @@ impl LeaderConnection {
             closed: watch::Sender::new(false),
         });
         let (incoming, outgoing) = split(TokioIo::new(accepted.stream));
-        tokio::spawn(send(line.clone(), outgoing, tailer.has_readers()));
-        tokio::spawn(receive(line.clone(), incoming, tailer));
+        crate::task::spawn(send(line.clone(), outgoing, tailer.has_readers()));
+        crate::task::spawn(receive(line.clone(), incoming, tailer));
         Self(line)
     }
 }

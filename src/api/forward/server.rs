@@ -128,7 +128,7 @@ impl ForwardReceiver {
             _connection: self.connections.subscribe(),
         };
         let upgraded = hyper::upgrade::on(&mut request);
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             let served = async {
                 let stream = TokioIo::new(upgraded.await?);
                 Ok::<_, StdError>(serving.run(stream).await?)
@@ -385,7 +385,7 @@ mod tests {
             _connection: watch::channel(()).1,
         };
         let (near, far) = duplex(64 << 10);
-        tokio::spawn(serving.run(far));
+        crate::task::spawn(serving.run(far));
         (stop, near)
     }
 

@@ -3,6 +3,7 @@
 use super::piecewise::Piecewise;
 use crate::api::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
 use crate::mvcc::oversize::log_oversized_request;
+use crate::task::spawn_blocking;
 use bytes::{Bytes, BytesMut};
 use futures_util::{Stream, StreamExt, stream};
 use prost::Message;
@@ -10,7 +11,6 @@ use prost_reflect::{DeserializeOptions, DynamicMessage, Kind, MessageDescriptor}
 use serde_json::{Deserializer, Value};
 use std::fmt::Display;
 use tokio::sync::Semaphore;
-use tokio::task::spawn_blocking;
 use tonic::body::Body;
 use tonic::{Code, Status};
 

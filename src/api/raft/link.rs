@@ -104,7 +104,7 @@ impl Link {
             load,
             urls,
             offer,
-            task: tokio::spawn(calling.run()).abort_handle(),
+            task: crate::task::spawn(calling.run()).abort_handle(),
         }
     }
 
@@ -285,7 +285,7 @@ impl LinkTask {
                 reason = &mut sending => return reason,
                 never = &mut pulling => match never {},
                 _ = probes.tick() => {
-                    tokio::spawn(probe(RaftClient::new(channel.clone()), self.load.clone()));
+                    crate::task::spawn(probe(RaftClient::new(channel.clone()), self.load.clone()));
                 }
             }
         }

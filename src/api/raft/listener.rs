@@ -64,7 +64,7 @@ impl PeerPort {
         let serving = Transport::new(&LIMITS).serve(routes.prepare(), connections, pending());
         let lagging = use_peers_while_lagging(raft.clone(), network.dialer.clone());
         let reporting = report_dead_leaders(raft.clone(), Arc::downgrade(network), streams);
-        let serving = tokio::spawn(async {
+        let serving = crate::task::spawn(async {
             tokio::join!(serving, lagging, reporting);
         });
         Self {

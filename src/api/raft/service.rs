@@ -166,7 +166,7 @@ impl raft_server::Raft for Service {
     ) -> Result<Response<Self::InstallStream>, Status> {
         let route = self.admit(&request)?;
         let (wanted, responses) = mpsc::channel(1);
-        tokio::spawn(snapshot::receive(
+        crate::task::spawn(snapshot::receive(
             self.raft.clone(),
             route,
             request.into_inner(),

@@ -226,7 +226,7 @@ async fn receive_chunks(
         let items = items.into_iter().map(|item| (item.key, item.value));
         let items = items.collect();
         // Both adding and syncing block on the disk.
-        let added = tokio::task::spawn_blocking(move || {
+        let added = crate::task::spawn_blocking(move || {
             let Some(state) = stage.state() else {
                 return Ok((stage, false));
             };

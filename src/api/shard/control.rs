@@ -34,7 +34,7 @@ impl<K: Keyspace> Control<K> {
 async fn detached<T: Send + 'static>(
     change: impl Future<Output = shard::Result<T>> + Send + 'static,
 ) -> Result<T, Status> {
-    match tokio::time::timeout(CHANGE_TIMEOUT, tokio::spawn(change)).await {
+    match tokio::time::timeout(CHANGE_TIMEOUT, crate::task::spawn(change)).await {
         Ok(Ok(result)) => Ok(result?),
         Ok(Err(_)) => Err(crate::error::Error::Stopped.into()),
         Err(_) => Err(Status::deadline_exceeded(
@@ -156,7 +156,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         let (file, permit) = (self.jobs.resolve(&path)?, self.jobs.reserve()?);
         let save = Save::prepare(&self.operator, partition, &file, format!("{path:?}")).await?;
         let (job, running) = self.jobs.start(permit, save.header.keys);
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             let result = save.run(|keys| running.advance(keys)).await;
             running.finish(result);
         });
@@ -171,7 +171,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         let (file, permit) = (self.jobs.resolve(&path)?, self.jobs.reserve()?);
         let restore = Restore::prepare(&self.operator, file, format!("{path:?}"), force).await?;
         let (job, running) = self.jobs.start(permit, restore.header.keys);
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             let result = restore.run(|keys| running.advance(keys)).await;
             running.finish(result);
         });

@@ -212,7 +212,7 @@ impl CertificateTenancy {
             if self.0.slots.available_permits() > 0 {
                 let (tenants, name) = (self.clone(), name.to_owned());
                 // An operator's open never creates an instance. It logs its own errors.
-                tokio::spawn(async move { drop(tenants.open(&name, true).await) });
+                crate::task::spawn(async move { drop(tenants.open(&name, true).await) });
             }
         };
         loop {
@@ -268,7 +268,7 @@ impl CertificateTenancy {
     /// Closes an instance in a separate task, because a half-closed one would keep running.
     fn spawn_close(&self, entry: Open, changing: Changing) -> JoinHandle<()> {
         let tenants = self.clone();
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             drop(entry.slot);
             tenants.close_one(&entry.instance).await;
             drop(changing);
@@ -323,7 +323,7 @@ impl CertificateTenancy {
         let (tenants, name) = (self.clone(), name.to_owned());
         // Run in a separate task because the client may cancel. A half-closed instance would keep
         // running, and an interrupted open would restart on every retry.
-        let opening = tokio::spawn(async move {
+        let opening = crate::task::spawn(async move {
             let opened = tenants.open_locked(&name, is_operator).await;
             drop(changing);
             opened.inspect_err(|error| tenants.0.warn(&name, error))
@@ -366,7 +366,7 @@ impl CertificateTenancy {
         let opening = Instance::open_if(store, name, options, resources, may_create);
         let instance = self.0.unless_closing(opening).await?;
         self.0.receiver.begin(&instance);
-        tokio::spawn(self.clone().close_when_over(instance.clone()));
+        crate::task::spawn(self.clone().close_when_over(instance.clone()));
         let entry = Open {
             instance,
             held: Arc::default(),

@@ -218,7 +218,7 @@ impl Listener {
                     let Some(place) = limit.admit(|| self.url()).await else {
                         continue;
                     };
-                    let opening = tokio::spawn(open(
+                    let opening = crate::task::spawn(open(
                         stream,
                         origin,
                         self.tls_mode.clone(),
@@ -431,7 +431,7 @@ pub(crate) fn connections(
     let limit = Arc::new(limit.into());
     let (ready, mut taken) = mpsc::channel(READY_CONNECTIONS_MAX);
     for listener in listeners {
-        tokio::spawn(listener.accept_forever(limit.clone(), ready.clone()));
+        crate::task::spawn(listener.accept_forever(limit.clone(), ready.clone()));
     }
     futures_util::stream::poll_fn(move |context| taken.poll_recv(context))
 }

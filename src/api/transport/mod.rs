@@ -136,7 +136,7 @@ impl Transport {
             while let Some(connection) = connections.next().await {
                 let (service, limits, memory) = (service.clone(), self.0, self.1.clone());
                 let mut stopping = stopping.clone();
-                tokio::spawn(async move {
+                crate::task::spawn(async move {
                     if let Err(error) =
                         serve_connection(connection, service, &limits, &memory, &mut stopping).await
                     {

@@ -286,7 +286,7 @@ impl Backup {
             let result = recipients.encode(&records[..], &mut encoded);
             result.map(|()| (encoded, records))
         };
-        let (encoded, _records) = tokio::task::spawn_blocking(encode).await??;
+        let (encoded, _records) = crate::task::spawn_blocking(encode).await??;
         let lines = Bytes::from(header.seal(&encoded)?);
         Ok(PutPayload::from_iter([lines, encoded.into()]))
     }

@@ -47,7 +47,7 @@ pub(super) async fn store(
     let time = Time::now();
     let (file, recipients) = (database.file.try_clone()?, backup.recipients.clone());
     let read = move || read_contents(&database.file, &recipients);
-    let (base, fingerprint) = tokio::task::spawn_blocking(read).await??;
+    let (base, fingerprint) = crate::task::spawn_blocking(read).await??;
     if base.revision < revision {
         return Err(anyhow!("the snapshot came from a member that lags behind").into());
     }

@@ -121,7 +121,7 @@ impl Upkeep<'_> {
         let is_altered = stamps.iter().any(differs);
         if is_altered || !known.contains_key(&base.object) {
             let (archive, base) = (archive.clone(), base.clone());
-            tokio::task::spawn_blocking(move || base::check(&archive, &base)).await??;
+            crate::task::spawn_blocking(move || base::check(&archive, &base)).await??;
         }
         if is_altered {
             let segments = archive.segments(base.first_segment..=last);

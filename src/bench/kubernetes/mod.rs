@@ -30,6 +30,7 @@ use super::{check_interrupted, seconds, stop_on_signals};
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::output::{OutputArgs, progress};
+use crate::task::spawn_blocking;
 use crate::units::duration;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -39,7 +40,7 @@ use mix::{Resource, Size};
 use report::{KubernetesReport, ServerReport, StepReport};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::task::{LocalSet, spawn_blocking};
+use tokio::task::LocalSet;
 use traffic::TrafficArgs;
 
 /// At these limits, the generator's table of revisions takes 2 GB.

@@ -155,7 +155,7 @@ pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
     match args.action {
         Action::Save(args) => interruptible(save(&args)).await,
         Action::Status(args) => {
-            let reading = tokio::task::spawn_blocking(move || status(&args));
+            let reading = crate::task::spawn_blocking(move || status(&args));
             interruptible(async { reading.await? }).await
         }
         Action::Restore(args) => restore_file(*args, interrupted(REMOVAL_GRACE)).await,
@@ -231,7 +231,7 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
         let (plain, is_gzip) = (file.reopen()?, extension == "gz");
         file = create_output(output)?.0;
         let packed = file.reopen()?;
-        let packing = tokio::task::spawn_blocking(move || compress(&plain, &packed, is_gzip));
+        let packing = crate::task::spawn_blocking(move || compress(&plain, &packed, is_gzip));
         (packing.await?).with_context(|| format!("cannot compress {shown}"))?;
     }
     file.persist(&path)
@@ -391,7 +391,7 @@ async fn restore_file(
     if let Some(((members, path), digest)) = cluster.zip(digest) {
         let (id, cluster) = member::bootstrap_from_snapshot(&members, digest);
         let found = move || bootstrap_with_state(&path, id, cluster).map_err(Error::from);
-        let bootstrapped = tokio::task::spawn_blocking(found).await?;
+        let bootstrapped = crate::task::spawn_blocking(found).await?;
         bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
     }
     target.mark_restored()?;
@@ -422,7 +422,7 @@ async fn restore_file(
 /// Returns a digest of the file and the flags that affect the restored data. The file is read on a
 /// blocking thread, so that an interrupt does not wait for it.
 async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> {
-    let reading = tokio::task::spawn_blocking(move || -> Result<u64> {
+    let reading = crate::task::spawn_blocking(move || -> Result<u64> {
         file.rewind()?;
         let mut hash = digest::Context::new(&digest::SHA256);
         let mut chunk = vec![0; CHUNK_BYTES];
@@ -504,7 +504,7 @@ mod tests {
         let (done, waits) = mpsc::channel::<()>();
         runtime.block_on(async move {
             // Occupy the only blocking thread until `done` is dropped.
-            tokio::task::spawn_blocking(move || waits.recv());
+            crate::task::spawn_blocking(move || waits.recv());
             let file = tempfile::tempfile().unwrap();
             let digest = digest_of(file, Bump::default(), "a".to_owned());
             assert!(digest.now_or_never().is_none());

@@ -113,7 +113,7 @@ impl Passwords {
         let queue_permit = queue_permit.map_err(|_| Error::Stopped)?;
         let worker_permit = self.workers.clone().acquire_owned().await;
         let worker_permit = worker_permit.map_err(|_| Error::Stopped)?;
-        let working = tokio::task::spawn_blocking(move || {
+        let working = crate::task::spawn_blocking(move || {
             let done = work();
             // Hold the permits until the hash finishes, even if the request was cancelled.
             drop((worker_permit, queue_permit));

@@ -102,7 +102,7 @@ impl Source {
             later: Mutex::new(None),
         });
         let held = Arc::downgrade(&source);
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             tokio::time::sleep(VIEW_AGE_MAX).await;
             if let Some(source) = held.upgrade() {
                 *source.first.lock() = None;

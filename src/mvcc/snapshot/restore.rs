@@ -113,7 +113,7 @@ pub(crate) async fn restore_with_progress(
     let (file, within) = (database.clone(), layout.clone());
     let limits = store.limits();
     // Use a blocking thread, because the checks read from disk.
-    let checking = tokio::task::spawn_blocking(move || {
+    let checking = crate::task::spawn_blocking(move || {
         check_roles(&file, limits.value_bytes)?;
         check_keys(&file, &within, limits.key_bytes)
     });
@@ -340,7 +340,7 @@ impl Records {
 fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
     let (chunks, read) = mpsc::channel(1);
     let database = database.clone();
-    tokio::task::spawn_blocking(move || {
+    crate::task::spawn_blocking(move || {
         let (mut chunk, mut bytes) = (Vec::new(), 0);
         let walked = database.bucket(bucket).and_then(|found| match found {
             None => Ok(()),

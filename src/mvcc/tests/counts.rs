@@ -216,7 +216,7 @@ async fn stress(servers: &[Server]) {
     for server in servers {
         for _ in 0..2 {
             let server = server.clone();
-            others.push(tokio::spawn(async move {
+            others.push(crate::task::spawn(async move {
                 let mut random = StdRng::seed_from_u64(rand::random());
                 loop {
                     server.write(&mut random).await;
@@ -224,7 +224,7 @@ async fn stress(servers: &[Server]) {
                 }
             }));
             let server = servers[0].clone();
-            others.push(tokio::spawn(async move {
+            others.push(crate::task::spawn(async move {
                 loop {
                     server.compact().await;
                     tokio::time::sleep(Duration::from_millis(20)).await;
@@ -232,11 +232,13 @@ async fn stress(servers: &[Server]) {
             }));
         }
         let (watching, (seen, events)) = (server.clone(), watch::channel(0));
-        others.push(tokio::spawn(async move { watching.watch(seen).await }));
+        others.push(crate::task::spawn(
+            async move { watching.watch(seen).await },
+        ));
         watchers.push(events);
         for _ in 0..3 {
             let server = server.clone();
-            readers.push(tokio::spawn(async move {
+            readers.push(crate::task::spawn(async move {
                 let mut random = StdRng::seed_from_u64(rand::random());
                 let mut after = server.instance.header().revision;
                 let mut compared = 0;

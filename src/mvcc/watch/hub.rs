@@ -138,7 +138,7 @@ impl Hub {
             ready: Notify::new(),
             memory: resources.memory.clone(),
         });
-        tokio::spawn(Dispatcher::new(inbox.clone(), state, limits, resources.clone()).run());
+        crate::task::spawn(Dispatcher::new(inbox.clone(), state, limits, resources.clone()).run());
         Self {
             inbox,
             published: watch::Sender::new(state),

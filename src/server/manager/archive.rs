@@ -307,7 +307,7 @@ impl Manager {
         let problem = "--restore-at needs an archive, but --restore-from is a snapshot";
         ensure!(options.at.is_none(), UsageError::new(problem));
         let path = snapshot_of(options).context("the snapshot has disappeared")?;
-        let opened = tokio::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
+        let opened = crate::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
         load_instance(store, &self.instance, opened.0, 0, &options.url).await
     }
 }

@@ -202,7 +202,7 @@ impl Manager {
         }
         let (manager, member, traffic) = (self.clone(), raft.clone(), port.traffic());
         self.advance(Event::Started);
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             tokio::select! {
                 _ = member.failed() => {}
                 never = manager.report_connections(&member, &traffic) => match never {},
@@ -412,7 +412,7 @@ impl Manager {
         work: impl FnOnce(&Path) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T> {
         let path = self.path.clone();
-        Ok(tokio::task::spawn_blocking(move || work(&path))
+        Ok(crate::task::spawn_blocking(move || work(&path))
             .await?
             .map_err(Error::from)?)
     }
@@ -461,7 +461,7 @@ pub(super) async fn check_sole_voter(
     };
     let directory = path.to_owned();
     // Opening the member reports the error.
-    let Ok(facts) = tokio::task::spawn_blocking(move || Stopped::facts(&directory)).await? else {
+    let Ok(facts) = crate::task::spawn_blocking(move || Stopped::facts(&directory)).await? else {
         return Ok(());
     };
     let (id, described) = (facts.id, Described::of_member(facts, path));

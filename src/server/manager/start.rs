@@ -176,7 +176,7 @@ impl Manager {
         let cluster = cluster_id([own.id]);
         let generation = Generation::first(cluster, now_ms());
         let path = self.path.clone();
-        let recorded = tokio::task::spawn_blocking(move || record_generation(&path, generation));
+        let recorded = crate::task::spawn_blocking(move || record_generation(&path, generation));
         recorded.await?.map_err(Error::from)?;
         self.advance(Event::Bootstrapped);
         Ok(Identity {

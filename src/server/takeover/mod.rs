@@ -318,7 +318,7 @@ async fn copy(
     restored?;
     if let Some((id, group)) = cluster {
         let found = move || bootstrap_with_state(&new, id, group).map_err(Error::from);
-        tokio::task::spawn_blocking(found).await??;
+        crate::task::spawn_blocking(found).await??;
     }
     Ok(())
 }

@@ -70,7 +70,7 @@ pub(super) async fn cluster(
     let own = ids().find(|id| Some(*id) == log.member);
     let own = own.context("its WAL does not list its own member")?;
     let (database, instance) = (database.clone(), instance.to_owned());
-    let reading = tokio::task::spawn_blocking(move || keyspace_digest(&database, &instance));
+    let reading = crate::task::spawn_blocking(move || keyspace_digest(&database, &instance));
     let cluster = cluster_id(ids().chain([reading.await??]));
     Ok((own, Members::initial(cluster, &members)))
 }

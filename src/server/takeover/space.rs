@@ -27,7 +27,7 @@ pub(crate) async fn check_space_in(
     let found = directory.ancestors().find(|above| above.exists());
     let (disk, read) = (statvfs(found.unwrap_or(&directory))?, database.clone());
     // The check may read the whole database, so it runs on a blocking thread.
-    tokio::task::spawn_blocking(move || check_space_for(&read, file_bytes, &disk)).await?
+    crate::task::spawn_blocking(move || check_space_for(&read, file_bytes, &disk)).await?
 }
 
 /// Fails unless `disk` has space for a copy of `database`, whose file size is `file_bytes`.

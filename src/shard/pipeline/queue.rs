@@ -99,8 +99,8 @@ impl Queues {
         queues.retain(|id, _| stored.configuration.find(*id).is_ok());
         let (queue, queued) = mpsc::channel(QUEUED_MAX);
         let (staged, to_commit) = mpsc::channel(2 * TOGETHER_MAX);
-        tokio::spawn(run_stages(self.pipeline.clone(), partition, queued, staged));
-        tokio::spawn(commit_all(router.clone(), to_commit));
+        crate::task::spawn(run_stages(self.pipeline.clone(), partition, queued, staged));
+        crate::task::spawn(commit_all(router.clone(), to_commit));
         queues.insert(partition, queue.clone());
         queue
     }

@@ -209,7 +209,7 @@ impl Disk {
         }
         self.overdue_reads.fetch_add(1, Ordering::Relaxed);
         let disk = self.clone();
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             load.await;
             disk.overdue_reads.fetch_sub(1, Ordering::Relaxed);
         });

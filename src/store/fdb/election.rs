@@ -61,7 +61,7 @@ impl Elections {
             has_changed: false,
             own: None,
         };
-        tokio::spawn(candidacy.run(std::sync::Arc::downgrade(&store.0), sender));
+        crate::task::spawn(candidacy.run(std::sync::Arc::downgrade(&store.0), sender));
         elections.insert(key.clone(), receiver.clone());
         receiver
     }

@@ -36,7 +36,7 @@ impl Fdb {
         let (urgent, usual, _) = tokio::join!(
             timeout(WAIT_MAX, self.fresh_view(Mode::Urgent, None)),
             timeout(WAIT_MAX, self.fresh_view(Mode::Direct, None)),
-            timeout(WAIT_MAX, tokio::spawn(self.clone().refresh_status())),
+            timeout(WAIT_MAX, crate::task::spawn(self.clone().refresh_status())),
         );
         let mut status = self.0.status.within(AGE_MAX).unwrap_or_default();
         status.libraries = network::LIBRARIES.get().cloned().unwrap_or_default();

@@ -384,7 +384,7 @@ impl Raft {
         let (status, local) = (&self.driver.status, self.local.clone());
         let measuring = async {
             let running = status.measuring.clone().lock_owned().await;
-            let task = tokio::task::spawn_blocking(move || (local.usage(), running));
+            let task = crate::task::spawn_blocking(move || (local.usage(), running));
             task.await.ok().map(|(usage, _)| usage)
         };
         if let Ok(Some(usage)) = tokio::time::timeout(USAGE_TIMEOUT, measuring).await {

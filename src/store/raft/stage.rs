@@ -93,7 +93,7 @@ impl Raft {
         stage.state = returned.ok_or_else(lost)?;
         // A stale snapshot would only waste disk space. Anything left after an error is removed at
         // the next start.
-        let _ = tokio::task::spawn_blocking(move || stage.discard()).await;
+        let _ = crate::task::spawn_blocking(move || stage.discard()).await;
         Ok(())
     }
 }

@@ -324,7 +324,7 @@ impl Faulty {
         let commit = self.clone().commit(batch, packing);
         match self.capabilities.orders_commits {
             // As in a log, a batch proceeds without its caller.
-            true => tokio::spawn(commit)
+            true => crate::task::spawn(commit)
                 .await
                 .unwrap_or(Err(ApplyError::Unknown)),
             false => commit.await,

@@ -164,7 +164,7 @@ impl RemoteStore for Peer {
             let mut client = self.client.clone();
             let mut responses = client.read(request).boxed().await.ok()?.into_inner();
             let index = responses.message().await.ok()??.index;
-            tokio::spawn(async move {
+            crate::task::spawn(async move {
                 // Reading to the end avoids a reset, of which a connection tolerates only so many.
                 while let Ok(Some(response)) = responses.message().await
                     && let Some(reply) = replies.recv().await

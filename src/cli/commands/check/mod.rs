@@ -152,7 +152,7 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
             let (snapshot, mut taken) = (snapshot.clone(), std::mem::take(report));
             let checking = move || (etcd::check(&snapshot, needs_hash, &mut taken), taken);
             let checked;
-            (checked, *report) = tokio::task::spawn_blocking(checking).await?;
+            (checked, *report) = crate::task::spawn_blocking(checking).await?;
             checked?;
         }
         Source::Store { stored, .. } => {
@@ -196,7 +196,7 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
         bar.set_length(stored.bytes);
         let (local, shown) = (local.clone(), bar.clone());
         let verify = move || local.verify_files(&|bytes| shown.inc(bytes));
-        let verified = tokio::task::spawn_blocking(verify).await?;
+        let verified = crate::task::spawn_blocking(verify).await?;
         bar.finish_and_clear();
         for error in verified.map_err(|error| stored.explain(Error::from(error).into()))? {
             findings.add(Kind::Checksum, error.to_string());

@@ -260,7 +260,7 @@ impl Source<'_> {
                 let in_directory = tenant.map(|name| path.join(path_of(name) + ".db"));
                 let path = in_directory.unwrap_or(path.to_path_buf());
                 let description = path.display().to_string();
-                let opening = tokio::task::spawn_blocking(move || {
+                let opening = crate::task::spawn_blocking(move || {
                     crate::upstream::snapshot::open(&path, skip_hash_check)
                 });
                 let (_, bytes, file) = opening.await??;

@@ -150,7 +150,7 @@ pub(crate) async fn run(args: LoadArgs) -> Result<()> {
     };
     let (sender, batches) = mpsc::channel(1);
     let input = bar.wrap_read(input);
-    let reading = tokio::task::spawn_blocking(move || {
+    let reading = crate::task::spawn_blocking(move || {
         let input = Input::new(input).map_err(|error| UsageError::new(error.to_string()))?;
         input::read(input, rules, &sender)
     });

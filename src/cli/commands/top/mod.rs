@@ -238,7 +238,7 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     });
     if !args.no_watch {
         let range = KeyRange::prefix(args.prefix.as_bytes());
-        tokio::spawn(writes.clone().watch(dialer.clone(), client, range));
+        crate::task::spawn(writes.clone().watch(dialer.clone(), client, range));
     }
     let endpoints = dialer.endpoints().iter().zip(metrics_urls);
     let pollers = endpoints.map(|(endpoint, metrics)| Poller::new(&dialer, endpoint, metrics));

@@ -88,7 +88,7 @@ impl Oversized {
             view: Mutex::new(Some(reader.view).filter(|_| !reader.is_renewed)),
         });
         let held = Arc::downgrade(&oversized);
-        tokio::spawn(async move {
+        crate::task::spawn(async move {
             tokio::time::sleep(VIEW_AGE_MAX).await;
             if let Some(oversized) = held.upgrade() {
                 *oversized.view.lock() = None;

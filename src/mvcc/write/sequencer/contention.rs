@@ -69,7 +69,7 @@ impl Contention {
             ops: vec![Op::Set(layout.meta(META_STARVED), seen.to_vec().into())],
         };
         // A later conflict repeats a write that fails.
-        tokio::spawn(async move { store.apply(batch).await });
+        crate::task::spawn(async move { store.apply(batch).await });
     }
 
     /// Records that another server committed first.
@@ -117,7 +117,7 @@ impl Contention {
             self.owes_turn = matches!(looking.await, Ok(Ok(true)));
         } else if now - busy.first_at >= BUSY_MAX && self.looking.is_none() {
             let looking = is_starved_since(context.job.clone(), busy.first_batch);
-            (self.busy, self.looking) = (None, Some(tokio::spawn(looking)));
+            (self.busy, self.looking) = (None, Some(crate::task::spawn(looking)));
         }
     }
 }
