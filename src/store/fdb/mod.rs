@@ -3,6 +3,7 @@
 //! - `options`: connection options and size limits.
 //! - `network`: loads the client library at run time and runs its network thread.
 //! - `libraries`: checks the client libraries of other versions.
+//! - `connection`: connects to a cluster.
 //! - `errors`: maps FoundationDB errors to store errors.
 //! - `view`: snapshots, which are read-only transactions and expire after five seconds.
 //! - `throttle`: subjects commits to FoundationDB's throttling.
@@ -24,6 +25,7 @@ pub(crate) mod call_counter;
 #[allow(clippy::expect_used, dead_code)]
 #[path = "../../../tests/support/cluster.rs"]
 pub(crate) mod cluster;
+mod connection;
 mod election;
 mod errors;
 mod guard_cache;
@@ -49,21 +51,19 @@ use super::{
     closed,
 };
 use bytes::Bytes;
+pub use connection::Connection;
 use errors::Outcome;
 use foundationdb::options::{ConflictRangeType, DatabaseOption, TransactionOption};
-use foundationdb::{Database, FdbError, Transaction};
+use foundationdb::{FdbError, Transaction};
 use futures_util::future::BoxFuture;
 use guard_cache::{GuardCache, Prefixes};
 pub(super) use options::LIMITS;
 pub(crate) use options::Probed;
 pub use options::{Options, Tls};
 use parking_lot::Mutex;
-use std::io::Write;
-use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
-use tempfile::NamedTempFile;
 use throttle::Throttle;
 use tokio::sync::watch;
 pub use view::FdbView;
@@ -72,11 +72,6 @@ use watches::{Wanted, Watches};
 #[doc(hidden)]
 pub use crate::store::compat::in_fdb::*;
 
-/// Timeout for the cluster's first response.
-const OPEN_TIMEOUT: Duration = Duration::from_secs(5);
-/// Timeout for a read or a commit. It is longer than a view's lifetime and shorter than the timeout
-/// of etcd clients.
-const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(6);
 /// Maximum age of a cached version that serves serializable reads.
 const LAG_MAX: Duration = Duration::from_secs(1);
 /// Maximum attempts of a commit that fails with retryable errors.
@@ -122,15 +117,6 @@ enum Mode {
     Urgent,
 }
 
-/// A connection to a FoundationDB cluster.
-pub struct Connection {
-    database: Database,
-    /// The temporary cluster file, kept for as long as the client library may read it.
-    _file: Option<NamedTempFile>,
-    /// The operator's cluster file, and what it held before the connection was made.
-    read_from: Option<(PathBuf, Vec<u8>)>,
-}
-
 /// The newest version that this process knows of.
 struct Newest {
     version: i64,
@@ -141,12 +127,6 @@ struct Newest {
 /// afterwards.
 pub fn shut_down() {
     network::stop();
-}
-
-impl Drop for Connection {
-    fn drop(&mut self) {
-        network::stop_at_exit();
-    }
 }
 
 impl Shared {
@@ -163,7 +143,7 @@ impl Shared {
     }
 
     fn new_transaction(&self, mode: Mode) -> Result<Transaction, FdbError> {
-        let transaction = self.connection.database.create_trx()?;
+        let transaction = self.connection.database().create_trx()?;
         self.set_options(&transaction, mode)?;
         Ok(transaction)
     }
@@ -388,72 +368,6 @@ fn not_applied(error: FdbError) -> ApplyError {
     }
 }
 
-impl Connection {
-    /// Loads the client library and connects to a cluster. The library and TLS options of the first
-    /// call apply to the whole process.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the library is missing or too old, the cluster file is missing, the cluster does
-    /// not respond or the database is locked.
-    pub async fn open(options: &Options) -> Result<Self, StoreError> {
-        network::start(options)?;
-        let opened = Self::connect(options).await;
-        network::stop_at_exit();
-        opened
-    }
-
-    async fn connect(options: &Options) -> Result<Self, StoreError> {
-        let file = match &options.connection_string {
-            Some(connection) => Some(connection_file(connection)?),
-            None => None,
-        };
-        let cluster_file = match &file {
-            Some(file) => Some(file.path()),
-            None => options.cluster_file.as_deref(),
-        };
-        let name = match file {
-            Some(_) => errors::ClusterSource::String,
-            None => errors::ClusterSource::File(cluster_file),
-        };
-        let failed = |error| errors::open(error, &name);
-        let path = cluster_file.map(|path| path.to_string_lossy());
-        let read_from = file
-            .is_none()
-            .then(|| probe::read_cluster_file(cluster_file))
-            .flatten();
-        let database = Database::new(path.as_deref()).map_err(failed)?;
-        let milliseconds = TRANSACTION_TIMEOUT.as_millis() as i32;
-        let wanted = [
-            DatabaseOption::TransactionTimeout(milliseconds),
-            DatabaseOption::SnapshotRywDisable,
-            // Each open instance has three watches, so the limit is raised to FoundationDB's
-            // maximum.
-            DatabaseOption::MaxWatches(1_000_000),
-        ];
-        for option in wanted {
-            database.set_option(option).map_err(failed)?;
-        }
-        match tokio::time::timeout(OPEN_TIMEOUT, first_response(&database)).await {
-            Ok(Ok(())) => {}
-            Ok(Err(error)) if error.code() == errors::LOCKED || !error.is_retryable() => {
-                return Err(failed(error));
-            }
-            Ok(Err(_)) | Err(_) => return Err(errors::unreachable(&name, OPEN_TIMEOUT)),
-        }
-        Ok(Self {
-            database,
-            _file: file,
-            read_from,
-        })
-    }
-
-    /// Returns the database handle, for direct access to FoundationDB.
-    pub fn database(&self) -> &Database {
-        &self.database
-    }
-}
-
 impl Fdb {
     /// Opens another store on a test cluster.
     #[cfg(test)]
@@ -508,7 +422,7 @@ impl Fdb {
         let option = DatabaseOption::DatacenterId(id.to_owned());
         self.0
             .connection
-            .database
+            .database()
             .set_option(option)
             .map_err(errors::read)
     }
@@ -684,30 +598,4 @@ impl Fdb {
         self.0.notices.end();
         Ok(())
     }
-}
-
-/// Waits for the cluster's first response. The client library returns retryable errors while it
-/// detects the cluster's protocol version.
-async fn first_response(database: &Database) -> Result<(), FdbError> {
-    let mut transaction = database.create_trx()?;
-    loop {
-        match transaction.get_read_version().await {
-            Ok(_) => return Ok(()),
-            // A lock can last a long time, and retrying would misreport it as an unreachable
-            // cluster.
-            Err(error) if error.code() == errors::LOCKED => return Err(error),
-            Err(error) => transaction = transaction.on_error(error).await?,
-        }
-    }
-}
-
-/// Writes a connection string to a temporary cluster file, which is deleted with the store.
-fn connection_file(connection: &str) -> Result<NamedTempFile, StoreError> {
-    let written = NamedTempFile::with_prefix("kvtool-fdb-").and_then(|mut file| {
-        writeln!(file, "{connection}")?;
-        Ok(file)
-    });
-    written.map_err(|error| {
-        StoreError::Fatal(format!("cannot write a temporary cluster file: {error}").into())
-    })
 }

@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::cluster::Cluster;
+use super::connection::{OPEN_TIMEOUT, TRANSACTION_TIMEOUT};
 use super::*;
 use crate::store::testing::faulty::{Fault, Faulty, Rates};
 use crate::store::{BatchId, Direction, Guard, PageLimit, Store};
