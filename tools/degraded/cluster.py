@@ -1,13 +1,20 @@
-"""Three members of kvtool or etcd on loopback, and the faults that they can be given."""
+"""Members of kvtool or etcd on loopback, and the faults that they can be given."""
 
+import argparse
 import asyncio
+import os
 import shutil
 import subprocess
-from contextlib import ExitStack, suppress
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from json_client import Client, until_success
+from .json_client import TIMEOUT_SECONDS, Client, until_success
 
+ISOLATED = "BENCHMARK_ISOLATED"
+QUOTA_BYTES = 16 << 30
 MEMBERS = range(3)
 API_PORT = 6443
 
@@ -22,6 +29,21 @@ def url(port: int) -> str:
 
 def run(*command: object) -> None:
     subprocess.run([str(word) for word in command], check=True, capture_output=True)
+
+
+def program(name: str) -> Path:
+    if path := shutil.which(name):
+        return Path(path).resolve()
+    raise argparse.ArgumentTypeError(f"{name} is not an executable program")
+
+
+def isolate() -> None:
+    """Restarts this script in network and mount namespaces of its own."""
+    if ISOLATED not in os.environ:
+        os.environ[ISOLATED] = "1"
+        command = [sys.executable, *sys.orig_argv[1:]]
+        os.execvp("unshare", ["unshare", "--net", "--mount", *command])
+    run("ip", "link", "set", "lo", "up")
 
 
 async def delay_stream(
@@ -45,7 +67,7 @@ class Cluster:
         self.root = root
         self.stack = stack
         self.servers: list[subprocess.Popen[bytes]] = []
-        self.clients = [Client(client_port(member)) for member in MEMBERS]
+        self.clients: list[Client] = []
 
     def spawn(self, name: str, *command: object) -> subprocess.Popen[bytes]:
         with (self.root / f"{name}.log").open("ab") as log:
@@ -81,18 +103,22 @@ class Cluster:
         proxy = await asyncio.start_server(connect, "127.0.0.1", port)
         self.stack.callback(proxy.close)
 
-    async def start(self, program: Path, round_trip: float) -> None:
+    async def start(
+        self, program: Path, size: int = len(MEMBERS), round_trip: float = 0
+    ) -> None:
+        """Starts a Raft cluster. Each further call starts an independent one."""
         # Under this name, kvtool takes etcd's flags.
         etcd = self.root / "etcd"
-        etcd.symlink_to(program)
-        peers = [client_port(member) + (2 if round_trip else 1) for member in MEMBERS]
-        listed = ",".join(f"m{member}={url(peers[member])}" for member in MEMBERS)
-        for member in MEMBERS:
+        if not etcd.exists():
+            etcd.symlink_to(program)
+        members = range(len(self.servers), len(self.servers) + size)
+        peers = {it: client_port(it) + (2 if round_trip else 1) for it in members}
+        listed = ",".join(f"m{member}={url(peers[member])}" for member in members)
+        for member in members:
             port = client_port(member)
             if round_trip:
                 await self.add_distance(peers[member], port + 1, round_trip / 2)
-            server = self.spawn(
-                f"m{member}",
+            self.add_server(
                 etcd,
                 f"--name=m{member}",
                 f"--data-dir={self.disk(member) / 'data'}",
@@ -101,10 +127,22 @@ class Cluster:
                 f"--listen-peer-urls={url(port + 1)}",
                 f"--initial-advertise-peer-urls={url(peers[member])}",
                 f"--initial-cluster={listed}",
+                f"--quota-backend-bytes={QUOTA_BYTES}",
             )
-            self.servers.append(server)
+        await self.ready()
+
+    def add_server(self, *command: object) -> None:
+        """Starts a server that listens on the next member's client port."""
+        member = len(self.servers)
+        self.servers.append(self.spawn(f"m{member}", *command))
+        self.clients.append(Client(client_port(member)))
+
+    async def ready(self) -> None:
         for client in self.clients:
             await until_success(client, "POST", "/v3/kv/put", {"key": "AA=="})
+
+    def endpoints(self) -> str:
+        return ",".join(url(client.port) for client in self.clients)
 
     async def start_api_server(self) -> Client:
         key, tokens = self.root / "key.pem", self.root / "tokens.csv"
@@ -113,7 +151,7 @@ class Cluster:
         self.spawn(
             "apiserver",
             "kube-apiserver",
-            "--etcd-servers=" + ",".join(url(client_port(it)) for it in MEMBERS),
+            f"--etcd-servers={self.endpoints()}",
             "--bind-address=127.0.0.1",
             "--advertise-address=127.0.0.1",
             "--endpoint-reconciler-type=none",
@@ -134,6 +172,22 @@ class Cluster:
         leads = status.get("leader") == status["header"]["member_id"]
         return leads, int(status["raftTerm"])
 
+    async def roles(self) -> list[int]:
+        """Returns the members, beginning with the leader. It waits for no slow follower."""
+
+        async def until_leader(member: int) -> int:
+            while not (await self.status(member))[0]:
+                await asyncio.sleep(0.1)
+            return member
+
+        polls = [asyncio.create_task(until_leader(member)) for member in MEMBERS]
+        try:
+            leader = await next(asyncio.as_completed(polls, timeout=TIMEOUT_SECONDS))
+        finally:
+            for poll in polls:
+                poll.cancel()
+        return sorted(MEMBERS, key=lambda member: member != leader)
+
     async def delay_syncs(self, member: int, seconds: float) -> None:
         calls = "fsync,fdatasync"
         tracer = self.spawn(
@@ -147,7 +201,7 @@ class Cluster:
         )
         await asyncio.sleep(0.3)
         if tracer.poll() is not None:
-            raise SystemExit("strace cannot attach to the server")
+            raise RuntimeError("strace cannot attach to the server")
 
     async def stall(self, member: int, seconds: float) -> None:
         await asyncio.to_thread(run, "fsfreeze", "--freeze", self.disk(member))
@@ -160,3 +214,12 @@ class Cluster:
         directory.mkdir(parents=True, exist_ok=True)
         for log in self.root.glob("*.log"):
             shutil.copy(log, directory)
+
+
+@contextmanager
+def temporary_cluster(logs: Path | None) -> Iterator[Cluster]:
+    with tempfile.TemporaryDirectory() as root, ExitStack() as stack:
+        cluster = Cluster(Path(root), stack)
+        if logs:
+            stack.callback(cluster.save_logs, logs)
+        yield cluster

@@ -1,33 +1,28 @@
-#!/usr/bin/env python3
-"""Measures what clients see while three members have slow disks or lose their leader.
+"""The faults of each scenario, and the load that measures their effect."""
 
-Each scenario starts a new cluster and prints one line of JSON. Writes and linearizable
-reads go to the members in turn at a fixed rate, and each member has a watcher. Times are
-in milliseconds from when a request was due. The script needs root, Python 3.11 and
-strace, and it runs in network and mount namespaces of its own.
-"""
-
-import argparse
 import asyncio
-import json
 import os
-import shutil
 import signal
-import sys
-import tempfile
 import time
 from base64 import b64decode, b64encode
 from collections.abc import AsyncIterator, Awaitable
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from cluster import MEMBERS, Cluster, run
-from json_client import FAILURES, Client
+from .cluster import Cluster
+from .json_client import FAILURES, Client
 
 KEYS = 1000
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
-ISOLATED = "KVTOOL_BENCH_ISOLATED"
+
+
+@dataclass(frozen=True)
+class Settings:
+    seconds: float
+    rate: int = 100
+    stall_seconds: float = 4
+    api_server: bool = False
 
 
 @dataclass(frozen=True)
@@ -39,6 +34,8 @@ class Scenario:
     stalled: tuple[int, ...] = ()
     round_trip: float = 0
     leader_signal: signal.Signals | None = None
+    # Whether to kill the member that leads after the stall, while it has clients.
+    then_kill: bool = False
 
 
 SCENARIOS = {
@@ -52,6 +49,7 @@ SCENARIOS = {
     "far-apart": Scenario(round_trip=0.03),
     "killed-leader": Scenario(leader_signal=signal.SIGKILL),
     "frozen-leader": Scenario(leader_signal=signal.SIGSTOP),
+    "stall-then-kill": Scenario(stalled=(0,), then_kill=True),
 }
 
 
@@ -99,41 +97,55 @@ class Load:
         self.targets = targets
         self.samples: dict[str, list[float]] = {"put": [], "get": [], "event": []}
         self.failed = {"put": 0, "get": 0}
+        self.events = {target.client: 0 for target in targets}
+        self.start = time.monotonic()
+        # The kind, the second in which it was due, the latency and whether it succeeded.
+        self.requests: list[tuple[str, float, float, bool]] = []
 
-    def record(self, kind: str, due: float) -> None:
-        self.samples[kind].append(round((time.monotonic() - due) * 1000, 1))
+    def elapsed(self) -> float:
+        return time.monotonic() - self.start
 
-    async def measure(self, kind: str, due: float, request: Awaitable[None]) -> None:
+    def record(self, kind: str, due: float) -> float:
+        latency = round((time.monotonic() - due) * 1000, 1)
+        self.samples[kind].append(latency)
+        return latency
+
+    async def measure(self, kind: str, due: float, request: Awaitable[object]) -> None:
+        succeeded = True
         try:
             await request
         except FAILURES:
             self.failed[kind] += 1
-        self.record(kind, due)
+            succeeded = False
+        latency = self.record(kind, due)
+        self.requests.append((kind, round(due - self.start, 3), latency, succeeded))
 
     async def watch(self, target: Member | ApiServer) -> None:
         with suppress(*FAILURES):
             async for value in target.watch():
                 self.record("event", float(value.split()[0]))
+                self.events[target.client] += 1
 
-    async def send(self, rate: int, seconds: int) -> None:
-        start = time.monotonic()
+    def target(self, number: int) -> Member | ApiServer:
+        return self.targets[number % len(self.targets)]
+
+    async def send(self, rate: int, seconds: float) -> None:
+        self.start = time.monotonic()
         async with asyncio.TaskGroup() as requests:
-            for number in range(rate * seconds):
-                target, key = (
-                    self.targets[number % len(self.targets)],
-                    f"k{number % KEYS}",
-                )
-                due = start + number / rate
+            for number in range(round(rate * seconds)):
+                key = f"k{number % KEYS}"
+                due = self.start + number / rate
                 await asyncio.sleep(due - time.monotonic())
-                put = target.put(key, f"{due} {os.urandom(750).hex()}")
+                put = self.target(number).put(key, f"{due} {os.urandom(750).hex()}")
                 requests.create_task(self.measure("put", due, put))
                 due += 0.5 / rate
                 await asyncio.sleep(due - time.monotonic())
-                requests.create_task(self.measure("get", due, target.get(key)))
+                get = self.target(number).get(key)
+                requests.create_task(self.measure("get", due, get))
 
     def missing_events(self) -> int:
         acknowledged = len(self.samples["put"]) - self.failed["put"]
-        return max(0, acknowledged * len(self.targets) - len(self.samples["event"]))
+        return sum(max(0, acknowledged - self.events[it.client]) for it in self.targets)
 
 
 def percentiles(samples: list[float]) -> dict[str, float]:
@@ -143,32 +155,47 @@ def percentiles(samples: list[float]) -> dict[str, float]:
 
 
 async def measure(
-    cluster: Cluster, scenario: Scenario, options: argparse.Namespace
+    cluster: Cluster, program: Path, scenario: Scenario, settings: Settings
 ) -> dict[str, object]:
     if scenario.stalled:
         cluster.mount_disks()
-    await cluster.start(options.program, scenario.round_trip)
+    await cluster.start(program, round_trip=scenario.round_trip)
     targets: list[Member | ApiServer] = []
-    if options.api_server:
+    if settings.api_server:
         client = await cluster.start_api_server()
         for number in range(KEYS):
             await client.call("POST", CONFIG_MAPS, {"metadata": {"name": f"k{number}"}})
         targets = [ApiServer(client)]
-    statuses = [await cluster.status(member) for member in MEMBERS]
-    roles = sorted(MEMBERS, key=lambda member: statuses[member], reverse=True)
+    roles = await cluster.roles()
+    _, first_term = await cluster.status(roles[0])
     survivors = roles[1:] if scenario.leader_signal else roles
     load = Load(targets or [Member(cluster.clients[member]) for member in survivors])
     watchers = [asyncio.create_task(load.watch(target)) for target in load.targets]
     await asyncio.sleep(2)
     for role in scenario.slow:
         await cluster.delay_syncs(roles[role], scenario.sync_seconds)
+    timeline: dict[str, object] = {"seconds": settings.seconds}
     async with asyncio.TaskGroup() as tasks:
-        tasks.create_task(load.send(options.rate, options.seconds))
-        await asyncio.sleep(options.seconds / 4)
+        tasks.create_task(load.send(settings.rate, settings.seconds))
+        await asyncio.sleep(settings.seconds / 4)
         if scenario.leader_signal:
             cluster.servers[roles[0]].send_signal(scenario.leader_signal)
-        for role in scenario.stalled:
-            tasks.create_task(cluster.stall(roles[role], options.stall))
+        if scenario.stalled:
+            began, seconds = load.elapsed(), settings.stall_seconds
+            await asyncio.gather(
+                *(cluster.stall(roles[role], seconds) for role in scenario.stalled)
+            )
+            timeline["stall"] = began, load.elapsed()
+        if scenario.then_kill:
+            await asyncio.sleep(settings.seconds * 0.7 - load.elapsed())
+            roles = await cluster.roles()
+            if load.elapsed() > settings.seconds * 0.9:
+                raise RuntimeError("too little of the load is left to kill the leader")
+            cluster.servers[roles[0]].kill()
+            timeline["kill"] = load.elapsed()
+            # etcd's clients also stop using an endpoint whose connection has closed.
+            lost = cluster.clients[roles[0]]
+            load.targets = [it for it in load.targets if it.client is not lost]
     deadline = time.monotonic() + 10
     while load.missing_events() and time.monotonic() < deadline:
         await asyncio.sleep(0.1)
@@ -179,49 +206,6 @@ async def measure(
         **{kind: percentiles(samples) for kind, samples in load.samples.items()},
         "failed": load.failed,
         "missing_events": load.missing_events(),
-        "elections": term - statuses[roles[0]][1],
+        "elections": term - first_term,
+        "timeline": timeline | {"requests": load.requests},
     }
-
-
-async def report(name: str, options: argparse.Namespace) -> None:
-    with tempfile.TemporaryDirectory() as root, ExitStack() as stack:
-        cluster = Cluster(Path(root), stack)
-        if options.logs:
-            stack.callback(cluster.save_logs, options.logs / name)
-        result = await measure(cluster, SCENARIOS[name], options)
-        print(json.dumps({"scenario": name} | result), flush=True)
-
-
-def program(name: str) -> Path:
-    if path := shutil.which(name):
-        return Path(path).resolve()
-    raise argparse.ArgumentTypeError(f"{name} is not an executable program")
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    add = parser.add_argument
-    add("program", type=program, help="kvtool or etcd")
-    add("scenarios", nargs="*", help=f"of {', '.join(SCENARIOS)} (default: all)")
-    add("--seconds", type=int, default=60, help="duration of the load (default: 60)")
-    add(
-        "--rate", type=int, default=100, help="writes and reads a second (default: 100)"
-    )
-    add("--stall", type=float, default=4, help="seconds of a stall (default: 4)")
-    add("--api-server", action="store_true", help="send the load to kube-apiserver")
-    add("--logs", type=Path, help="directory in which to keep the servers' logs")
-    options = parser.parse_intermixed_args()
-    if unknown := set(options.scenarios) - set(SCENARIOS):
-        parser.error(f"unknown scenario: {', '.join(unknown)}")
-    if min(options.seconds, options.rate) < 1:
-        parser.error("--seconds and --rate must be at least 1")
-    if ISOLATED not in os.environ:
-        os.environ[ISOLATED] = "1"
-        os.execvp("unshare", ["unshare", "--net", "--mount", sys.executable, *sys.argv])
-    run("ip", "link", "set", "lo", "up")
-    for name in options.scenarios or SCENARIOS:
-        asyncio.run(report(name, options))
-
-
-if __name__ == "__main__":
-    main()

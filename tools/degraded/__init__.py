@@ -1,0 +1,1 @@
+"""Clusters with slow disks, distant members or a lost leader."""
