@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""Repeats the figures of docs/BENCHMARKS.md.
+
+`measure` saves one JSON file for each workload and store, and `report` writes the tables
+and the plot from those files. Measuring needs root, Python 3.11, strace, OpenSSL,
+kube-apiserver and 10 GB on a disk under TMPDIR. FoundationDB is measured if fdbserver is
+on the PATH. All servers run in network and mount namespaces of their own.
+"""
+
+import argparse
+import asyncio
+import json
+import math
+import os
+import resource
+import shutil
+import signal
+import sys
+import time
+import traceback
+from pathlib import Path
+
+from benchmarks.report import write_pages
+from benchmarks.run import Run, describe_machine, version
+from benchmarks.workloads import ON_FOUNDATIONDB, WORKLOADS
+from degraded.cluster import isolate, program, temporary_cluster
+
+ROOT = Path(__file__).resolve().parent.parent
+STORES = ("kvtool", "etcd", "fdb")
+
+
+async def measure(name: str, store: str, options: argparse.Namespace) -> None:
+    server = options.etcd if store == "etcd" else options.kvtool
+    with temporary_cluster(options.results / "logs" / f"{name}.{store}") as cluster:
+        run = Run(cluster, store, server, options.kvtool, options.scale, options.size)
+        result = await WORKLOADS[name](run)
+        result["setup"] = {
+            "versions": [version(server), *run.versions],
+            "machine": describe_machine(),
+            "month": time.strftime("%B %Y"),
+            "scale": options.scale,
+            "size": options.size,
+            "commands": run.commands,
+        }
+        (options.results / f"{name}.{store}.json").write_text(json.dumps(result))
+
+
+def measure_all(options: argparse.Namespace) -> None:
+    isolate()
+    # A termination must also stop the servers and thaw their disks.
+    signal.signal(signal.SIGTERM, lambda *_: signal.raise_signal(signal.SIGINT))
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    # Each request that waits for a stalled member holds a connection.
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    options.results.mkdir(parents=True, exist_ok=True)
+    failed = []
+    for name in options.only or WORKLOADS:
+        for store in options.stores:
+            if store == "fdb" and name not in ON_FOUNDATIONDB:
+                continue
+            print(f"{name} on {store}: ", end="", flush=True)
+            if store == "fdb" and not shutil.which("fdbserver"):
+                print("skipped, because fdbserver is not on the PATH")
+                continue
+            start = time.monotonic()
+            # The writes of one run must not slow down the next.
+            os.sync()
+            try:
+                asyncio.run(measure(name, store, options))
+            except Exception:  # noqa: BLE001 - the other workloads can still succeed
+                traceback.print_exc()
+                failed.append(f"--only {name} --stores {store}")
+            print(f"{time.monotonic() - start:.0f} s", flush=True)
+    if failed:
+        sys.exit("\n  ".join(["Repeat the failed runs with these flags:", *failed]))
+
+
+def factor(text: str) -> float:
+    if not 0 < float(text) < math.inf:
+        raise argparse.ArgumentTypeError("must be a number above 0")
+    return float(text)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    commands = parser.add_subparsers(dest="command", required=True)
+    measuring = commands.add_parser("measure", help="run the workloads")
+    reporting = commands.add_parser("report", help="write the tables and the plot")
+    add = measuring.add_argument
+    add("kvtool", type=program, help="a release build, which also generates the load")
+    add("etcd", type=program, help="the etcd to compare it with")
+    add(
+        "--only",
+        nargs="+",
+        choices=WORKLOADS,
+        metavar="WORKLOAD",
+        help="run only these of %(choices)s",
+    )
+    add("--stores", nargs="+", choices=STORES, default=STORES, help="run only on these")
+    add("--scale", type=factor, default=1, help="factor for the durations (default: 1)")
+    add("--size", type=factor, default=1, help="factor for the data sets (default: 1)")
+    for command in measuring, reporting:
+        command.add_argument(
+            "--results",
+            type=Path,
+            default=ROOT / "target/benchmarks",
+            help="directory of the raw results and logs (default: target/benchmarks)",
+        )
+    options = parser.parse_args()
+    if options.command == "measure":
+        measure_all(options)
+    else:
+        write_pages(options.results, ROOT)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,1 @@
+"""The workloads, tables and plot of `tools/benchmark.py`."""

@@ -1,0 +1,176 @@
+"""Replaces the text between `<!-- figures: NAME -->` and `<!-- end -->` in the pages."""
+
+import json
+import re
+import sys
+import textwrap
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import Any
+
+from .plot import plot
+from .rows import GOALS, HEADLINES, TABLES, Row, number, rate
+from .workloads import DEGRADED, WORKLOADS
+
+PAGES = ("README.md", "docs/BENCHMARKS.md", "docs/adr/0018-speed-goals.md")
+PLOT = "docs/failures.svg"
+BLOCK = re.compile(r"(<!-- figures: (\S+) -->\n).*?(<!-- end -->)", re.DOTALL)
+COMPARED = ("kvtool", "etcd")
+COLUMNS = ("Measurement", *COMPARED, "Advantage")
+MISSING = "not measured"
+LINE_WIDTH = 100
+
+
+def table(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    head, *body = ("| " + " | ".join(cells) + " |" for cells in (columns, *rows))
+    return "\n".join([head, "|---" * len(columns) + "|", *body])
+
+
+def shell_block(commands: Iterable[str]) -> str:
+    lines = (
+        " \\\n    ".join(textwrap.wrap(it, LINE_WIDTH, break_on_hyphens=False))
+        for it in commands
+    )
+    return "\n".join(["```sh", *lines, "```"])
+
+
+def failures(result: Any) -> int:
+    """Counts the failed and unfinished operations in all reports within a result."""
+    if isinstance(result, list):
+        return sum(map(failures, result))
+    if not isinstance(result, dict):
+        return 0
+    if "unfinished" in result:
+        return int(result["unfinished"] + sum(it["count"] for it in result["errors"]))
+    return int(result.get("error_count", 0)) + failures(list(result.values()))
+
+
+class Results:
+    def __init__(self, directory: Path) -> None:
+        self.runs = {
+            (name, store): json.loads(file.read_text())
+            for name in WORKLOADS
+            for store in (*COMPARED, "fdb")
+            if (file := directory / f"{name}.{store}.json").exists()
+        }
+
+    def figure(self, row: Row, store: str) -> float | None:
+        value = self.runs.get((row.workload, store))
+        for key in row.path.split(".")[1:]:
+            if value is not None:
+                value = value[int(key) if key.isdigit() else key]
+        return value
+
+    def advantage(self, row: Row) -> float | None:
+        ours, theirs = self.figure(row, row.store), self.figure(row, "etcd")
+        if ours is None or theirs is None or min(ours, theirs) <= 0:
+            return None
+        return ours / theirs if row.unit is rate else theirs / ours
+
+    def cells(self, row: Row) -> list[str]:
+        figures = (self.figure(row, store) for store in (row.store, "etcd"))
+        texts = (MISSING if it is None else row.unit(it) for it in figures)
+        advantage = self.advantage(row)
+        return [row.title, *texts, f"{number(advantage)}x" if advantage else ""]
+
+    def section(self, rows: list[Row]) -> str:
+        """Returns the commands, the table, and a sentence for each run with failures."""
+        commands, notes = [], []
+        for name, ours in dict.fromkeys((row.workload, row.store) for row in rows):
+            if ours == "kvtool" and (run := self.runs.get((name, ours))):
+                commands += run["setup"]["commands"]
+            for store, title in (ours, "kvtool"), ("etcd", "etcd"):
+                if count := failures(self.runs.get((name, store))):
+                    notes.append(
+                        f"On {title}, {count:,} of the operations of the workload "
+                        f"`{name}` failed or did not finish."
+                    )
+        blocks = [shell_block(commands)] if commands else []
+        return "\n\n".join([*blocks, table(COLUMNS, map(self.cells, rows)), *notes])
+
+    def degraded(self) -> str:
+        def cell(name: str, store: str, kind: str) -> str:
+            if not (run := self.runs.get((name, store))):
+                return MISSING
+            text = f"{number(run[kind]['p50'])} / {number(run[kind]['p99'])}"
+            failed = run["failed"][kind]
+            return f"{text}; {failed:,} failed" if failed else text
+
+        columns = [(store, kind) for store in COMPARED for kind in ("put", "get")]
+        return table(
+            ["Scenario", *(f"{store}: {kind}" for store, kind in columns)],
+            (
+                [title, *(cell(name, *it) for it in columns)]
+                for name, title in DEGRADED.items()
+            ),
+        )
+
+    def headlines(self) -> str:
+        lines = (
+            [setup if row is rows[0] else "", *self.cells(row)]
+            for setup, rows in HEADLINES.items()
+            for row in rows
+        )
+        return table(["Setup", *COLUMNS], lines)
+
+    def goals(self) -> str:
+        lines = []
+        for row, goal in GOALS.items():
+            found = self.advantage(row)
+            verdict = MISSING if not found else "met" if found >= goal else "missed"
+            lines.append([row.title, f"{goal}x", verdict])
+        return table(["Measurement", "Goal for the advantage", "Result"], lines)
+
+    def setup(self) -> str:
+        def listed(texts: Iterable[str]) -> str:
+            *others, last = dict.fromkeys(texts)
+            return f"{', '.join(others)} and {last}" if others else last
+
+        setups = [run["setup"] for run in self.runs.values()]
+        text = (
+            f"The figures were measured in {listed(it['month'] for it in setups)} with "
+            f"{listed(name for it in setups for name in it['versions'])}. "
+            f"The machine has {listed(it['machine'] for it in setups)}."
+        )
+        scaled: dict[str, list[str]] = {}
+        for (name, _), run in self.runs.items():
+            for flag in "scale", "size":
+                if (factor := run["setup"][flag]) != 1:
+                    scaled.setdefault(f"--{flag}={factor:g}", []).append(f"`{name}`")
+        for flag, names in scaled.items():
+            text += f" **`{flag}` was applied to {listed(names)}.**"
+        return textwrap.fill(text, LINE_WIDTH, break_on_hyphens=False)
+
+    def check(self) -> None:
+        """Refuses to compare runs of different loads, and warns of missing runs."""
+        for name in WORKLOADS:
+            setups = [run["setup"] for key, run in self.runs.items() if key[0] == name]
+            if len({(it["scale"], it["size"]) for it in setups}) > 1:
+                sys.exit(f"the runs of {name} differ in --scale or --size")
+            for store in COMPARED:
+                if (name, store) not in self.runs:
+                    print(f"warning: {name} has no result on {store}", file=sys.stderr)
+
+
+def write_pages(directory: Path, root: Path) -> None:
+    results = Results(directory)
+    if not results.runs:
+        sys.exit(f"{directory} has no results")
+    results.check()
+    blocks = {name: results.section(rows) for name, rows in TABLES.items()} | {
+        "setup": results.setup(),
+        "degraded": results.degraded(),
+        "headlines": results.headlines(),
+        "goals": results.goals(),
+    }
+    for page in PAGES:
+        old = (root / page).read_text()
+        new, count = BLOCK.subn(lambda it: f"{it[1]}\n{blocks[it[2]]}\n\n{it[3]}", old)
+        if not count:
+            sys.exit(f"{page} has no markers for figures")
+        (root / page).write_text(new)
+        print(f"wrote {page}")
+    runs = [run for key, run in results.runs.items() if key[0] == "stall-then-kill"]
+    if len(runs) == len(COMPARED):
+        (root / PLOT).write_text(plot(runs))
+        print(f"wrote {PLOT}")
