@@ -27,6 +27,7 @@ stage all     cargo-routes        3 "Checks what cargo install and cargo package
 stage default tests              60 "Runs all tests" build lints
 stage long    tests              60 "Runs all tests without tools" build
 stage all     clippy             60 "Runs Clippy and rustdoc, and compares the Rust API with the release"
+stage long    api-checker         5 "Tests that comparison on a tiny crate"
 stage all     simulation          5 "Simulates 10,000 recoveries" build
 stage all     deploy             15 "Checks the packages and deployment files" build
 stage all     publish            10 "Publishes a release to a registry on loopback"
@@ -90,6 +91,7 @@ stage_layers() { python3 .ci/layers.py; }
 stage_manual() { .ci/check-manual; }
 stage_cargo_routes() { .ci/check-cargo; }
 stage_publish() { .ci/check-publish; }
+stage_api_checker() { python3 .ci/test_public_api.py; }
 
 stage_clippy() {
     cargo clippy --locked --workspace --all-targets -- -D warnings
