@@ -27,8 +27,11 @@ use tokio::time::{Instant, sleep};
 const IDLE: Duration = Duration::from_secs(60);
 /// Minimum interval between warnings about failed opens, since clients retry continuously.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
-/// The number of instances that open in parallel. New ones conflict in the store's directory.
-const OPENS_AT_ONCE: usize = 16;
+/// The number of instances that open in parallel. An open mostly waits for round trips, and a new
+/// leader must open all active tenants.
+const OPENS_AT_ONCE: usize = 128;
+/// The number of those that may be new, because new ones conflict in the store's directory.
+const CREATIONS_AT_ONCE: usize = 16;
 /// The time within which a user of Kamaji loses its instance after its role.
 const REVOCATION_INTERVAL: Duration = Duration::from_millis(250);
 /// The number of certificate names whose CAs are compared.
@@ -51,6 +54,7 @@ struct Shared {
     /// Each open instance holds a permit of `slots`, and one of `opening` while it is being opened.
     slots: Arc<Semaphore>,
     opening: Semaphore,
+    creating: Semaphore,
     /// Serializes the opens and closes of each instance, because two opens of one instance would not
     /// see each other's writes.
     changing: Mutex<HashMap<String, Arc<tokio::sync::Mutex<()>>>>,
@@ -130,6 +134,7 @@ impl CertificateTenancy {
             open: Mutex::default(),
             slots: Arc::new(Semaphore::new(open_max.min(Semaphore::MAX_PERMITS))),
             opening: Semaphore::new(OPENS_AT_ONCE),
+            creating: Semaphore::new(CREATIONS_AT_ONCE),
             changing: Mutex::default(),
             closed: watch::Sender::default(),
             warned: Mutex::default(),
@@ -342,22 +347,29 @@ impl CertificateTenancy {
         let may_create = self.0.access.creates && !is_operator;
         let checking = async {
             let turn = self.0.opening.acquire().await;
-            let layout = match catalog::layout(&store, name).await {
+            let (mut layout, mut creating) = (catalog::layout(&store, name).await, None);
+            if may_create && matches!(layout, Err(Error::InstanceNotFound)) {
+                creating = Some(self.0.creating.acquire().await);
+                // It may have been created or restored during the wait.
+                layout = catalog::layout(&store, name).await;
+            }
+            let layout = match layout {
                 Err(Error::InstanceNotFound) if may_create => {
                     // All instances are missing if the database has been cleared for a restore.
                     let own = &self.0.operators;
                     let found = store.find_instance(own.name()).await?;
                     return match found.as_ref() == Some(own.layout().prefix()) {
-                        true => Ok((turn, false)),
+                        true => Ok((turn, creating, false)),
                         false => Err(Error::Stopped),
                     };
                 }
                 layout => layout?,
             };
             let view = store.view(Consistency::Linearizable).await?;
-            Ok((turn, Suspension::load(&view, &layout).await?.is_some()))
+            let suspension = Suspension::load(&view, &layout).await?;
+            Ok((turn, None, suspension.is_some()))
         };
-        let (_turn, is_suspended) = self.0.unless_closing(checking).await?;
+        let (_turn, _creating, is_suspended) = self.0.unless_closing(checking).await?;
         if is_suspended && !is_operator {
             return Err(Error::InstanceSuspended);
         }
