@@ -104,14 +104,14 @@ async fn cluster_is_reachable_through_an_external_library() {
         return;
     };
     let mut first = Server::spawn_on(cluster, "external-library", "first", free_port());
-    assert!(first.ready());
+    assert!(first.wait_for_log("loaded a FoundationDB client library"));
     let maps = std::fs::read_to_string(format!("/proc/{}/maps", first.pid())).expect("it runs");
     let library = maps.split_whitespace().find(|it| it.contains("/libfdb_c"));
     // The usual directory for temporary files may not allow executable code.
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
     let external = directory.path().join("external.so");
     std::fs::copy(library.expect("it is loaded"), external).expect("a copy");
-    assert!(first.terminate().success());
+    first.kill();
 
     for is_one_unusable in [false, true] {
         if is_one_unusable {

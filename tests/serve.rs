@@ -36,7 +36,13 @@ fn kvtool(args: &[&str]) -> Command {
 fn refused(command: &mut Command) -> (u8, String) {
     let Output { status, stderr, .. } = command.output().unwrap();
     let stderr = String::from_utf8(stderr).unwrap();
-    assert_eq!(stderr.trim_end().lines().count(), 1, "{stderr}");
+    // The libraries are logged before the connection, whose failure their versions can explain.
+    let is_error = |line: &&str| !line.contains("loaded a FoundationDB client library");
+    assert_eq!(
+        stderr.trim_end().lines().filter(is_error).count(),
+        1,
+        "{stderr}"
+    );
     (status.code().unwrap().try_into().unwrap(), stderr)
 }
 
