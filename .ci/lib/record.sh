@@ -100,7 +100,8 @@ print_results() {
         case $result in
         skipped) cat "$log" ;;
         FAILED)
-            grep -aE '^FAILED|^timeout: | \.\.\. FAILED|running for over' "$log" | head -n 10
+            grep -aE '^FAILED|^timeout: | \.\.\. FAILED' "$log" | head -n 10
+            ! grep -qa '^timeout: ' "$log" || grep -a 'running for over' "$log" | tail -n 10
             grep -a -A 1 --no-group-separator 'panicked at' "$log" | head -n 20
             ;;
         esac | sed 's/^/                       /' || true
