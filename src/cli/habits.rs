@@ -11,13 +11,14 @@ use super::node;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::input::password;
+use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::spelling;
 use clap::builder::{BoolishValueParser, NonEmptyStringValueParser};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, ValueHint, value_parser};
 use std::env;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
 const NODE: &str = "node";
@@ -53,6 +54,33 @@ pub(super) fn extend(command: Command) -> Command {
 /// Returns the value of `--tenant`.
 pub(super) fn tenant(matches: &ArgMatches) -> Option<&str> {
     value::<String>(matches, TENANT).map(String::as_str)
+}
+
+/// Returns the flags with which another command reaches the same keyspace, quoted for a shell. They
+/// include no password. Variables become flags, because they may be set for this command alone.
+pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
+    if let Some((_, inner)) = matches.subcommand() {
+        return connection_flags(inner);
+    }
+    let mut flags = Vec::new();
+    for id in ["endpoints", "cacert", "cert", "key", TENANT, PASSWORD_FILE] {
+        if source(matches, id).is_some_and(|it| it != ValueSource::DefaultValue) {
+            let values = matches.get_raw(id).into_iter().flatten();
+            let values = Vec::from_iter(values.map(OsStr::to_string_lossy));
+            flags.push(format!("--{id}={}", shell_word(&values.join(","))));
+        }
+    }
+    // As a flag, the user's name would override a variable that also has the password.
+    if source(matches, "user") == Some(ValueSource::CommandLine) {
+        let name = value::<String>(matches, "user").and_then(|it| it.split(':').next());
+        flags.extend(name.map(|name| format!("--user={}", shell_word(name))));
+    }
+    for id in ["insecure_skip_tls_verify", ETCDCTL_ENV] {
+        if value::<bool>(matches, id) == Some(&true) {
+            flags.push(format!("--{}", id.replace('_', "-")));
+        }
+    }
+    flags
 }
 
 /// Adds the connection flags that are resolved before [`ClientArgs`] is built.
@@ -210,6 +238,8 @@ pub(super) fn expand_node(
 ///
 /// Fails instead if a command would write to the default endpoint, unless 0.5.0 allowed that.
 pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageError> {
+    const OTHER_SOURCES: [&str; 4] = ["snapshot", "data_dir", "store", "backup"];
+    let is_given = |id| source(matches, id) == Some(ValueSource::CommandLine);
     let (Some(ignored), Some(source)) =
         (variable("ETCDCTL_ENDPOINTS"), source(matches, "endpoints"))
     else {
@@ -232,7 +262,8 @@ pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageE
             return Err(UsageError::new(message));
         }
         // These only read, and either show their endpoint or may need none.
-        "status" | "top" | "doctor" | "dump" | "diff" | "check" | "inspect-keyspace" => {}
+        "status" | "top" | "dump" | "diff" | "check" | "inspect-keyspace" => {}
+        "doctor" if OTHER_SOURCES.into_iter().any(is_given) => {}
         _ => progress::warn(message),
     }
     Ok(())

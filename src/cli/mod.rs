@@ -148,7 +148,7 @@ fn execute(args: impl Iterator<Item = OsString>) -> ExitCode {
         Err(error) => return exit::report(Err(error.into())),
     };
     crate::client::tenant::select(habits::tenant(&matches));
-    let outcome = run(Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()));
+    let outcome = run(&matches);
     let is_unavailable = outcome.as_ref().is_err_and(exit::is_unavailable);
     let code = exit::report(outcome);
     if is_unavailable && let Some(hint) = habits::connection_hint(&matches) {
@@ -199,7 +199,8 @@ fn runtime() -> Result<Runtime> {
     Runtime::new().context("cannot start the runtime")
 }
 
-fn run(Cli { subcommand }: Cli) -> Result<()> {
+fn run(matches: &ArgMatches) -> Result<()> {
+    let Cli { subcommand } = Cli::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     let runtime = runtime()?;
     let is_server = matches!(subcommand, CliCommand::Serve(_));
     let reports_health = matches!(
@@ -210,7 +211,10 @@ fn run(Cli { subcommand }: Cli) -> Result<()> {
     let mut outcome = runtime.block_on(async {
         match subcommand {
             CliCommand::Serve(args) => serve::run(*args).await,
-            CliCommand::Doctor(args) => interruptible(commands::doctor::run(*args)).await,
+            CliCommand::Doctor(args) => {
+                let flags = habits::connection_flags(matches);
+                interruptible(commands::doctor::run(*args, flags)).await
+            }
             CliCommand::Status(args) => interruptible(status::run(args)).await,
             CliCommand::Top(args) => interruptible(top::run(*args)).await,
             CliCommand::Dump(args) => interruptible(dump::run(*args)).await,

@@ -116,6 +116,16 @@ pub fn printable(bytes: &[u8], max_chars: usize) -> String {
     }
 }
 
+/// Formats text as one shell argument without control characters.
+pub(crate) fn shell_word(text: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.,:/=@".contains(c);
+    if text.chars().all(is_plain) {
+        return text.to_owned();
+    }
+    let text = printable(text.as_bytes(), usize::from(u16::MAX));
+    format!("'{}'", text.replace('\'', r"'\''"))
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {

@@ -165,10 +165,39 @@ async fn history_free_pages_and_nospace_are_named() {
 
     let (snapshot, dump) = (path_in(&data, "full.db"), path_in(&data, "dump"));
     succeeded(command(&["snapshot", "save", &snapshot]));
-    finds(&["--snapshot", &snapshot], &["nospace"]).await;
+    let found = finds(&["--snapshot", &snapshot], &["nospace"]).await;
+    assert!(found.contains("defrag <connection flags>"), "{found}");
     std::fs::write(&dump, r#"{"key":"a","value":"b"}"#).unwrap();
     let (_, _, error) = failed(command(&["load", &dump]));
     assert!(error.contains("NOSPACE"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn next_commands_reach_the_examined_cluster() {
+    let Some(etcd) = reference() else { return };
+    let (cluster, _data) = start(&etcd, 1, "http", &["--quota-backend-bytes=8388608"]);
+    let mut client = cluster.client(cluster.leader(&[0]).await).await;
+    let mut put = async || client.kv.put(put_request("/a/hot", vec![7; 20_000])).await;
+    while put().await.is_ok() {}
+    let endpoint = cluster.endpoint(0);
+    let mut doctor = kvtool(&["doctor", "--interval=1s", "--user=the admin:secret"]);
+    doctor.env("KVTOOL_ENDPOINTS", &endpoint);
+    doctor.env("ETCDCTL_ENDPOINTS", "127.0.0.1:1");
+    let (_, text, warnings) = failed(doctor);
+    let next = text.rsplit_once("next: ").expect(&warnings).1.trim();
+    let flags = format!(" --endpoints={endpoint} --user='the admin'");
+    assert!(next.split(" && ").all(|it| it.ends_with(&flags)), "{next}");
+    assert!(
+        warnings.contains("ETCDCTL_ENDPOINTS is ignored"),
+        "{warnings}"
+    );
+
+    let script = format!("kvtool() {{ \"$0\" \"$@\"; }}; {next}");
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &script, env!("CARGO_BIN_EXE_kvtool")]);
+    let output = shell.env("KVTOOL_PASSWORD", "secret").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    put().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

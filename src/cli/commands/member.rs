@@ -4,7 +4,7 @@ use crate::client::diagnosis::{is_leaderless, requiring_leader};
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::{Client, Dialer};
 use crate::error::{Error, UsageError};
-use crate::output::encoding::{NAME_CHARS_MAX, printable};
+use crate::output::encoding::{NAME_CHARS_MAX, printable, shell_word};
 use crate::output::{OutputArgs, or_dash, progress, table};
 use crate::pb::etcdserverpb::{
     Member, MemberAddRequest, MemberListRequest, MemberPromoteRequest, MemberRemoveRequest,
@@ -259,16 +259,6 @@ fn start_instructions(report: &Report, new_name: &str) -> Option<String> {
         shell_word(new_name),
         shell_word(&entries.collect::<Vec<_>>().join(",")),
     ))
-}
-
-/// Formats text as one shell argument without control characters.
-fn shell_word(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.,:/=@".contains(c);
-    if text.chars().all(is_plain) {
-        return text.to_owned();
-    }
-    let text = printable(text.as_bytes(), usize::from(u16::MAX));
-    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 fn row(member: Member) -> Row {

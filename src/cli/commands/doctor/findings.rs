@@ -71,6 +71,17 @@ pub struct Finding {
     pub command: String,
 }
 
+impl Finding {
+    /// Appends `flags` to each of the next commands.
+    pub fn add_flags(&mut self, flags: &[String]) {
+        if !flags.is_empty() {
+            let flags = flags.join(" ");
+            let commands = self.command.split(" && ").map(|it| format!("{it} {flags}"));
+            self.command = Vec::from_iter(commands).join(" && ");
+        }
+    }
+}
+
 fn finding(kind: &'static str, evidence: String, (advice, command): Remedy<'_>) -> Finding {
     let command = command.to_owned();
     Finding {

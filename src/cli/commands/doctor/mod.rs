@@ -96,7 +96,7 @@ impl Database {
     }
 }
 
-pub(crate) async fn run(args: DoctorArgs) -> Result<()> {
+pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Result<()> {
     let location = args.source.location()?.at_revision(args.rev);
     let source = Source::open(&location, HashCheck::Skip).await?;
     source.warn_of_others().await;
@@ -130,6 +130,16 @@ pub(crate) async fn run(args: DoctorArgs) -> Result<()> {
         database.free_bytes = database.size_bytes.saturating_sub(used);
     }
     report.findings = findings::judge(&report);
+    // A pasted command must not compact whichever server has the default endpoint. A file does not
+    // say where its cluster is, so its commands get a placeholder that a shell rejects.
+    let flags = if client.is_some() {
+        connection_flags
+    } else {
+        vec!["<connection flags>".to_owned()]
+    };
+    for finding in &mut report.findings {
+        finding.add_flags(&flags);
+    }
     let printed = args.output.print(&report, text::draw);
     let kinds = Vec::from_iter(BTreeSet::from_iter(
         report.findings.iter().map(|it| it.kind),
