@@ -46,8 +46,8 @@ pub(super) async fn check_selection(transport: Transport, timeout: Duration) -> 
 
 /// Names the fix for the error of a server that offers no management of tenants to this client.
 pub(crate) fn explain(status: Status) -> anyhow::Error {
-    let fix = "the server must be kvtool 0.3.0 with --instance-from, and a connection to its client \
-               port needs a certificate that is in its --instances-operators";
+    let fix = "the server must be kvtool 0.3.0 or later with --instance-from, and a connection to its \
+               client port needs a certificate that is in its --instances-operators";
     match status.code() {
         Code::Unimplemented => UsageError::new(fix).into(),
         _ => status.into(),
