@@ -20,17 +20,19 @@ import time
 import traceback
 from pathlib import Path
 
-from benchmarks.report import write_pages
+from benchmarks.report import print_tables, write_pages
 from benchmarks.run import Run, describe_machine, version
-from benchmarks.workloads import ON_FOUNDATIONDB, WORKLOADS
+from benchmarks.workloads import ON_FOUNDATIONDB, STORES, WORKLOADS
 from degraded.cluster import isolate, program, temporary_cluster
 
 ROOT = Path(__file__).resolve().parent.parent
-STORES = ("kvtool", "etcd", "fdb")
 
 
 async def measure(name: str, store: str, options: argparse.Namespace) -> None:
     server = options.etcd if store == "etcd" else options.kvtool
+    file = options.results / f"{name}.{store}.json"
+    # An earlier result must not pass for that of a failed run.
+    file.unlink(missing_ok=True)
     with temporary_cluster(options.results / "logs" / f"{name}.{store}") as cluster:
         run = Run(cluster, store, server, options.kvtool, options.scale, options.size)
         result = await WORKLOADS[name](run)
@@ -42,10 +44,14 @@ async def measure(name: str, store: str, options: argparse.Namespace) -> None:
             "size": options.size,
             "commands": run.commands,
         }
-        (options.results / f"{name}.{store}.json").write_text(json.dumps(result))
+        file.write_text(json.dumps(result))
 
 
 def measure_all(options: argparse.Namespace) -> None:
+    for name in "kvtool", "etcd":
+        path = getattr(options, name)
+        if not (found := version(path)).startswith(f"{name} "):
+            sys.exit(f"{path} is not {name}, but {found}")
     isolate()
     # A termination must also stop the servers and thaw their disks.
     signal.signal(signal.SIGTERM, lambda *_: signal.raise_signal(signal.SIGINT))
@@ -87,6 +93,11 @@ def main() -> None:
     commands = parser.add_subparsers(dest="command", required=True)
     measuring = commands.add_parser("measure", help="run the workloads")
     reporting = commands.add_parser("report", help="write the tables and the plot")
+    reporting.add_argument(
+        "--print",
+        action="store_true",
+        help="only print the tables, also of partial, scaled or mixed runs",
+    )
     add = measuring.add_argument
     add("kvtool", type=program, help="a release build, which also generates the load")
     add("etcd", type=program, help="the etcd to compare it with")
@@ -110,6 +121,8 @@ def main() -> None:
     options = parser.parse_args()
     if options.command == "measure":
         measure_all(options)
+    elif options.print:
+        print_tables(options.results)
     else:
         write_pages(options.results, ROOT)
 

@@ -4,13 +4,14 @@ import json
 import re
 import sys
 import textwrap
-from collections.abc import Iterable, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from .plot import plot
 from .rows import GOALS, HEADLINES, TABLES, Row, number, rate
-from .workloads import DEGRADED, WORKLOADS
+from .workloads import DEGRADED, ON_FOUNDATIONDB, STORES, WORKLOADS
 
 PAGES = ("README.md", "docs/BENCHMARKS.md", "docs/adr/0018-speed-goals.md")
 PLOT = "docs/failures.svg"
@@ -45,14 +46,23 @@ def failures(result: Any) -> int:
     return int(result.get("error_count", 0)) + failures(list(result.values()))
 
 
+def read_result(file: Path) -> Any:
+    try:
+        return json.loads(file.read_text())
+    except ValueError as error:
+        sys.exit(f"{file} is damaged, so repeat its run: {error}")
+
+
 class Results:
     def __init__(self, directory: Path) -> None:
         self.runs = {
-            (name, store): json.loads(file.read_text())
+            (name, store): read_result(file)
             for name in WORKLOADS
-            for store in (*COMPARED, "fdb")
+            for store in STORES
             if (file := directory / f"{name}.{store}.json").exists()
         }
+        if not self.runs:
+            sys.exit(f"{directory} has no results")
 
     def figure(self, row: Row, store: str) -> float | None:
         value = self.runs.get((row.workload, store))
@@ -73,20 +83,25 @@ class Results:
         advantage = self.advantage(row)
         return [row.title, *texts, f"{number(advantage)}x" if advantage else ""]
 
+    def notes(self, rows: Iterable[Row]) -> Iterator[str]:
+        """Yields a sentence for each run with failures."""
+        runs = ((row.workload, it) for row in rows for it in (row.store, "etcd"))
+        for name, store in dict.fromkeys(runs):
+            if count := failures(self.runs.get((name, store))):
+                yield (
+                    f"On {'FoundationDB' if store == 'fdb' else store}, {count:,} of the "
+                    f"operations of the workload `{name}` failed or did not finish."
+                )
+
     def section(self, rows: list[Row]) -> str:
-        """Returns the commands, the table, and a sentence for each run with failures."""
-        commands, notes = [], []
+        """Returns the commands, the table and its notes."""
+        commands = []
         for name, ours in dict.fromkeys((row.workload, row.store) for row in rows):
             if ours == "kvtool" and (run := self.runs.get((name, ours))):
                 commands += run["setup"]["commands"]
-            for store, title in (ours, "kvtool"), ("etcd", "etcd"):
-                if count := failures(self.runs.get((name, store))):
-                    notes.append(
-                        f"On {title}, {count:,} of the operations of the workload "
-                        f"`{name}` failed or did not finish."
-                    )
         blocks = [shell_block(commands)] if commands else []
-        return "\n\n".join([*blocks, table(COLUMNS, map(self.cells, rows)), *notes])
+        blocks.append(table(COLUMNS, map(self.cells, rows)))
+        return "\n\n".join([*blocks, *self.notes(rows)])
 
     def degraded(self) -> str:
         def cell(name: str, store: str, kind: str) -> str:
@@ -111,7 +126,8 @@ class Results:
             for setup, rows in HEADLINES.items()
             for row in rows
         )
-        return table(["Setup", *COLUMNS], lines)
+        notes = self.notes(row for rows in HEADLINES.values() for row in rows)
+        return "\n\n".join([table(["Setup", *COLUMNS], lines), *notes])
 
     def goals(self) -> str:
         lines = []
@@ -132,31 +148,42 @@ class Results:
             f"{listed(name for it in setups for name in it['versions'])}. "
             f"The machine has {listed(it['machine'] for it in setups)}."
         )
-        scaled: dict[str, list[str]] = {}
-        for (name, _), run in self.runs.items():
-            for flag in "scale", "size":
-                if (factor := run["setup"][flag]) != 1:
-                    scaled.setdefault(f"--{flag}={factor:g}", []).append(f"`{name}`")
-        for flag, names in scaled.items():
-            text += f" **`{flag}` was applied to {listed(names)}.**"
         return textwrap.fill(text, LINE_WIDTH, break_on_hyphens=False)
 
-    def check(self) -> None:
-        """Refuses to compare runs of different loads, and warns of missing runs."""
+    def problems(self) -> Iterator[str]:
+        """Names whatever makes the results differ from one whole run of `measure`."""
         for name in WORKLOADS:
-            setups = [run["setup"] for key, run in self.runs.items() if key[0] == name]
-            if len({(it["scale"], it["size"]) for it in setups}) > 1:
-                sys.exit(f"the runs of {name} differ in --scale or --size")
-            for store in COMPARED:
+            for store in STORES if name in ON_FOUNDATIONDB else COMPARED:
                 if (name, store) not in self.runs:
-                    print(f"warning: {name} has no result on {store}", file=sys.stderr)
+                    yield f"{name} has no result on {store}"
+        seen = defaultdict(set)
+        for (name, store), run in self.runs.items():
+            setup = run["setup"]
+            if (setup["scale"], setup["size"]) != (1, 1):
+                yield f"{name} ran on {store} with --scale or --size"
+            seen["machine"].add(setup["machine"])
+            for version in setup["versions"]:
+                seen[version.split()[0]].add(version)
+        for values in seen.values():
+            if len(values) > 1:
+                yield f"the results mix {' and '.join(sorted(values))}"
+
+
+def print_tables(directory: Path) -> None:
+    results = Results(directory)
+    sections = (
+        f"## {name}\n\n{results.section(rows)}" for name, rows in TABLES.items()
+    )
+    print(results.setup(), results.degraded(), *sections, sep="\n\n")
+    for problem in results.problems():
+        print(f"warning: {problem}", file=sys.stderr)
 
 
 def write_pages(directory: Path, root: Path) -> None:
     results = Results(directory)
-    if not results.runs:
-        sys.exit(f"{directory} has no results")
-    results.check()
+    if problems := list(results.problems()):
+        advice = "Repeat these runs, or use --print to see the figures as they are:"
+        sys.exit("\n  ".join([advice, *problems]))
     blocks = {name: results.section(rows) for name, rows in TABLES.items()} | {
         "setup": results.setup(),
         "degraded": results.degraded(),
@@ -171,6 +198,5 @@ def write_pages(directory: Path, root: Path) -> None:
         (root / page).write_text(new)
         print(f"wrote {page}")
     runs = [run for key, run in results.runs.items() if key[0] == "stall-then-kill"]
-    if len(runs) == len(COMPARED):
-        (root / PLOT).write_text(plot(runs))
-        print(f"wrote {PLOT}")
+    (root / PLOT).write_text(plot(runs))
+    print(f"wrote {PLOT}")

@@ -22,9 +22,9 @@ SETUP_SECONDS_MAX = 150
 
 
 def version(program: Path | str) -> str:
-    """Returns a name and a number, such as `etcd 3.7.5`."""
+    """Returns a name and a number, such as `etcd 3.7.5`, and the commit of a kvtool."""
     text = subprocess.check_output([program, "--version"], text=True)
-    numbers = re.findall(r"\d+\.\d+\.\d+", text)
+    numbers = re.findall(r"\d+\.\d+\.\d+(?: \([0-9a-f]+(?:-dirty)?\))?", text)
     return " ".join([text.split()[0], *numbers[:1]])
 
 

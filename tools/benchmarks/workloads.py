@@ -1,4 +1,4 @@
-"""The workloads. Their durations keep a whole run on two slow cores under 28 minutes."""
+"""The workloads. Their durations keep a whole run on two slow cores to about 25 minutes."""
 
 import asyncio
 import time
@@ -152,4 +152,5 @@ WORKLOADS: dict[str, Callable[[Run], Awaitable[Result]]] = {
     "memory": memory,
     "tenants": tenants,
 }
+STORES = ("kvtool", "etcd", "fdb")
 ON_FOUNDATIONDB = ("pods", "small")
