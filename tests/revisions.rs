@@ -95,7 +95,7 @@ impl Site {
         format!("http://127.0.0.1:{}", self.ports[number])
     }
 
-    async fn client(&self) -> Client {
+    pub async fn client(&self) -> Client {
         Client::connect(&self.endpoint(0)).await.unwrap()
     }
 

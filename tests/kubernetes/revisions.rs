@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::revisions::{Site, WAYS};
+use crate::support::keyspace::put;
 use crate::support::long;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -12,6 +13,9 @@ async fn lists_are_right_after_each_recovery_without_a_restart() {
         return skip(TEST, "there is no kube-apiserver");
     };
     let (mut site, directory) = (Site::start(), tempfile::tempdir().unwrap());
+    // The API server writes this key at its first compaction. It panics, on etcd too, if a restore
+    // then removes the key.
+    put(&site.client().await, "compact_rev_key", "0").await;
     let (api, _) = Apiserver::start(&program, directory.path(), &site.endpoint(0), &[]).await;
     let create = async |name: &str| {
         let exists = async || matches!(api.create(MAPS, map(name, "1")).await.status, 201 | 409);
