@@ -104,7 +104,7 @@ async fn run(standby: &Standby<'_>, commands: mpsc::Receiver<Command>) -> Infall
     pending().await
 }
 
-/// Runs `work` whenever this server is the leader, until the store is closed.
+/// Runs `work` whenever this server is the leader, for as long as the election runs.
 async fn while_leader<'a>(
     standby: &Standby<'_>,
     replacer: &Replacer<'_>,
@@ -115,6 +115,11 @@ async fn while_leader<'a>(
         tokio::select! {
             _ = async { tokio::join!(replacer.discard_new_copies(), work()) } => {}
             _ = leadership.wait_for(|it| !it.is_leader) => {}
+        }
+        // The election of a replaced keyspace has ended, and its last state may name this server.
+        // Returning would close the link, which the requests in flight still need.
+        if leadership.has_changed().is_err() {
+            return pending().await;
         }
         let errors = &standby.link.errors;
         errors.lock().retain(|task, _| *task == Task::Lag);

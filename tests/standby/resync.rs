@@ -7,6 +7,8 @@ use crate::support::repeat_on;
 use crate::support::server::{Etcd, Program, test_store};
 use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::*;
+use std::io::Write;
+use std::net::TcpStream;
 use std::time::Duration;
 
 fn resync(node: &Node, flags: &[&str]) -> std::process::Command {
@@ -115,6 +117,22 @@ async fn kill_or_promotion_during_a_new_copy_leaves_the_old_one() {
     eventually("the fence", async || is_fenced(&source.client).await).await;
     fails(resync(&standby, &["--yes"]), 4, "accepts writes");
     assert_eq!(revision(&standby.client).await, 3);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leader_does_not_restart_its_tasks_on_a_replaced_keyspace() {
+    repeat_on(&["fdb"]);
+    let source = Node::source().await;
+    let standby = Node::standby(&source.url(), &[]).await;
+    // An unfinished request keeps the old keyspace open for longer than its election runs.
+    let mut client = TcpStream::connect(("127.0.0.1", standby.server.port())).unwrap();
+    let request = b"POST /v3/kv/range HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n{";
+    client.write_all(request).unwrap();
+    report(resync(&standby, &["--yes"]).output().unwrap());
+    assert!(standby.server.wait_for_log("opening the new copy"));
+    // On a busy machine, the server can lose and regain the leadership a few times.
+    let starts = standby.server.logged("copying the changes of the source");
+    assert!((1..10).contains(&starts), "{starts} starts");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
