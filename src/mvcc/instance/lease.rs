@@ -29,6 +29,12 @@ const PAGE: PageLimit = PageLimit {
 const SOURCE_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Instance {
+    /// Returns the time on this server's lease clock.
+    #[cfg(test)]
+    pub(crate) fn lease_time_ms(&self) -> i64 {
+        self.inner.publisher.lease_clock.now_ms()
+    }
+
     /// Grants a lease.
     ///
     /// # Errors

@@ -242,7 +242,10 @@ impl Tailer {
         if self.has(&batch.state) {
             return;
         }
-        if batch.from != self.publisher.state().revision {
+        // A former leader may still be relaying. A leader reads those batches from the store, because
+        // it must adjust its lease clock to their stamps.
+        let is_leader = self.job.leadership.borrow().is_leader;
+        if is_leader || batch.from != self.publisher.state().revision {
             self.end_relay();
             return;
         }

@@ -6,6 +6,8 @@ use crate::mvcc::keyspace::LeaseRecord;
 use crate::mvcc::lease::primary::HORIZON;
 use tokio::time::Instant;
 
+const MILLISECOND: Duration = Duration::from_millis(1);
+
 async fn exists(memory: &Memory, id: i64) -> bool {
     let key = layout(memory).await.lease(id);
     memory.view().unwrap().get(&key).is_some()
@@ -160,6 +162,29 @@ async fn rare_renewals_of_a_long_lease_need_no_commit() {
     assert!(batches(&server) - before <= 6);
 }
 
+/// A leader adds no margin to its deadlines, so a clock that is ahead of its clock ends them early.
+#[tokio::test(start_paused = true)]
+async fn new_leader_follows_the_clock_of_a_former_leader_that_still_relays() {
+    let (memory, wire) = (Memory::shared(), Wire::new());
+    let (old, new) = (wire.open(&memory, "a").await, wire.open(&memory, "b").await);
+    elect(&[&old, &new], 0, 2).await;
+    elect(&[&new], 0, 3).await;
+    // The stamp of a slow commit sets the clock of the former leader back.
+    new.store.delay_commits(400 * MILLISECOND);
+    new.put("key", "new", 0).await;
+    // The next batch is relayed before the new leader can read it from the store.
+    new.store.set_rates(Rates {
+        unavailable: 1.0,
+        ..Rates::default()
+    });
+    old.put("key", "old", 0).await;
+    sleep(MILLISECOND).await;
+    new.store.set_rates(Rates::default());
+    sleep(200 * MILLISECOND).await;
+    let ahead_ms = new.instance.lease_time_ms() - old.instance.lease_time_ms();
+    assert!(ahead_ms <= 0, "{ahead_ms} ms ahead");
+}
+
 impl Cluster {
     /// Holds one lease after another, and checks that none ends early. Returns the number of
     /// acknowledged renewals once the last lease has ended.
@@ -196,7 +221,10 @@ impl Cluster {
             };
             let ending = async {
                 while exists(&self.memory, id).await {
-                    sleep(Duration::from_millis(100)).await;
+                    // One poll comes just before the promised time, so that no early end is missed.
+                    let left = *promised.lock() - Instant::now();
+                    let pause = left.checked_sub(MILLISECOND).filter(|it| !it.is_zero());
+                    sleep(pause.unwrap_or(SECOND).min(100 * MILLISECOND)).await;
                 }
             };
             tokio::select! {
