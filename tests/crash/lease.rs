@@ -71,8 +71,7 @@ async fn leases_keep_their_deadline_through_kill_9() {
     let granting = Instant::now();
     grant(&mut client, 1, LONG_SECONDS).await;
     // The deadline of a new lease is written once it has had no renewal for this long.
-    let in_memory = shortened(10);
-    tokio::time::sleep(in_memory).await;
+    tokio::time::sleep(shortened(10)).await;
     let granted = Instant::now();
     grant(&mut client, 2, SHORT_SECONDS).await;
     let (_requests, mut responses) = watch(&client).await;
@@ -82,6 +81,9 @@ async fn leases_keep_their_deadline_through_kill_9() {
         short >= Duration::from_secs(SHORT_SECONDS as u64),
         "expired after {short:?}"
     );
+    // A stall of the store does not count, so only the lease clock says how much time has elapsed.
+    let most = time_to_live(&mut client).await;
+    assert!(most <= LONG_SECONDS - SHORT_SECONDS, "{most} s are left");
     // The crash must not reset the elapsed time, and a lease that is due shortly after the restart
     // must expire.
     grant(&mut client, 3, SHORT_SECONDS).await;
@@ -91,7 +93,6 @@ async fn leases_keep_their_deadline_through_kill_9() {
     let request = LeaseTimeToLiveRequest { id: 1, keys: true };
     let response = client.lease.lease_time_to_live(request).await;
     let response = response.expect("a response").into_inner();
-    let most = LONG_SECONDS - in_memory.as_secs() as i64 - SHORT_SECONDS;
     let least = LONG_SECONDS - granting.elapsed().as_secs() as i64 - 1;
     assert!(
         (least..=most).contains(&response.ttl),
