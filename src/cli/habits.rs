@@ -132,8 +132,7 @@ pub(super) fn reorder(
     mut command: &Command,
     args: impl IntoIterator<Item = OsString>,
 ) -> Vec<OsString> {
-    let shared = ClientArgs::augment_args(OutputArgs::augment_args(Command::new("shared")));
-    let shared = extend(shared);
+    let shared = shared_flags();
     let mut args = args.into_iter().peekable();
     let mut ordered = Vec::from_iter(args.next());
     let mut early = Vec::new();
@@ -144,7 +143,8 @@ pub(super) fn reorder(
         if let Some(subcommand) = command.find_subcommand(&text) {
             command = subcommand;
             ordered.extend(args.next());
-        } else if let Some(count) = flag_length(&shared, &text) {
+        } else if let Some((flag, has_value)) = find_flag(&shared, &text) {
+            let count = 1 + usize::from(needs_next_word(flag) && !has_value);
             early.extend(args.by_ref().take(count));
         } else {
             break;
@@ -158,10 +158,16 @@ pub(super) fn reorder(
     ordered
 }
 
-/// Returns how many arguments the flag that starts with `text` spans, if it is a flag of `command`.
-fn flag_length(command: &Command, text: &str) -> Option<usize> {
+/// Returns a command with the flags that may precede a subcommand.
+pub(super) fn shared_flags() -> Command {
+    let output = OutputArgs::augment_args(Command::new("shared"));
+    extend(ClientArgs::augment_args(output))
+}
+
+/// Returns the flag of `command` that the word `text` names, and whether the word has its value too.
+pub(super) fn find_flag<'a>(command: &'a Command, text: &str) -> Option<(&'a Arg, bool)> {
     let mut flags = command.get_arguments();
-    let (flag, has_value) = match text.strip_prefix("--") {
+    Some(match text.strip_prefix("--") {
         Some(long) => {
             let name = long.split('=').next()?;
             let is_alias = |flag: &Arg| flag.get_all_aliases().unwrap_or_default().contains(&name);
@@ -174,10 +180,12 @@ fn flag_length(command: &Command, text: &str) -> Option<usize> {
             let flag = flags.find(|flag| shorts(flag).contains(&short))?;
             (flag, text.len() > 2)
         }
-    };
-    let needs_value =
-        flag.get_action().takes_values() && !flag.is_require_equals_set() && !has_value;
-    Some(1 + usize::from(needs_value))
+    })
+}
+
+/// Returns whether clap takes the word after a flag without `=` for its value.
+pub(super) fn needs_next_word(flag: &Arg) -> bool {
+    flag.get_action().takes_values() && !flag.is_require_equals_set()
 }
 
 /// Makes the connection flags fall back to etcdctl's variables, if the user asked for that. The

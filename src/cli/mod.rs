@@ -4,6 +4,7 @@
 // - `commands`: one module per subcommand.
 // - `etcd_compat`: etcd's flags, log format and exit codes, used when the program is named `etcd`.
 // - `exit`: reports a command's error on stderr and chooses the exit code.
+// - `flag_values`: keeps a flag's value from becoming a positional argument.
 // - `habits`: etcdctl's flag spellings, flag order and variables, for all subcommands.
 // - `help`: the order of the parts of a help text.
 // - `node`: the connection flags that `--node` stands for.
@@ -15,6 +16,7 @@ mod compat;
 mod etcd_compat;
 #[cfg_attr(doc, doc(hidden))]
 pub mod exit;
+mod flag_values;
 mod habits;
 mod help;
 mod node;
@@ -121,15 +123,18 @@ fn command() -> Command {
 }
 
 /// Returns the parser and the reordered arguments for a command line of `command`.
-fn prepare(command: Command, args: impl Iterator<Item = OsString>) -> (Command, Vec<OsString>) {
-    let args = habits::reorder(&command, args);
+fn prepare(
+    command: Command,
+    args: impl Iterator<Item = OsString>,
+) -> Result<(Command, Vec<OsString>), UsageError> {
+    let args = habits::reorder(&command, flag_values::attach(&command, args)?);
     let command = habits::with_etcdctl_variables(command, &args);
-    (habits::mut_all_args(command, &without_empty_variable), args)
+    Ok((habits::mut_all_args(command, &without_empty_variable), args))
 }
 
 /// Parses a command line, and again after each flag that stands for others.
 fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError> {
-    let (command, mut args) = prepare(command(), args);
+    let (command, mut args) = prepare(command(), args)?;
     let mut matches = command.clone().get_matches_from(&args);
     if habits::expand_node(&matches, &mut args)? {
         matches = command.clone().get_matches_from(&args);
@@ -177,7 +182,11 @@ pub fn main_for(program: &'static str) -> ExitCode {
     let args = || std::env::args_os().skip(1);
     if let Some(command) = command().find_subcommand(subcommand) {
         let command = command.clone().name(program).bin_name(program);
-        let (command, args) = prepare(command, std::iter::once(program.into()).chain(args()));
+        let (command, args) = match prepare(command, std::iter::once(program.into()).chain(args()))
+        {
+            Ok(prepared) => prepared,
+            Err(error) => return exit::report(Err(error.into())),
+        };
         command
             .version(env!("CARGO_PKG_VERSION"))
             .long_version(env!("KVTOOL_LONG_VERSION"))

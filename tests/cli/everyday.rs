@@ -52,6 +52,13 @@ async fn output_equals_that_of_etcdctl() {
             keyspace.put_leased("a", "1\n\x1b", 0x1f).await;
             let expected = etcdctl(&args);
             keyspace.put_leased("a", "1\n\x1b", 0x1f).await;
+            if line.starts_with("del a b") {
+                let (output, warning) = keyspace.warned(&args);
+                assert_eq!(output, expected);
+                assert!(warning.contains("from 'a' up to 'b'"), "{warning}");
+                keyspace.put_leased("a", "1\n\x1b", 0x1f).await;
+                args.push("--range");
+            }
             assert_eq!(keyspace.run(&args), expected, "{line}");
             if args[0] == "get" && !line.ends_with("value-only") {
                 args.push("-w=json");

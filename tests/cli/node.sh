@@ -37,6 +37,10 @@ for name in k3s rke2; do
   certificates /var/lib/rancher/$name/server/tls/etcd server-ca client
   [ "$("$kvtool" get --node=$name a --print-value-only)" = -1 ]
 done
+echo wanted | "$kvtool" put b --node k3s
+[ "$("$kvtool" --node rke2 get b --print-value-only)" = wanted ]
+[ "$("$kvtool" del 0 --node k3s)" = 0 ]
+refuses "follows --node" del 0 --node k0s
 refuses "--node=k3s or --node=rke2" member list --node
 rm -r /var/lib/rancher
 

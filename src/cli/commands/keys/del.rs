@@ -6,6 +6,7 @@ use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, Dialer};
 use crate::error::UsageError;
 use crate::mvcc::keyspace::successor;
+use crate::output::encoding::printable;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{DeleteRangeRequest, DeleteRangeResponse, RangeRequest};
 use crate::retry::{Backoff, may_succeed_later};
@@ -13,7 +14,7 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use serde_json::json;
 use std::time::Duration;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 use tonic::Code;
 
 /// The most keys that one request deletes without `--force`. All other writes wait for it.
@@ -24,6 +25,8 @@ const BATCH_KEYS_MAX: u32 = 500;
 const LISTED_KEYS: i64 = 100_000;
 /// How long a batch waits for an election or a restart.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long the user can cancel the delete of a range without `--range`, as in etcdctl.
+const WARNING_PAUSE: Duration = Duration::from_secs(2);
 
 /// Delete a key or a range of keys
 ///
@@ -32,6 +35,7 @@ const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 #[command(after_help = "\
 Examples:
   kvtool del greeting
+  kvtool del job/100 job/200 --range
   kvtool del /registry/events/ --prefix --dry-run
   kvtool del /registry/events/ --prefix --rate 5000
 
@@ -40,6 +44,9 @@ JSON fields, omitted if they are zero or empty:
 pub(crate) struct DelArgs {
     #[command(flatten)]
     range: RangeArgs,
+    /// Delete up to RANGE_END without a warning and a pause
+    #[arg(long = "range")]
+    is_range_meant: bool,
     /// Count the keys, and delete nothing
     #[arg(long)]
     dry_run: bool,
@@ -70,6 +77,16 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
     }
     let (mut printer, dialer) = (Printer::new(&args.print)?, Dialer::new(&args.client)?);
     let mut client = dialer.connect().await?;
+    if args.range.range_end.is_some() && !args.is_range_meant && !args.dry_run {
+        progress::warn(format_args!(
+            "all keys from '{}' up to '{}' will be deleted: press Ctrl-C within {} seconds to \
+             cancel, or add --range to skip this pause",
+            printable(&range.key, usize::MAX),
+            printable(&range.range_end, usize::MAX),
+            WARNING_PAUSE.as_secs()
+        ));
+        sleep(WARNING_PAUSE).await;
+    }
     let found = match count(&client, range.clone()).await {
         // A user may be allowed to write keys but not to read them.
         Err(it) if it.code() == Code::PermissionDenied && !args.dry_run => Default::default(),

@@ -1,0 +1,174 @@
+//! Keeps a word that is meant for a flag from becoming a key, a value, a path or the end of a range.
+//!
+//! clap takes the word after a switch for a positional argument. It does the same after a flag whose
+//! value is optional, such as `--node`.
+
+use super::habits::{find_flag, needs_next_word, shared_flags};
+use crate::error::UsageError;
+use crate::output::encoding::shell_word;
+use clap::{Arg, Command};
+use std::ffi::OsString;
+
+/// Joins each optional value to its flag with `=`. The first argument is the program name.
+///
+/// # Errors
+///
+/// Fails if a positional argument may have been meant for the flag before it.
+pub(super) fn attach(
+    mut command: &Command,
+    args: impl IntoIterator<Item = OsString>,
+) -> Result<Vec<OsString>, UsageError> {
+    let args = Vec::from_iter(args);
+    let wants_range = args.iter().any(|arg| arg == "--range");
+    let shared = shared_flags();
+    let mut scopes = vec![&shared, command];
+    let mut args = args.into_iter();
+    let mut attached = Vec::from_iter(args.next());
+    // The flag directly before the current word, and whether it has got a value.
+    let mut previous: Option<(&Arg, bool)> = None;
+    let mut has_positional = false;
+    while let Some(arg) = args.next() {
+        let word = arg.to_string_lossy().into_owned();
+        attached.push(arg);
+        if word.starts_with('-') && word != "-" {
+            let mut scopes = scopes.iter().rev();
+            // Nothing after `--` is a flag, and clap reports an unknown one.
+            let Some((flag, has_value)) = scopes.find_map(|scope| find_flag(scope, &word)) else {
+                break;
+            };
+            if needs_next_word(flag) && !has_value {
+                attached.extend(args.next());
+            }
+            previous = Some((flag, has_value || needs_next_word(flag)));
+            continue;
+        }
+        let before = previous.take();
+        if let Some(subcommand) = command.find_subcommand(&word) {
+            command = subcommand;
+            scopes.push(subcommand);
+            continue;
+        }
+        if let Some((flag, has_value)) = before {
+            let name = flag.get_long().unwrap_or_default();
+            let values = flag.get_possible_values();
+            let is_open = flag.is_require_equals_set() && !has_value;
+            if is_open && values.iter().any(|value| value.matches(&word, true)) {
+                attached.truncate(attached.len() - 2);
+                attached.push(format!("--{name}={word}").into());
+                continue;
+            }
+            let is_boolean = word.to_lowercase().parse::<bool>().is_ok();
+            let ends_range = has_positional && find_flag(command, "--range").is_some();
+            if is_boolean && !has_value || is_open && has_positional || ends_range && !wants_range {
+                return Err(ambiguous(&word, flag));
+            }
+        }
+        has_positional = true;
+    }
+    attached.extend(args);
+    Ok(attached)
+}
+
+fn ambiguous(word: &str, flag: &Arg) -> UsageError {
+    let values = flag.get_possible_values();
+    let takes = if !flag.get_action().takes_values() {
+        "no value".to_owned()
+    } else if flag.is_require_equals_set() {
+        let names = Vec::from_iter(values.iter().map(|value| value.get_name()));
+        format!("only {}", names.join(", "))
+    } else {
+        "only one word".to_owned()
+    };
+    UsageError::new(format!(
+        "{} follows --{}, which takes {takes}: leave it out or, if it is an argument of the \
+         command, put all arguments before the flags",
+        shell_word(word),
+        flag.get_long().unwrap_or_default()
+    ))
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::super::{command, habits::reorder};
+    use super::*;
+
+    /// Returns the positional arguments that clap finds, or `None` if the line is refused before.
+    fn positionals(tree: &Command, parser: &mut Command, line: &str) -> Option<Vec<String>> {
+        let args = attach(tree, line.split_whitespace().map(OsString::from)).ok()?;
+        let matches = parser.try_get_matches_from_mut(reorder(tree, args)).ok()?;
+        let mut matches = &matches;
+        let mut command = tree;
+        while let Some((name, inner)) = matches.subcommand() {
+            command = command.find_subcommand(name).unwrap();
+            matches = inner;
+        }
+        let ids = command.get_positionals().map(|arg| arg.get_id().as_str());
+        let words = ids.filter_map(|id| matches.get_raw(id)).flatten();
+        Some(words.map(|word| word.display().to_string()).collect())
+    }
+
+    /// The possible values of a flag are also what the completions offer after it.
+    #[test]
+    fn no_value_of_any_flag_becomes_a_positional_argument() {
+        let tree = command();
+        // A missing argument must not hide where the words have gone.
+        let mut parser = command().ignore_errors(true);
+        let mut built = command().disable_help_subcommand(true);
+        built.build();
+        let mut unvisited = vec![("kvtool".to_owned(), &built)];
+        let mut parsed = 0;
+        while let Some((path, command)) = unvisited.pop() {
+            let below = command.get_subcommands();
+            unvisited.extend(below.map(|inner| (format!("{path} {}", inner.get_name()), inner)));
+            for flag in command.get_arguments().filter(|arg| !arg.is_positional()) {
+                let values = flag.get_possible_values();
+                let mut words = Vec::from_iter(values.iter().map(|value| value.get_name()));
+                assert!(!flag.is_require_equals_set() || !words.is_empty(), "{flag}");
+                assert!(flag.get_num_args().unwrap().max_values() <= 1, "{flag}");
+                words.extend(["true", "False"]);
+                let long = flag.get_long().map(|name| format!("--{name}"));
+                let short = flag.get_short().map(|name| format!("-{name}"));
+                for name in long.iter().chain(&short) {
+                    for word in &words {
+                        for given in 0..command.get_positionals().count() {
+                            let line = format!("{path} {} {name} {word}", "1 ".repeat(given));
+                            if let Some(found) = positionals(&tree, &mut parser, &line) {
+                                assert!(!found.iter().any(|found| found == word), "{line}");
+                                parsed += 1;
+                            }
+                        }
+                    }
+                }
+            }
+        }
+        assert!(parsed > 500, "only {parsed} lines were parsed");
+    }
+
+    #[test]
+    fn only_ambiguous_lines_are_refused() {
+        let tree = command();
+        let mut parser = command();
+        for (line, expected) in [
+            ("del a --node k3s", Some("a")),
+            ("--node k3s del a", Some("a")),
+            ("--node del k3s", Some("k3s")),
+            ("del --node a b", Some("a b")),
+            ("del a --node control-plane-1", None),
+            ("del --node K3s z", None),
+            ("del a --force yes", None),
+            ("del a --endpoints one:2379, two:2379", None),
+            ("del a --user root secret", None),
+            ("del a --prev-kv b --range", Some("a b")),
+            ("put a --node k0s", None),
+            ("put a --prev-kv 1", Some("a 1")),
+            ("put a --lease 1f true", Some("a true")),
+            ("put --prev-kv a true", Some("a true")),
+            ("put a --node -- k3s", Some("a k3s")),
+        ] {
+            let found = positionals(&tree, &mut parser, &format!("kvtool {line}"));
+            let found = found.map(|words| words.join(" "));
+            assert_eq!(found.as_deref(), expected, "{line}");
+        }
+    }
+}
