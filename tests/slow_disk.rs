@@ -2,12 +2,13 @@
 //! Also checks a single member whose syncs hang or fail.
 #![allow(clippy::unwrap_used)]
 
+use crate::compression::kvtool;
 use crate::support::client::{Client, get};
-use crate::support::keyspace::put_request;
+use crate::support::keyspace::{put, put_request};
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::Etcd;
 use crate::support::sync_fault::SyncFault;
-use crate::support::wait::TIMEOUT;
+use crate::support::wait::{TIMEOUT, eventually, retry};
 use crate::support::{long, note, skip};
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
@@ -319,7 +320,7 @@ async fn stalled_member_serves_everything_and_is_reported() {
             assert!(metrics.lines().any(|it| it == sample), "{sample}");
         }
         let status = ["status", "--user=root:secret"];
-        let status = crate::compression::kvtool(&cluster.endpoint(stalled), &status, 0);
+        let status = kvtool(&cluster.endpoint(stalled), &status, 0);
         assert!(status.contains("no reserve"), "{status}");
         let (healthy, mut members) = (&users[1], users[1].client().cluster);
         let list = async || {
@@ -348,18 +349,117 @@ async fn stalled_member_serves_everything_and_is_reported() {
         );
         // A hash must come from the member's own copy, which is behind.
         let mut maintenance = user.client().maintenance;
+        let status = maintenance.status(user.signed(StatusRequest {})).await;
+        let revision = status.unwrap().into_inner().header.unwrap().revision;
         let hash = maintenance.hash_kv(user.signed(HashKvRequest::default()));
+        assert!(hash.await.unwrap().into_inner().hash_revision < revision);
+        let hash = maintenance.hash_kv(user.signed(HashKvRequest { revision }));
         assert_eq!(hash.await.unwrap_err().code(), tonic::Code::Unavailable);
         drop(stall);
         let caught_up = async {
             while (maintenance
-                .hash_kv(user.signed(HashKvRequest::default()))
+                .hash_kv(user.signed(HashKvRequest { revision }))
                 .await)
                 .is_err()
             {}
         };
         timeout(TIMEOUT, caught_up).await.unwrap();
     }
+}
+
+/// Lets a member read writes from a peer that its own log never gets, and then ends all its peers.
+/// `last` runs just before that. Returns `false` if the syncs cannot be stalled.
+async fn leave_behind(
+    cluster: &mut RaftCluster,
+    member: usize,
+    token: &str,
+    last: impl AsyncFnOnce(),
+) -> bool {
+    let Some(_stall) = SyncFault::stall(cluster.server(member).pid()).await else {
+        skip(TEST, "strace is missing or cannot attach");
+        return false;
+    };
+    let peers = [(member + 1) % 3, (member + 2) % 3];
+    let mut kv = cluster.client(peers[0]).await.kv;
+    let mut write = async || {
+        let mut request = Request::new(put_request("missed", ""));
+        request
+            .metadata_mut()
+            .insert("token", token.parse().unwrap());
+        kv.put(request).await
+    };
+    // A leader sends fewer entries than these without an acknowledgement.
+    for _ in 0..400 {
+        retry(&mut write).await;
+    }
+    last().await;
+    let revision = retry(&mut write)
+        .await
+        .into_inner()
+        .header
+        .unwrap()
+        .revision;
+    let sample = format!("etcd_debugging_mvcc_current_revision {revision}\n");
+    let port = cluster.server(member).port();
+    eventually("the read", async || {
+        get(port, "/metrics").await.contains(&sample)
+    })
+    .await;
+    peers.into_iter().for_each(|peer| cluster.kill(peer));
+    eventually("the loss", async || {
+        let page = get(port, "/metrics").await;
+        page.contains("kvtool_serving_from_peer 0") && page.contains("etcd_server_has_leader 0")
+    })
+    .await;
+    true
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lagging_survivor_gives_its_status_and_a_snapshot_that_says_so() {
+    let mut cluster = start(None);
+    let survivor = (cluster.leader(&[0, 1, 2]).await + 1) % 3;
+    put(&cluster.client(survivor).await, "precious", "").await;
+    if !leave_behind(&mut cluster, survivor, "", async || ()).await {
+        return;
+    }
+    let port = cluster.server(survivor).port();
+    for (path, code) in [
+        ("/livez", 200),
+        ("/health?serializable=true", 200),
+        ("/readyz", 503),
+    ] {
+        let response = get(port, path).await;
+        assert!(
+            response.starts_with(&format!("HTTP/1.1 {code}")),
+            "{response}"
+        );
+    }
+    let mut maintenance = cluster.client(survivor).await.maintenance;
+    let status = maintenance.status(StatusRequest {}).await.unwrap();
+    assert!(status.into_inner().header.unwrap().revision < 400);
+    maintenance.hash_kv(HashKvRequest::default()).await.unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("saved.db").display().to_string();
+    let endpoint = cluster.endpoint(survivor);
+    let said = kvtool(&endpoint, &["snapshot", "save", &file, "-ojson"], 0);
+    assert_eq!(said.matches("the snapshot is behind").count(), 2, "{said}");
+    assert!(kvtool("", &["dump", "--snapshot", &file], 0).contains("precious"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lagging_survivor_admits_its_operator_after_a_change_of_the_roles() {
+    let (mut cluster, survivor, users) = prepare(None, false).await;
+    let add_role = async || {
+        let add = users[1].signed(AuthRoleAddRequest { name: "new".into() });
+        users[1].client().auth.role_add(add).await.unwrap();
+    };
+    if !leave_behind(&mut cluster, survivor, &users[1].token, add_role).await {
+        return;
+    }
+    let mut maintenance = users[0].client().maintenance;
+    maintenance.snapshot(SnapshotRequest {}).await.unwrap_err();
+    let request = users[0].signed(SnapshotRequest {});
+    maintenance.snapshot(request).await.unwrap();
 }
 
 /// The quorum needs the slow leader, so it stays the leader.

@@ -414,6 +414,10 @@ impl Subject {
             Self::Serving(instance) if !serializable && is_hung(instance) => {
                 Err(StoreError::Unavailable("the disk does not complete a write".into()).into())
             }
+            // A restart would not help such a member, and would keep its copy from its operator.
+            Self::Serving(instance) if serializable && instance.store().is_own_copy_behind() => {
+                self.alarms().await.map(drop)
+            }
             Self::Serving(instance) => instance.range(request).await.map(drop),
             Self::Starting(_) if serializable => self.alarms().await.map(drop),
             Self::Starting(_) if self.lacks_leader() => Err(Error::NoLeader),

@@ -10,7 +10,7 @@ use super::write::apply::alarm;
 use crate::error::{Error, Result};
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::KeyValue;
-use crate::store::{Consistency, Store, StoreError, View, directory};
+use crate::store::{Consistency, Replica, Store, StoreError, View, directory};
 use bytes::Bytes;
 
 /// A page of the history ends after this many bytes of values.
@@ -21,7 +21,8 @@ pub(super) const EXPIRED_MAX: usize = 20;
 /// Returns the active alarms of the instance `name` according to this member's copy of the data,
 /// which needs no quorum.
 pub(crate) async fn stored_alarms(store: &Store, name: &str) -> Result<Vec<AlarmMember>> {
-    let view = store.view(Consistency::Serializable).await?;
+    let available = store.reading(Replica::Available);
+    let view = available.view(Consistency::Serializable).await?;
     let mut instances = directory::instances(&view).await?.into_iter();
     match instances.find(|(found, _)| found == name) {
         Some((_, prefix)) => alarm::decode(view.get(&Layout::new(prefix).meta(alarm::META)).await?),

@@ -49,8 +49,8 @@ use std::time::{Duration, Instant};
 #[cfg(test)]
 use testing::faulty;
 use tokio::sync::watch;
-pub(crate) use view::RemoteView;
 pub use view::{Consistency, Direction, Page, PageLimit, View};
+pub(crate) use view::{RemoteView, Replica};
 use view::{collect, page};
 
 #[doc(hidden)]
@@ -174,10 +174,10 @@ pub enum Store {
 }
 
 impl Store {
-    /// Returns a handle that never reads the state of another Raft member.
-    pub(crate) fn own_copy(&self) -> Self {
+    /// Returns a handle whose views show `replica`. A new store shows [`Replica::Current`].
+    pub(crate) fn reading(&self, replica: Replica) -> Self {
         match self {
-            Store::Raft(store) => Store::Raft(store.own_copy()),
+            Store::Raft(store) => Store::Raft(store.reading(replica)),
             store => store.clone(),
         }
     }
@@ -530,6 +530,23 @@ impl Store {
             Store::Fdb(store) => store.instances().await,
             store => directory::instances(&store.view(Consistency::Linearizable).await?).await,
         }
+    }
+
+    /// Like [`instances`](Self::instances), but a Raft member without a leader lists those of its copy.
+    pub(crate) async fn known_instances(&self) -> Result<Vec<(String, Bytes)>, StoreError> {
+        if self
+            .member()
+            .is_none_or(|raft| raft.leadership().borrow().is_known())
+        {
+            return self.instances().await;
+        }
+        let available = self.reading(Replica::Available);
+        directory::instances(&available.view(Consistency::Serializable).await?).await
+    }
+
+    /// Returns whether this is a Raft member whose own copy lacks what it has read from others.
+    pub(crate) fn is_own_copy_behind(&self) -> bool {
+        self.member().is_some_and(raft::Raft::is_own_copy_behind)
     }
 
     /// Returns the key prefix of the instance `name`, creating the instance on first use.

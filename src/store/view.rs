@@ -15,6 +15,19 @@ pub enum Consistency {
     Serializable,
 }
 
+/// Whose data a Raft member shows while its own copy is behind what it has read from other members.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Replica {
+    /// Any copy that is as new as all earlier views. Clients and writes need this, so a view fails if
+    /// there is no such copy.
+    Current,
+    /// Such a copy if there is one, and otherwise the member's own. This serves an operator, who needs
+    /// a status and a snapshot most when the other members are lost.
+    Available,
+    /// The member's own copy, for checks of that copy. A serializable view never waits.
+    Own,
+}
+
 /// The limits of one page of a scan. A page has at least one item unless the range is empty.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageLimit {

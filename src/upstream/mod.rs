@@ -166,7 +166,7 @@ impl<'a> Upstream<'a> {
         match saved.map_err(SourceError::from) {
             Err(error) if error.status().is_some_and(is_unsupported) => return Ok(None),
             saved => saved.map_err(|error| error.context(cannot_save(directory)))?,
-        }
+        };
         let (database, bytes) = database(&file)?;
         Ok(Some((Arc::new(database), bytes)))
     }

@@ -3,6 +3,7 @@
 use crate::bolt::{Database, open_snapshot};
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
+use crate::mvcc::snapshot::WARNING_HEADER;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
 use crate::store::StoreError;
@@ -22,14 +23,15 @@ const HASH_BYTES: u64 = 32;
 const CHUNK_BYTES: u64 = 1 << 20;
 
 /// Downloads a snapshot to `file` and verifies its hash. `check_room` gets the file's disk and the
-/// bytes that are still to come, and fails if the download must stop.
+/// bytes that are still to come, and fails if the download must stop. If the server warns that the
+/// snapshot may lack writes, this prints and returns that warning.
 pub(crate) async fn download(
     client: &Client,
     file: File,
     check_room: fn(&StatVfs, u64) -> io::Result<()>,
-) -> Result<()> {
+) -> Result<Option<String>> {
     let written = file.try_clone()?;
-    fetch(client, &file, check_room).await?;
+    let warning = fetch(client, &file, check_room).await?;
     // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
     let check = crate::task::spawn_blocking(move || {
         // An unnamed file cannot outlast a crash, and its sync would delay those of a local server.
@@ -39,7 +41,7 @@ pub(crate) async fn download(
         verify_hash(&written)
     });
     match check.await?.context("cannot write the snapshot")? {
-        Some(true) => Ok(()),
+        Some(true) => Ok(warning),
         _ => Err(corrupt("the downloaded snapshot does not match its hash").into()),
     }
 }
@@ -49,16 +51,22 @@ pub(crate) async fn fetch(
     client: &Client,
     file: &File,
     check_room: fn(&StatVfs, u64) -> io::Result<()>,
-) -> Result<()> {
+) -> Result<Option<String>> {
     let mut maintenance = client
         .maintenance
         .clone()
         .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
     let response = maintenance.snapshot(SnapshotRequest {}).await;
-    let blobs = response
+    let (headers, blobs, _) = response
         .context("the snapshot request failed")?
-        .into_inner();
-    receive(blobs, file, |bytes| check_room(&fstatvfs(file)?, bytes)).await
+        .into_parts();
+    receive(blobs, file, |bytes| check_room(&fstatvfs(file)?, bytes)).await?;
+    let warning = headers
+        .get(WARNING_HEADER)
+        .and_then(|text| text.to_str().ok());
+    Ok(warning
+        .inspect(|text| progress::warn(text))
+        .map(str::to_owned))
 }
 
 /// Writes a snapshot stream to a file.

@@ -45,7 +45,12 @@ impl selection_server::Selection for Selection {
             ..GetSelectionResponse::default()
         };
         if is_operator && request.into_inner().wants_others {
-            let all = self.0.store().instances().await.map_err(Error::from)?;
+            let all = self
+                .0
+                .store()
+                .known_instances()
+                .await
+                .map_err(Error::from)?;
             let names = all.into_iter().map(|(name, _)| name);
             response.others = names.filter(|it| *it != response.instance).collect();
             response.revision = self.0.state().revision;

@@ -7,7 +7,7 @@ use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::mvcc::keyspace::bump::clock_warning;
 use crate::mvcc::keyspace::clock::now_ms;
-use crate::mvcc::snapshot::Part;
+use crate::mvcc::snapshot::{Part, WARNING_HEADER};
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use crate::store::raft::Summary;
@@ -221,8 +221,12 @@ impl maintenance_server::Maintenance for Maintenance {
         let version = self.version.cluster_during(&instance.downgrade().await?);
         let starting = instance.stream_snapshot(version.storage().to_string());
         let line = json!({"action": "snapshot"});
-        let parts = instance.audited(line, starting).await?;
-        Ok(Response::new(messages(parts, version.to_string())))
+        let (parts, warning) = instance.audited(line, starting).await?;
+        let mut response = Response::new(messages(parts, version.to_string()));
+        if let Some(warning) = warning.and_then(|text| text.parse().ok()) {
+            response.metadata_mut().insert(WARNING_HEADER, warning);
+        }
+        Ok(response)
     }
 
     async fn move_leader(
@@ -260,7 +264,13 @@ impl maintenance_server::Maintenance for Maintenance {
 /// Refuses a snapshot of the operators' instance if all keys are in tenants, and warns if some are.
 async fn check_no_tenants(own: &Instance) -> Result<(), Status> {
     const FIX: &str = "use `kvtool snapshot save --all-tenants`";
-    match own.store().instances().await.map_err(Error::from)?.len() {
+    match own
+        .store()
+        .known_instances()
+        .await
+        .map_err(Error::from)?
+        .len()
+    {
         0 | 1 => {}
         _ if own.state().revision > 1 => {
             tracing::warn!("the snapshot leaves out the tenants: {FIX}");
@@ -299,7 +309,7 @@ mod tests {
         };
         instance.put(put).await.unwrap();
         let take = async || {
-            let parts = instance.stream_snapshot("3.7.0".to_owned()).await.unwrap();
+            let (parts, _) = instance.stream_snapshot("3.7.0".to_owned()).await.unwrap();
             messages(parts, "3.7.0".to_owned())
         };
         let (stalled, next) = (take().await, take().await);

@@ -70,7 +70,7 @@ Examples:
   kvtool snapshot save backups/monday --all-tenants
 
 JSON and YAML fields:
-  file, total_size (bytes)
+  file, total_size (bytes), warning (only if the snapshot may lack the latest writes)
   With --all-tenants: tenants (each with name, error and the fields above)")]
 struct SaveArgs {
     /// Output file, created only when the snapshot is complete
@@ -183,6 +183,8 @@ pub(super) fn create_output(output: &Path) -> Result<(NamedTempFile, PathBuf)> {
 struct Saved {
     file: String,
     total_size: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
 }
 
 async fn save(args: &SaveArgs) -> Result<()> {
@@ -226,7 +228,7 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
     let client = dialer.connect().await?;
     warn_of_others(&dialer, &client, true).await?;
     let saved = download(&client, file.reopen()?, crate::store::disk::check_fit).await;
-    saved.with_context(|| format!("{shown} was not saved"))?;
+    let warning = saved.with_context(|| format!("{shown} was not saved"))?;
     if let Some(extension) = output.extension().filter(|it| *it == "gz" || *it == "zst") {
         let (plain, is_gzip) = (file.reopen()?, extension == "gz");
         file = create_output(output)?.0;
@@ -239,6 +241,7 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
     Ok(Saved {
         file: shown.to_string(),
         total_size: path.metadata()?.len(),
+        warning,
     })
 }
 

@@ -115,10 +115,15 @@ impl Instance {
             publisher,
             ..
         } = &*self.inner;
-        let bytes = publisher
-            .size
-            .get(store, layout, self.deleted_revision())
-            .await?;
+        // A new measurement also counts for the quota, so it would wait for a current copy.
+        let bytes = if store.is_own_copy_behind() {
+            publisher.size.estimate().unwrap_or_default()
+        } else {
+            publisher
+                .size
+                .get(store, layout, self.deleted_revision())
+                .await?
+        };
         Ok(Usage {
             allocated_bytes: bytes,
             live_bytes: bytes,

@@ -6,6 +6,7 @@ use crate::mvcc::keyspace::{COMPRESSED_FORMAT, changes};
 use crate::mvcc::write::apply::standby::Update;
 use crate::mvcc::write::format;
 use crate::pb::kvtool::admin::v1::Compression;
+use crate::store::Replica;
 
 impl Instance {
     /// Raises the keyspace to the format with compressed values, unless `is_dry_run`. Each tenant
@@ -28,7 +29,7 @@ impl Instance {
     /// Returns whether values may be compressed, and the sizes of those that were written last.
     pub(crate) async fn compression(&self) -> Result<Compression> {
         self.check_operator().await?;
-        let (view, state) = self.view(true).await?;
+        let (view, state) = self.view_of(Replica::Available).await?;
         let host = self.inner.resources.host.as_ref();
         let (mut value_bytes, mut stored_bytes) = (0, 0);
         if state.compresses() {

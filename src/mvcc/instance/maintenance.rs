@@ -6,7 +6,7 @@ use crate::error::{Error, Result};
 use crate::memory::Reservation;
 use crate::mvcc::auth::Caller;
 use crate::mvcc::keyspace::bump::{log_clock_warning, revision_at_least};
-use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, clock, identity, lookup};
+use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, State, clock, identity, lookup};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
@@ -20,7 +20,7 @@ use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use crate::store::directory::FLOOR_KEY;
-use crate::store::{Consistency, Leadership, Progress, Usage, View};
+use crate::store::{Consistency, Leadership, Progress, Replica, Usage, View};
 use futures_util::{Stream, StreamExt, stream};
 use std::fs::File;
 use std::time::Duration;
@@ -95,7 +95,7 @@ impl Instance {
     ///
     /// Fails if the store cannot be read.
     pub async fn raised(&self) -> Result<Vec<AlarmMember>> {
-        let (view, _) = self.view(true).await?;
+        let (view, _) = self.view_of(Replica::Available).await?;
         self.alarms(&view).await
     }
 
@@ -132,7 +132,8 @@ impl Instance {
     ///
     /// Fails if the store cannot be read.
     pub async fn downgrade(&self) -> Result<DowngradeInfo> {
-        let view = self.inner.store.view(Consistency::Serializable).await?;
+        let available = self.inner.store.reading(Replica::Available);
+        let view = available.view(Consistency::Serializable).await?;
         self.downgrade_at(&view).await
     }
 
@@ -163,7 +164,7 @@ impl Instance {
     pub async fn hash(&self) -> Result<HashResponse> {
         self.check_rate(0)?;
         self.check_admin().await?;
-        let (view, _) = self.view(true).await?;
+        let (view, _) = self.view_of(Replica::Own).await?;
         let digest = self.hash_at(0, view, true).await?;
         Ok(HashResponse {
             header: Some(self.header_at(digest.revision)),
@@ -181,7 +182,11 @@ impl Instance {
     pub async fn hash_kv(&self, request: HashKvRequest) -> Result<HashKvResponse> {
         self.check_rate(0)?;
         self.check_admin().await?;
-        let (view, state) = self.view(true).await?;
+        let (mut view, mut state) = self.view_of(Replica::Own).await?;
+        if (state.revision + 1..=self.state().revision).contains(&request.revision) {
+            // This member has served that revision from a peer, so it is no future one.
+            (view, state) = self.newest_own_view().await?;
+        }
         let remembered = &self.inner.hashes;
         let known = match request.revision <= state.compacted {
             true => remembered.lock().get(request.revision),
@@ -205,6 +210,12 @@ impl Instance {
         })
     }
 
+    /// Waits until this server's own copy has every acknowledged write.
+    async fn newest_own_view(&self) -> Result<(View, State)> {
+        self.view_in(&self.inner.store.reading(Replica::Own), false)
+            .await
+    }
+
     async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
         let instance = self.clone();
         let hashing = async move { instance.read_hash(revision, view, with_leases).await };
@@ -213,11 +224,8 @@ impl Instance {
 
     async fn read_hash(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
         // The hash of another member's copy would hide a corruption of this one.
-        let (store, layout) = (&self.inner.store.own_copy(), &self.inner.layout);
-        let view = match view.remote() {
-            Some(_) => store.view(Consistency::Serializable).await?,
-            None => view,
-        };
+        let (store, layout) = (&self.inner.store.reading(Replica::Own), &self.inner.layout);
+        debug_assert!(view.remote().is_none());
         let mut views = Views::begin(store, layout, view).await?;
         let mut in_progress = None;
         let mut memory = Reservation::new(&self.inner.resources.memory, None);
@@ -266,8 +274,7 @@ impl Instance {
     pub async fn compute_hash(&self, revision: i64) -> Result<KvHash> {
         // A linearizable read ensures that this server has everything the requesting member saw
         // committed.
-        self.inner.store.view(Consistency::Linearizable).await?;
-        let (view, _) = self.view(true).await?;
+        let (view, _) = self.newest_own_view().await?;
         self.hash_at(revision, view, false).await
     }
 
@@ -329,11 +336,15 @@ impl Instance {
     }
 
     /// Like [`snapshot`](Self::snapshot), but needs no disk space, and waits in line for as long as
-    /// the caller does. It returns once the first part is ready.
+    /// the caller does. It returns once the first part is ready, with a warning if the snapshot may
+    /// lack acknowledged writes.
     pub(crate) async fn stream_snapshot(
         &self,
         version: String,
-    ) -> Result<impl Stream<Item = Result<snapshot::Part>> + Send + use<>> {
+    ) -> Result<(
+        impl Stream<Item = Result<snapshot::Part>> + Send + use<>,
+        Option<String>,
+    )> {
         self.check_rate(0)?;
         self.check_admin().await?;
         let mut acquiring = std::pin::pin!(self.acquire_snapshot_permits());
@@ -348,10 +359,11 @@ impl Instance {
         };
         let (store, layout) = (self.inner.store.clone(), self.inner.layout.clone());
         let about = self.snapshot_meta(version);
+        let (view, warning) = snapshot::newest_view(&store).await?;
         let (parts, mut unsent) = mpsc::channel(snapshot::UNSENT_PARTS_MAX);
         let memory = Reservation::new(&self.inner.resources.memory, None);
         self.inner.resources.long.spawn(async move {
-            let sent = snapshot::send(&store, &layout, &about, &parts, memory).await;
+            let sent = snapshot::send(&store, &layout, view, &about, &parts, memory).await;
             drop((permits, store));
             if let Err(error) = sent
                 && !parts.is_closed()
@@ -362,7 +374,8 @@ impl Instance {
             }
         });
         let first = unsent.recv().await.unwrap_or(Err(Error::Stopped))?;
-        Ok(stream::iter([Ok(first)]).chain(ReceiverStream::new(unsent)))
+        let parts = stream::iter([Ok(first)]).chain(ReceiverStream::new(unsent));
+        Ok((parts, warning))
     }
 
     fn snapshot_meta(&self, version: String) -> snapshot::SnapshotMeta {
@@ -505,7 +518,7 @@ impl Instance {
     pub async fn status(&self) -> Result<InstanceStatus> {
         self.check_rate(0)?;
         self.check_known().await?;
-        let (view, state) = self.view(true).await?;
+        let (view, state) = self.view_of(Replica::Available).await?;
         let leadership = *self.inner.leadership.borrow();
         // Most stores report the size of all instances together, but a tenant sees only its own.
         let usage = match self.inner.options.is_tenant {

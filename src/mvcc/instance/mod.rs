@@ -47,7 +47,7 @@ use crate::mvcc::stats::Stats;
 use crate::mvcc::watch::{self, Hub, WatchContext, WatchOutput, WatchPiece};
 use crate::mvcc::write::duplicates::RequestId;
 use crate::pb::etcdserverpb::*;
-use crate::store::{Consistency, Leadership, Store, View};
+use crate::store::{Consistency, Leadership, Replica, Store, View};
 use futures_util::future::ready;
 use futures_util::{FutureExt, Stream, StreamExt};
 use std::sync::{Arc, OnceLock};
@@ -204,14 +204,22 @@ impl Instance {
     }
 
     async fn view(&self, serializable: bool) -> Result<(View, State)> {
+        self.view_in(&self.inner.store, serializable).await
+    }
+
+    /// Opens a serializable view of `replica`, which may be older than the published state.
+    async fn view_of(&self, replica: Replica) -> Result<(View, State)> {
+        self.view_in(&self.inner.store.reading(replica), true).await
+    }
+
+    async fn view_in(&self, store: &Store, serializable: bool) -> Result<(View, State)> {
         let consistency = if serializable {
             self.catch_up().await?;
             Consistency::Serializable
         } else {
             Consistency::Linearizable
         };
-        let (view, state) =
-            lookup::open_view(&self.inner.store, &self.inner.layout, consistency).await?;
+        let (view, state) = lookup::open_view(store, &self.inner.layout, consistency).await?;
         self.inner.sequencer.see(state);
         self.inner.read_index.wait_published(&state).await;
         Ok((view, state))

@@ -294,6 +294,11 @@ impl Tailer {
             let last = writer_record::last(view, &self.job.layout, state.batch.writer);
             let (rollback_check, pulled, last) = tokio::join!(rollback_check, pull, last);
             rollback_check?;
+            if state.auth.enabled && view.remote().is_some() {
+                // If the peer is lost, the own copy may lack the rules that admit the operator.
+                let rules = &self.publisher.rules;
+                rules.load(state.auth, view, &self.job.layout).await?;
+            }
             if let Some(last) = last?.filter(|_| state.batch.writer != self.job.writer) {
                 // A server that was stalled may still consider itself the leader, and its next
                 // batch must not carry an old timestamp.

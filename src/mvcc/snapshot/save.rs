@@ -12,7 +12,7 @@ use crate::mvcc::lease;
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::write::apply::alarm;
 use crate::pb::mvccpb::KeyValue;
-use crate::store::{Consistency, Direction, PageLimit, Store, View};
+use crate::store::{Consistency, Direction, PageLimit, Replica, Store, View};
 use bytes::{Bytes, BytesMut};
 use prost::Message;
 use std::fs::File;
@@ -32,6 +32,9 @@ const PART_BYTES: usize = 32 << 10;
 pub(crate) const UNSENT_PARTS_MAX: usize = 16;
 /// How long a snapshot waits for a stalled receiver. It keeps old data from being freed meanwhile.
 const SEND_TIMEOUT: Duration = Duration::from_secs(300);
+
+/// The response header that says why a snapshot may lack acknowledged writes.
+pub(crate) const WARNING_HEADER: &str = "kvtool-snapshot-warning";
 
 /// The metadata stored in a snapshot alongside the keyspace.
 #[derive(Debug, Clone)]
@@ -71,6 +74,7 @@ pub async fn save(
     about: &SnapshotMeta,
     temp_dir: &Path,
 ) -> Result<File> {
+    let (view, _) = newest_view(store).await?;
     let (parts, mut unwritten) = mpsc::channel::<Result<Part>>(UNSENT_PARTS_MAX);
     let writing = async move {
         let file = tempfile::tempfile_in(temp_dir).map_err(write_error)?;
@@ -80,30 +84,53 @@ pub async fn save(
         }
         Ok(file.0)
     };
-    let sending =
-        async move { send(store, layout, about, &parts, Reservation::up_to(usize::MAX)).await };
+    let sending = async move {
+        send(
+            store,
+            layout,
+            view,
+            about,
+            &parts,
+            Reservation::up_to(usize::MAX),
+        )
+        .await
+    };
     let (file, sent): (Result<File>, _) = tokio::join!(writing, sending);
     file.and_then(|file| sent.map(|()| file))
 }
 
-/// Like [`save`], but sends the snapshot to `parts`, and holds the leases in `memory`.
+/// Opens the view for a snapshot, with a warning if it may lack acknowledged writes.
+pub(crate) async fn newest_view(store: &Store) -> Result<(View, Option<String>)> {
+    let raft = match (store.view(Consistency::Linearizable).await, store.member()) {
+        // A cluster that has lost quorum is recovered from one member's local state.
+        (Err(StoreError::Unavailable(_)), Some(raft)) => raft,
+        (view, _) => return Ok((view?, None)),
+    };
+    let missing = raft.missing_entries();
+    let available = store.reading(Replica::Available);
+    let view = available.view(Consistency::Serializable).await?;
+    let problem = if missing > 0 && view.remote().is_none() {
+        format!("is behind the cluster by at least {missing} committed log entries")
+    } else {
+        "may lack the latest writes, because no quorum has confirmed it".to_owned()
+    };
+    let warning = format!("the snapshot {problem}: another member or a backup may have newer data");
+    tracing::warn!("{warning}");
+    Ok((view, Some(warning)))
+}
+
+/// Like [`save`], but sends a snapshot of `view` to `parts`, and holds the leases in `memory`.
 ///
 /// If a view expires or the store is temporarily unavailable, the copy continues in a new view. The
 /// snapshot has the state of the view in which the first pass ends.
 pub(crate) async fn send(
     store: &Store,
     layout: &Layout,
+    view: View,
     about: &SnapshotMeta,
     parts: &mpsc::Sender<Result<Part>>,
     mut memory: Reservation,
 ) -> Result<()> {
-    let view = match store.view(Consistency::Linearizable).await {
-        // A cluster that has lost quorum is recovered from one member's local state.
-        Err(StoreError::Unavailable(_)) if store.member().is_some() => {
-            store.view(Consistency::Serializable).await?
-        }
-        view => view?,
-    };
     let mut views = Views::begin(store, layout, view).await?;
     let sending = async {
         views.hold().await?;

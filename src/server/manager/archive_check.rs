@@ -8,7 +8,7 @@ use crate::backup::Rollback;
 use crate::server::settings::membership::Restore;
 use crate::store::directory::{self, States};
 use crate::store::raft::{Generation, Raft, Stopped};
-use crate::store::{Consistency, View};
+use crate::store::{Consistency, Replica, Store};
 use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail, ensure};
 use std::convert::Infallible;
@@ -60,7 +60,8 @@ fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Back
 
 /// Returns the instances as a running member has applied them.
 async fn applied(raft: &Raft) -> Result<States> {
-    let view = View::Local(raft.view(Consistency::Serializable).await?);
+    let own = Store::Raft(raft.clone()).reading(Replica::Own);
+    let view = own.view(Consistency::Serializable).await?;
     Ok(directory::states(&view).await?)
 }
 

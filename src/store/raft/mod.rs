@@ -114,7 +114,8 @@ pub use validate::Refusal;
 use super::call::call;
 use super::local::{Local, LocalView};
 use super::{
-    ApplyError, Batch, Consistency, Leadership, Limits, Progress, StoreError, Usage, closed,
+    ApplyError, Batch, Consistency, Leadership, Limits, Progress, Replica, StoreError, Usage,
+    closed,
 };
 use crate::stats::{Distribution, Histogram};
 use crate::timers;
@@ -163,8 +164,8 @@ pub struct Raft {
     /// The initial index of the log, if the log had no entries when it was opened.
     empty_log_start: Option<u64>,
     write_times: Arc<Histogram>,
-    /// See [`own_copy`](Self::own_copy).
-    is_own_copy: bool,
+    /// The data that [`any_view`](Self::any_view) shows.
+    replica: Replica,
 }
 
 impl Raft {

@@ -7,8 +7,8 @@ use super::failure::{Failure, HALF_FORCED, bootstrapped_again};
 use super::marker::{self, ALREADY_STARTED};
 use super::wal::{GroupLog, Wal};
 use super::{BEGINNING, FIRST, GROUP, LOG, Log, Member, Policy, Raft, RaftTransport};
-use crate::store::StoreError;
 use crate::store::local::{BlockCache, Local, POINT_KEY, is_new_directory, sync_directory};
+use crate::store::{Replica, StoreError};
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
@@ -136,7 +136,7 @@ impl Raft {
             driver: handle,
             empty_log_start,
             write_times,
-            is_own_copy: false,
+            replica: Replica::Current,
         })
     }
 

@@ -3,12 +3,13 @@
 //! All members pass through the same states, so a view of another member is as good as one of this
 //! member if it is not older than any view before it. The member therefore remembers the highest log
 //! index that it has seen elsewhere, and every later view waits for that index, wherever it is opened.
+//! Only a caller that asks for another [`Replica`] can get older data.
 
 use super::members::{MEMBERS_KEY, Members};
 use super::wal::decode_point;
 use super::{READ_TIMEOUT, Raft, encode};
 use crate::store::local::{LocalView, POINT_KEY};
-use crate::store::{ApplyError, Batch, Consistency, RemoteView, StoreError, View};
+use crate::store::{ApplyError, Batch, Consistency, RemoteView, Replica, StoreError, View};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
@@ -23,6 +24,8 @@ use tokio::time::{sleep, timeout};
 const BLOCKED_AFTER: Duration = Duration::from_secs(1);
 /// How long a batch that was proposed before the switch to another member still waits for this one.
 const PROPOSAL_WAIT: Duration = Duration::from_secs(1);
+/// How long a view of [`Replica::Available`] waits for another member.
+const PEER_WAIT: Duration = Duration::from_secs(2);
 /// The changes that wait to be reported to another member. It checks all keys if it misses one.
 const CHANGES_MAX: usize = 1024;
 
@@ -142,25 +145,53 @@ impl Raft {
         self.remote().store.borrow().is_some()
     }
 
-    /// Returns a handle whose views always show this member's own copy of the data.
-    pub(in crate::store) fn own_copy(&self) -> Self {
+    pub(in crate::store) fn is_own_copy_behind(&self) -> bool {
+        self.progress().applied < self.remote().seen()
+    }
+
+    /// Returns how many entries this member knows to be committed, but has not applied.
+    pub(crate) fn missing_entries(&self) -> u64 {
+        let progress = self.progress();
+        let committed = progress.committed.max(self.remote().seen());
+        committed.saturating_sub(progress.applied)
+    }
+
+    pub(in crate::store) fn reading(&self, replica: Replica) -> Self {
         Self {
-            is_own_copy: true,
+            replica,
             ..self.clone()
         }
     }
 
-    /// Like [`view`](Self::view), but opens the view on another member while this one lags.
+    /// Opens a view of this handle's [`Replica`].
     pub(in crate::store) async fn any_view(
         &self,
         consistency: Consistency,
     ) -> Result<LocalView, StoreError> {
+        match (self.replica, consistency) {
+            (Replica::Own, Consistency::Serializable) => self.local.view(),
+            (Replica::Own, Consistency::Linearizable) => self.view(consistency).await,
+            (Replica::Available, Consistency::Serializable) => {
+                if self.uses_remote()
+                    && let Ok(Ok(view)) =
+                        Box::pin(timeout(PEER_WAIT, self.current_view(consistency))).await
+                {
+                    return Ok(view);
+                }
+                self.local.view()
+            }
+            _ => self.current_view(consistency).await,
+        }
+    }
+
+    /// Like [`view`](Self::view), but opens the view on another member while this one lags.
+    async fn current_view(&self, consistency: Consistency) -> Result<LocalView, StoreError> {
         let mut stores = self.remote().store.subscribe();
-        if self.is_own_copy || stores.borrow().is_none() {
+        if stores.borrow().is_none() {
             tokio::select! {
                 biased;
                 view = self.view(consistency) => return view,
-                _ = stores.changed(), if !self.is_own_copy => {}
+                _ = stores.changed() => {}
             }
         }
         let retrying = async {

@@ -3,7 +3,7 @@
 use super::{FOREVER, TestCluster};
 use crate::store::raft::Raft;
 use crate::store::{
-    ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store,
+    ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Replica, Store,
 };
 use bytes::Bytes;
 use futures_util::FutureExt;
@@ -87,17 +87,25 @@ async fn stalled_follower_reads_writes_and_is_notified() {
         assert_eq!(values.unwrap(), [Some("1".into()), None]);
         // The member's own copy is older than what it has shown.
         assert!(
-            store
-                .own_copy()
+            follower
                 .view(Consistency::Serializable)
                 .now_or_never()
                 .is_none()
         );
+        for (replica, expected) in [(Replica::Own, "old"), (Replica::Available, "2")] {
+            assert_eq!(
+                get(&store.reading(replica), Consistency::Serializable).await,
+                expected
+            );
+        }
         until(|| follower.is_disk_slow()).await;
         assert!(follower.summary().unwrap().warnings[0].contains("no reserve"));
     };
     follower.stall_log(during).await;
-    assert_eq!(get(&store.own_copy(), Consistency::Serializable).await, "2");
+    assert_eq!(
+        get(&store.reading(Replica::Own), Consistency::Linearizable).await,
+        "2"
+    );
     until(|| !follower.uses_remote() && !follower.is_disk_slow()).await;
 }
 
