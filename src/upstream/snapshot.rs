@@ -148,10 +148,15 @@ pub(crate) fn matches_hash(file: &File, progress: &dyn Fn(u64)) -> io::Result<Op
     Ok(Some(hash_of(file, end, progress)?.as_ref() == expected))
 }
 
+/// Returns whether a file of this length has a hash after its database, as a snapshot has.
+pub(crate) fn ends_with_hash(length: u64) -> bool {
+    length % SECTOR_BYTES == HASH_BYTES
+}
+
 /// Like [`matches_hash`], but shows a progress bar, and takes a partial hash for a missing one.
 pub(crate) fn verify_hash(file: &File) -> io::Result<Option<bool>> {
     let length = file.metadata()?.len();
-    if length % SECTOR_BYTES != HASH_BYTES {
+    if !ends_with_hash(length) {
         return Ok(None);
     }
     let bar = progress::sized("checking the hash");

@@ -5,7 +5,7 @@ use super::{READY, Server, clean_command, etcd};
 use crate::snapshots::etcdutl;
 use crate::support::client::Client;
 use crate::support::keyspace::put_request;
-use crate::support::server::free_port;
+use crate::support::server::{Etcd, free_port};
 use crate::support::skip;
 use crate::support::wait::{block_until, retry};
 use kvtool::pb::etcdserverpb::*;
@@ -316,4 +316,56 @@ async fn member_is_added_again_after_its_member_directory_is_deleted() {
     let _third = site.join(2);
     assert_eq!(site.keys(2).await, ["a"]);
     assert!(!site.path("m2/kvtool.replaced.2").exists());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn old_wal_in_wal_dir_is_never_applied_to_a_backup() {
+    let program = Etcd::find().filter(|etcd| etcd.version >= (3, 6));
+    let (Some(program), Some(etcdutl)) = (program, etcdutl()) else {
+        return skip("a restore with --wal-dir", "no etcd of version 3.6");
+    };
+    let site = Site::new(1);
+    let with_flag = || {
+        let mut command = site.command(0);
+        command.arg("--wal-dir=wal");
+        command
+    };
+    let start_etcd = |like: Command| {
+        let mut command = clean_command(&program.path, site.directory.path());
+        command.args(like.get_args());
+        let mut server = Server::start(command);
+        server.wait_for_message("successfully notified init daemon");
+        server
+    };
+    let theirs = start_etcd(with_flag());
+    site.put("saved").await;
+    let backup = site.save("backup.db");
+    site.put("later").await;
+    theirs.stop();
+
+    // The snapshot is copied over the database, or a restore has lost its own WAL.
+    fs::copy(&backup, site.path("m0/member/snap/db")).unwrap();
+    let refused = || {
+        let mut command = with_flag();
+        // A server that does not refuse the data must fail for another reason.
+        command.arg("--listen-metrics-urls").arg(&site.urls[0].0);
+        refusal(command)
+    };
+    assert!(refused().contains("its database is a backup"));
+    site.restore(etcdutl, &backup, 0);
+    fs::remove_dir_all(site.path("m0/member/wal")).unwrap();
+    assert!(refused().contains("its database is a backup"));
+
+    // The restored directory was tried without the flag.
+    site.restore(etcdutl, &backup, 0);
+    start_etcd(site.command(0)).stop();
+    assert!(refused().contains("hold different WALs"));
+
+    // The first restore is alone in the directory, and the second replaces kvtool's data.
+    for _ in 0..2 {
+        site.restore(etcdutl, &backup, 0);
+        let _ours = Server::start(with_flag());
+        assert_eq!(site.keys(0).await, ["saved"]);
+        site.put("mistake").await;
+    }
 }

@@ -207,6 +207,8 @@ async fn take_over(
     let bytes = file.metadata()?.len();
     // Keep the database open until the end, because its lock prevents etcd from starting.
     let database = Arc::new(Database::open(file, bytes).map_err(Error::from)?);
+    let applied = meta_number(&database, APPLIED)?;
+    let log = restored::separate_log(given, log, applied)?;
     let beside = given.join(LOG);
     let directory = log.unwrap_or(&beside);
     if directory.symlink_metadata().is_err() && has_never_started(&database)? {
@@ -216,7 +218,8 @@ async fn take_over(
             given.join(MEMBER).display()
         );
     }
-    let written = Log::read(directory, meta_number(&database, APPLIED)?)?;
+    let written = Log::read(directory, applied)?;
+    restored::check_no_replay(&database, bytes, &written, directory)?;
     if written.torn.is_some() {
         tracing::warn!(
             file = %directory.join(&written.file).display(),
@@ -409,6 +412,10 @@ fn has_never_started(database: &Database) -> Result<bool, Error> {
     if meta_number(database, APPLIED)? != 0 || !members(database)?.is_empty() {
         return Ok(false);
     }
+    has_no_keys(database)
+}
+
+fn has_no_keys(database: &Database) -> Result<bool, Error> {
     let mut is_empty = true;
     if let Some(keys) = database.bucket(KEYS)? {
         keys.walk::<Error>(|_, _, _| {

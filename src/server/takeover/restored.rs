@@ -4,12 +4,13 @@
 //! its own and they form the cluster that the restore describes.
 
 use super::wal::Log;
-use super::{APPLIED, KEYS, LOG, META, meta_number};
+use super::{APPLIED, KEYS, LOG, META, has_no_keys, members, meta_number};
 use crate::bolt::Database;
 use crate::error::Error;
 use crate::store::local::ETCD_DATABASE;
 use crate::store::raft::{Member, Members, cluster_id};
-use anyhow::{Context, Result};
+use crate::upstream::snapshot::ends_with_hash;
+use anyhow::{Context, Result, ensure};
 use aws_lc_rs::digest;
 use serde::Deserialize;
 use std::fs::File;
@@ -42,10 +43,68 @@ pub(super) fn is_in(given: &Path, log: Option<&Path>) -> bool {
         let file = File::open(given.join(ETCD_DATABASE))?;
         let bytes = file.metadata()?.len();
         let applied = meta_number(&Database::open(file, bytes)?, APPLIED)?;
+        let log = separate_log(given, log, applied)?;
         let log = Log::read(log.unwrap_or(&given.join(LOG)), applied)?;
         Ok(log.is_restored() && applied == log.last)
     };
     check().unwrap_or(false)
+}
+
+/// Returns `flag`, the value of `--wal-dir`, unless the database in `given` was restored with a WAL of
+/// its own. The flag then names the WAL of the data that the restore has replaced.
+///
+/// Fails if either WAL may be that of the database, which has applied the entry `applied`.
+pub(super) fn separate_log<'a>(
+    given: &Path,
+    flag: Option<&'a Path>,
+    applied: u64,
+) -> Result<Option<&'a Path>> {
+    let beside = given.join(LOG);
+    let Some(separate) = flag.filter(|_| beside.is_dir()) else {
+        return Ok(flag);
+    };
+    let own = Log::read(&beside, applied)?;
+    // An operator may have copied the WAL to another disk, and left the outdated files behind.
+    if own.member.is_none() || own.last < applied {
+        return Ok(flag);
+    }
+    if own.is_restored() {
+        return Ok(None);
+    }
+    ensure!(
+        Log::read(separate, applied)?.ends_like(&own),
+        "{0} and --wal-dir {1} hold different WALs, and either may belong to its database. If the \
+         data directory comes from a backup, start without --wal-dir. If etcd has last run with that \
+         flag, move {0} away",
+        beside.display(),
+        separate.display()
+    );
+    Ok(flag)
+}
+
+/// Fails if the database, whose file has `bytes`, is a backup that the WAL in `directory` would change.
+pub(super) fn check_no_replay(
+    database: &Database,
+    bytes: u64,
+    log: &Log,
+    directory: &Path,
+) -> Result<()> {
+    if log.last <= log.applied {
+        return Ok(());
+    }
+    // The first entries only add the members, so no other database has keys by then. The WAL of a
+    // restore has a snapshot at that index.
+    let is_restored = log.applied <= members(database)?.len() as u64 && !has_no_keys(database)?;
+    let lacks_own_log = is_restored && !log.snapshots.contains(&log.applied);
+    ensure!(
+        !ends_with_hash(bytes) && !lacks_own_log,
+        "its database is a backup, and the WAL in {} would apply {} other entries to it. To serve \
+         the backup, move the data directory away, and write a new one with `etcdutl snapshot \
+         restore`. If those entries are wanted, start and stop etcd to apply them",
+        directory.display(),
+        log.last - log.applied
+    );
+    Ok(())
 }
 
 /// Returns this member's ID and the membership of a restored cluster. The cluster ID depends on the

@@ -119,6 +119,11 @@ impl Log {
         !self.initial_members.is_empty() && self.snapshot == self.last
     }
 
+    /// Returns whether both WALs end with the same records.
+    pub(super) fn ends_like(&self, other: &Self) -> bool {
+        (self.last, self.checksum) == (other.last, other.checksum)
+    }
+
     /// Returns the entries that the database lacks, or `None` if the WAL lacks some of them too.
     pub(super) fn unapplied(&self) -> Option<&[Entry]> {
         let indexes = self.unapplied.iter().map(|entry| entry.index);
