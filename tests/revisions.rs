@@ -16,11 +16,12 @@ use crate::backup::Archive;
 use crate::faults::clock::Clock;
 use crate::snapshots::etcdutl;
 use crate::support::client::Client;
-use crate::support::keyspace::{everything, revision, watch};
+use crate::support::keyspace::{everything, header, revision, watch};
 use crate::support::server::{Server, free_port};
 use crate::support::skip;
 use crate::support::wait::block_until;
 use kvtool::pb::etcdserverpb::{PutRequest, WatchCreateRequest};
+use std::collections::HashMap;
 use std::fs;
 use std::process::{Command, Output};
 use tempfile::TempDir;
@@ -285,11 +286,22 @@ fn watch_from(start_revision: i64) -> WatchCreateRequest {
 async fn take_all_ways(mut site: Site, send: fn(i64) -> i64) {
     site.save();
     let mut seen = site.diverge().await;
+    let first = header(&site.client().await).await;
+    let mut terms = HashMap::from([(first.cluster_id, first.raft_term)]);
     // The first way is repeated, so that each one both follows and precedes another.
     for way in WAYS.into_iter().chain([WAYS[0]]) {
         site.go_back(way);
         let client = site.client().await;
-        let raised = revision(&client).await;
+        let now = header(&client).await;
+        let before = terms.insert(now.cluster_id, now.raft_term);
+        // A standby is bootstrapped as a new cluster, and needs a token of its own.
+        let is_standby = matches!(way, Way::Promote | Way::PromoteWithBump);
+        assert!(
+            is_standby || before < Some(now.raft_term),
+            "{way:?} goes from the term {before:?} to {}",
+            now.raft_term
+        );
+        let raised = now.revision;
         assert!(raised > seen, "{way:?} goes from {seen} to {raised}");
         assert_eq!(send(raised + 1), raised + 1, "{way:?}");
         assert_eq!(everything(&client, 0).await, [], "{way:?}");

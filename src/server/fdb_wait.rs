@@ -18,7 +18,7 @@ use bytes::{Buf, Bytes};
 use parking_lot::Mutex;
 use std::future::pending;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
@@ -69,6 +69,8 @@ fn compare(seen: Mark, stored: Mark) -> Finding {
 pub(super) struct Witness {
     /// The server's own instance when it was last served.
     seen: Mutex<Option<Mark>>,
+    /// The highest term that the server's clients can have seen.
+    term: AtomicU64,
     has_found_older: AtomicBool,
     /// Why the server waits.
     pub(super) problem: Arc<Mutex<Option<String>>>,
@@ -107,6 +109,8 @@ impl Witness {
 
     /// Notes how far `own` has come, and returns the highest count.
     pub(super) fn note(&self, own: &Instance, count: u64) -> u64 {
+        let term = own.leadership().borrow().term;
+        self.term.fetch_max(term, Ordering::Relaxed);
         let mut seen = self.seen.lock();
         let count = count.max(seen.unwrap_or_default().count);
         let (cluster, revision) = (own.cluster_id(), own.state().revision);
@@ -205,6 +209,12 @@ impl Witness {
                 )));
             }
             Finding::Older => {
+                if let Store::Fdb(fdb) = &store {
+                    let term = self.term.load(Ordering::Relaxed);
+                    fdb.raise_term(&own.leader(), term)
+                        .await
+                        .map_err(Error::from)?;
+                }
                 tracing::warn!(
                     "FoundationDB has an older state than this server has served, so the server raises \
                      the revisions, and creates no tenant until it is restarted"

@@ -4,7 +4,7 @@ use super::takeover::refusal;
 use super::{READY, Server, clean_command, etcd};
 use crate::snapshots::etcdutl;
 use crate::support::client::Client;
-use crate::support::keyspace::put_request;
+use crate::support::keyspace::{header, put_request};
 use crate::support::server::{Etcd, free_port};
 use crate::support::skip;
 use crate::support::wait::{block_until, retry};
@@ -157,6 +157,7 @@ async fn restored_member_directory_replaces_the_keyspace_every_time() {
     // The first restore replaces a store that kvtool created, and the second one a takeover.
     for replaced in ["m0/kvtool.replaced/log", "m0/kvtool.replaced.2/log"] {
         site.put("later").await;
+        let term = header(&site.client(0).await).await.raft_term;
         site.restore(etcdutl, &backup, 0);
         assert!(refusal(site.command(0)).contains("another kvtool process"));
         servers.clear();
@@ -171,6 +172,7 @@ async fn restored_member_directory_replaces_the_keyspace_every_time() {
 
         servers = site.start(&[0]);
         assert_eq!(site.keys(0).await, ["saved"]);
+        assert!(header(&site.client(0).await).await.raft_term > term);
         assert!(servers[0].log.iter().all(|line| line["level"] != "error"));
         assert!(site.path(replaced).is_dir());
         // Jobs that work on etcd's files fail, instead of using outdated data.

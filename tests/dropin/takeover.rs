@@ -3,7 +3,7 @@
 use super::{Server, clean_command, etcd};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
-use crate::support::keyspace::leased_put;
+use crate::support::keyspace::{header, leased_put};
 use crate::support::server::{Etcd, free_port};
 use crate::support::skip;
 use crate::support::wait::TIMEOUT;
@@ -317,6 +317,23 @@ async fn etcd_with_a_separate_wal_dir_is_taken_over() {
     let ours = start(etcd(node.path()));
     assert_eq!(node.all(0).await.kvs[0].mod_revision, revision);
     assert_eq!(ours.stop(), Some(0));
+}
+
+/// Patroni ignores a server whose term is below one that it has seen under the same cluster ID.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn takeover_continues_after_the_term_of_etcd() {
+    let Some(program) = Etcd::find().filter(|etcd| etcd.version >= (3, 6)) else {
+        return skip("the term after a takeover", "no etcd of version 3.6");
+    };
+    let node = Node::new();
+    node.start_etcd(&program.path).stop();
+    let theirs = node.start_etcd(&program.path);
+    let before = header(&node.client().await).await;
+    theirs.stop();
+    let _ours = node.start_kvtool();
+    let after = header(&node.client().await).await;
+    assert_eq!(after.cluster_id, before.cluster_id);
+    assert_eq!(after.raft_term, before.raft_term + 1);
 }
 
 /// RKE2 keeps its config file in the data directory, and Bitnami's image keeps a new member's

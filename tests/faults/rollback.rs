@@ -2,7 +2,7 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
-use crate::support::keyspace::{put, watch};
+use crate::support::keyspace::{header, put, watch};
 use crate::support::server::{Server, free_port};
 use crate::support::wait::TIMEOUT;
 use foundationdb::{Database, RangeOption};
@@ -49,6 +49,35 @@ fn bump(server: &Server) {
     ]);
     let output = bump.output().expect("runs");
     assert!(output.status.success(), "{output:?}");
+}
+
+#[tokio::test]
+async fn running_server_keeps_its_term_through_a_restore() {
+    let Some(cluster) = Cluster::own(TEST) else {
+        return;
+    };
+    let options = Options {
+        cluster_file: Some(cluster.file()),
+        ..Options::default()
+    };
+    let connection = Connection::open(&options).await.expect("connects");
+    let (mut server, mut client) = start(&cluster, "a").await;
+    let backup = save(connection.database()).await;
+    while header(&client).await.raft_term < 5 {
+        server.terminate();
+        (server, client) = start(&cluster, "a").await;
+    }
+    put(&client, "lost", "").await;
+    let before = header(&client).await;
+    restore(connection.database(), &backup).await;
+    assert!(
+        server.wait_for_log("raises the revisions"),
+        "{}",
+        server.log()
+    );
+    let after = header(&client).await;
+    assert_eq!(after.cluster_id, before.cluster_id);
+    assert!(after.raft_term >= before.raft_term, "{after:?}");
 }
 
 /// One server is frozen until the revision has passed the one that it knows.

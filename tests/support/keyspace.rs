@@ -44,6 +44,17 @@ pub async fn revision(client: &Client) -> i64 {
     response.into_inner().header.expect("a header").revision
 }
 
+/// Returns the header of a linearizable read, once the server serves one.
+pub async fn header(client: &Client) -> ResponseHeader {
+    let request = RangeRequest {
+        key: "none".into(),
+        ..RangeRequest::default()
+    };
+    let response =
+        super::wait::retry(async || client.kv.clone().range(request.clone()).await).await;
+    response.into_inner().header.expect("a header")
+}
+
 /// Returns all keys at a revision.
 pub async fn everything(client: &Client, revision: i64) -> Vec<KeyValue> {
     let request = RangeRequest {

@@ -2,6 +2,7 @@
 
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::clock_warning;
+use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::snapshot::raise_revision;
 use crate::output::{OutputArgs, progress, table};
@@ -189,6 +190,7 @@ fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
         // Clients may have seen later revisions than a marked member has.
         even_if_alone: marker::is_forked(&args.data_dir) || marker::is_rolled_back(&args.data_dir),
         raise_revision: Some(raise_revision),
+        term: recovery_term(),
         ..Force::default()
     };
     let forced = force_with(&args.data_dir, options).map_err(Error::from);

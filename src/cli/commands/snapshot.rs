@@ -7,7 +7,7 @@ use crate::cli::{interrupted, interruptible};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::{Error, UsageError};
-use crate::mvcc::keyspace::bump::clock_warning;
+use crate::mvcc::keyspace::bump::{clock_warning, recovery_term};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, COMPRESSED_FORMAT};
 use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy};
@@ -16,7 +16,7 @@ use crate::pb::mvccpb::KeyValue;
 use crate::server::member;
 use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
-use crate::store::raft::bootstrap_with_state;
+use crate::store::raft::bootstrap_in_term;
 use crate::upstream::snapshot::{download, open};
 use crate::upstream::tenants::{MANIFEST, path_of, warn_of_others};
 use anyhow::{Context, Result, bail};
@@ -393,7 +393,13 @@ async fn restore_file(
     closed?;
     if let Some(((members, path), digest)) = cluster.zip(digest) {
         let (id, cluster) = member::bootstrap_from_snapshot(&members, digest);
-        let found = move || bootstrap_with_state(&path, id, cluster).map_err(Error::from);
+        // Another restore of this file has the same cluster ID. Several members must agree on the term.
+        let term = if cluster.members.len() == 1 {
+            recovery_term()
+        } else {
+            0
+        };
+        let found = move || bootstrap_in_term(&path, id, cluster, term).map_err(Error::from);
         let bootstrapped = crate::task::spawn_blocking(found).await?;
         bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
     }

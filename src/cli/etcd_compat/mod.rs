@@ -10,6 +10,7 @@ mod flags;
 
 use crate::error::{EXIT_FAILURE, EXIT_USAGE, Error};
 use crate::mvcc::auth::COSTS;
+use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::raise_revision;
 use crate::server::log_file::Rotation;
 use crate::server::settings::extras::Extras;
@@ -563,6 +564,7 @@ impl EtcdConfig {
         }
         let force = Force {
             raise_revision: Some(raise_revision),
+            term: recovery_term(),
             ..Force::default()
         };
         // As in etcd, the flag may stay set after it has taken effect, and a new member ignores it.

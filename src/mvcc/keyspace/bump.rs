@@ -88,6 +88,13 @@ pub(crate) fn clock_revision(revision: i64, time_ms: i64) -> i64 {
     }
 }
 
+/// Returns the least Raft term of a cluster that keeps its ID through a recovery. Clients such as
+/// Patroni ignore a server whose term is below one that they have seen. The lost members' terms are
+/// unknown, so this one counts tenths of a second, which is faster than elections follow each other.
+pub(crate) fn recovery_term() -> u64 {
+    (clock_revision(0, clock::now_ms()) / (100 * REVISIONS_PER_MS)).unsigned_abs()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,7 +6,7 @@ use crate::backup::restore::{Latest, latest, restore};
 use crate::backup::{Archive, BackupError, CredentialArgs, IdentityArgs, Target};
 use crate::bolt::Database;
 use crate::error::{Error, UsageError};
-use crate::mvcc::keyspace::bump::{BUMP_MARGIN, log_clock_warning, revision_after};
+use crate::mvcc::keyspace::bump::{BUMP_MARGIN, log_clock_warning, recovery_term, revision_after};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{Layout, State};
 use crate::mvcc::snapshot::{Bump, restore_with_progress, set_floor};
@@ -21,7 +21,7 @@ use crate::store::Store;
 use crate::store::directory::States;
 use crate::store::local::{BlockCache, aside};
 use crate::store::raft::{
-    Generation, Member, Members, Stopped, bootstrap_with_state, cluster_id, record_generation,
+    Generation, Member, Members, Stopped, bootstrap_in_term, cluster_id, record_generation,
 };
 use crate::upstream::origin::Origin;
 use crate::upstream::snapshot::{self, database};
@@ -264,7 +264,7 @@ impl Manager {
         let (id, members) = (own.id, Members::initial(cluster, std::slice::from_ref(own)));
         self.on_disk(move |_| {
             record_generation(&path, generation)?;
-            bootstrap_with_state(&path, id, members)
+            bootstrap_in_term(&path, id, members, recovery_term())
         })
         .await?;
         Ok(true)

@@ -7,6 +7,7 @@ use super::decide::{review::Reason, survey::Survey};
 use super::request::{Pending, Recovered};
 use super::{Event, Manager, POLL_INTERVAL};
 use crate::api::raft::Described;
+use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::raise_revision;
 use crate::store::local::aside;
 use crate::store::raft::force_new_cluster::{Force, force};
@@ -124,6 +125,7 @@ impl Manager {
                     dry_run: false,
                     even_if_alone: true,
                     raise_revision: Some(raise_revision),
+                    term: recovery_term(),
                     abandoned,
                 };
                 let forced = self.on_disk(move |path| force(path, options)).await?;

@@ -30,11 +30,12 @@ use super::settings::Backend;
 use super::systemd;
 use crate::bolt::{BoltError, Database};
 use crate::error::Error;
+use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::{Bump, restore, set_floor, set_pending_bump};
 use crate::mvcc::tenant::catalog;
 use crate::server;
 use crate::store::local::{BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry};
-use crate::store::raft::{Members, bootstrap_with_state, removed};
+use crate::store::raft::{Members, bootstrap_in_term, removed};
 use anyhow::{Context, Result, bail, ensure};
 use neighbor::{Neighbor, Progress, conflict, neighbor, store_in, was_taken_over};
 use replace::Replaced;
@@ -247,6 +248,12 @@ async fn take_over(
             alone
         }
     };
+    let term = match &cluster {
+        // Such a cluster has a new ID, and a member with a later term would disturb its leader.
+        Some((_, cluster)) if cluster.members.len() > 1 => 0,
+        _ if written.is_restored() || is_to_be_alone => written.term.max(recovery_term()),
+        _ => written.term,
+    };
     let mut progress = Progress::of(&written);
     if let Some(log) = log {
         // Record an absolute path, because every start checks this file, whatever --wal-dir is
@@ -263,7 +270,13 @@ async fn take_over(
     tracing::info!(bytes, "reading the etcd database");
     check_space_in(given, &database, bytes).await?;
     let copying = async {
-        copy(given, instance, &database, unapplied, cluster, loss, quota).await?;
+        copy(given, instance, &database, unapplied, loss, quota).await?;
+        if let Some((id, cluster)) = cluster {
+            let path = new.clone();
+            let bootstrap =
+                move || bootstrap_in_term(&path, id, cluster, term).map_err(Error::from);
+            crate::task::spawn_blocking(bootstrap).await??;
+        }
         let mut note = File::create_new(new.join(PROGRESS))?;
         note.write_all(&serde_json::to_vec(&progress)?)?;
         note.sync_all()?;
@@ -294,12 +307,11 @@ async fn copy(
     instance: &str,
     database: &Arc<Database>,
     unapplied: Unapplied,
-    cluster: Option<(u64, Members)>,
     loss: Option<Loss>,
     quota: Option<u64>,
 ) -> Result<()> {
     let new = given.join(OWN_NEW);
-    let store = server::open_store(Backend::Raft(new.clone()), BlockCache::default()).await?;
+    let store = server::open_store(Backend::Raft(new), BlockCache::default()).await?;
     let restoring = async {
         let restored = restore(&store, instance, database.clone(), Bump::default()).await?;
         let (keys, revision, leases) = (restored.keys, restored.revision, restored.leases);
@@ -318,12 +330,7 @@ async fn copy(
     };
     let restored = restoring.await;
     store.close().await.map_err(Error::from)?;
-    restored?;
-    if let Some((id, group)) = cluster {
-        let found = move || bootstrap_with_state(&new, id, group).map_err(Error::from);
-        crate::task::spawn_blocking(found).await??;
-    }
-    Ok(())
+    restored
 }
 
 /// Fails if the etcd is one of several members or was removed, because its database may lack the

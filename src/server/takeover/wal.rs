@@ -77,6 +77,8 @@ pub(super) struct Snapshot {
 /// The part of Raft's state that is needed here.
 #[derive(Clone, PartialEq, Message)]
 struct State {
+    #[prost(uint64, tag = "1")]
+    term: u64,
     #[prost(uint64, tag = "3")]
     commit: u64,
 }
@@ -93,7 +95,8 @@ pub(crate) struct Log {
     snapshot: u64,
     /// The indexes of all Raft snapshots.
     pub(super) snapshots: Vec<u64>,
-    /// The last commit index.
+    /// The last term and commit index.
+    pub(super) term: u64,
     pub(super) commit: u64,
     /// What etcd would reject although all checksums match. They do not cover a record's type.
     pub(super) anomaly: Option<String>,
@@ -193,7 +196,11 @@ impl Log {
             match record.kind {
                 METADATA => self.member = Some(Metadata::decode(data)?.member),
                 ENTRY => self.take(Entry::decode(data)?)?,
-                STATE => self.commit = State::decode(data)?.commit,
+                STATE => {
+                    let state = State::decode(data)?;
+                    self.term = state.term;
+                    self.commit = state.commit;
+                }
                 SNAPSHOT => {
                     self.snapshot = Snapshot::decode(data)?.index;
                     self.snapshots.push(self.snapshot);

@@ -108,6 +108,10 @@ impl Fdb {
         match self.0 {}
     }
 
+    pub(crate) async fn raise_term(&self, _: &Bytes, _: u64) -> Result<(), StoreError> {
+        match self.0 {}
+    }
+
     pub(crate) async fn status(&self) -> FoundationDbStatus {
         match self.0 {}
     }

@@ -90,7 +90,7 @@ impl Elections {
 }
 
 /// The stored record.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Record {
     term: u64,
     /// The leader's ID, or 0 if there is no leader.
@@ -267,6 +267,24 @@ async fn write(
         ops: vec![Op::Set(key.clone(), record.encode())],
     };
     store.apply_as(Mode::Urgent, batch, Packing::Plain).await
+}
+
+impl Fdb {
+    /// Raises the election under `key` to `term`, after a restore has taken it back. The record keeps
+    /// its leader, so no server takes over before that leader's lease has ended.
+    pub(crate) async fn raise_term(&self, key: &Bytes, term: u64) -> Result<(), StoreError> {
+        let (_, stored) = self.fresh_view(Mode::Urgent, Some(key)).await?;
+        let record = stored
+            .clone()
+            .map(Record::decode)
+            .transpose()?
+            .unwrap_or_default();
+        if record.term >= term {
+            return Ok(());
+        }
+        let written = write(self, key, stored, Record { term, ..record }).await;
+        written.map_err(|error| StoreError::Unavailable(error.to_string().into()))
+    }
 }
 
 /// Resigns a term, so that another server can take over immediately. If this fails, the others take

@@ -4,7 +4,7 @@ use super::data_dir::DataDir;
 use super::history::{Generation, HISTORY_KEY, History};
 use super::members::Members;
 use super::wal::Wal;
-use super::{FIRST, LOG, Point};
+use super::{FIRST, GROUP, LOG, Point};
 use crate::store::StoreError;
 use crate::store::local::{BlockCache, Engine, Local, POINT_KEY};
 use std::path::Path;
@@ -23,6 +23,16 @@ const HAS_MEMBER: &str = "the data directory already belongs to a cluster member
 ///
 /// Fails if the directory already belongs to a member or cannot be read or written.
 pub fn bootstrap_with_state(path: &Path, id: u64, cluster: Members) -> Result<(), StoreError> {
+    bootstrap_in_term(path, id, cluster, 0)
+}
+
+/// Like [`bootstrap_with_state`], for a cluster whose ID has been in use up to `term`.
+pub(crate) fn bootstrap_in_term(
+    path: &Path,
+    id: u64,
+    cluster: Members,
+    term: u64,
+) -> Result<(), StoreError> {
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
     check_no_member(&engine)?;
@@ -36,8 +46,8 @@ pub fn bootstrap_with_state(path: &Path, id: u64, cluster: Members) -> Result<()
         ..Point::default()
     };
     point.members.voters = cluster.members.keys().copied().collect();
-    DataDir::initialize(&engine, &wal, id, point, cluster)?;
-    Ok(())
+    let data_dir = DataDir::initialize(&engine, &wal, id, point, cluster)?;
+    wal.raise_term(GROUP, &data_dir.hard_state, term)
 }
 
 /// Records the generation of the cluster that will be bootstrapped in `path`. Fails if the directory

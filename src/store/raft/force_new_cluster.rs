@@ -45,6 +45,8 @@ pub(crate) struct Force {
     /// Whether a member without other members starts a generation too.
     pub(crate) even_if_alone: bool,
     pub(crate) raise_revision: Option<RaiseRevision>,
+    /// The least term of the member. The others may have held elections without it.
+    pub(crate) term: u64,
     pub(crate) abandoned: Vec<Abandoned>,
 }
 
@@ -166,6 +168,7 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     outcome.changes.extend(records);
     if !dry_run {
         stopped.wal.force(GROUP, last_index)?;
+        stopped.wal.raise_term(GROUP, hard_state, options.term)?;
         let written = stopped.engine.commit(outcome.changes);
         written.map_err(|error| stopped.engine.store_error("forcing a new cluster", &error))?;
         // The next start learns from this file that it must first ask the former members.

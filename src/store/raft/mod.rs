@@ -91,7 +91,7 @@ pub use self::proposals::NotProposed;
 pub use self::queue::{MessageReceiver, MessageSender, message_queue};
 pub use ::raft::eraftpb;
 pub use bootstrap::bootstrap_with_state;
-pub(crate) use bootstrap::record_generation;
+pub(crate) use bootstrap::{bootstrap_in_term, record_generation};
 pub(crate) use conf_change::quorum;
 pub use conf_change::{Change, NotChanged, Policy, Refused};
 pub use failure::{already_started, is_removal_message, removed};

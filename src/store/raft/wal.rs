@@ -189,6 +189,28 @@ impl Wal {
         })
     }
 
+    /// Durably moves a stopped member to `term`, as a message of that term would, unless it is there.
+    pub(super) fn raise_term(
+        &self,
+        group: u64,
+        current: &HardState,
+        term: u64,
+    ) -> Result<(), StoreError> {
+        if term <= current.term {
+            return Ok(());
+        }
+        let raised = HardState {
+            term,
+            commit: current.commit,
+            ..HardState::default()
+        };
+        let mut batch = LogBatch::default();
+        let written = batch
+            .put_message(group, HARD_STATE_KEY.to_vec(), &raised)
+            .and_then(|()| self.write(&mut batch, true));
+        written.map_err(|error| fault("being written", &error))
+    }
+
     /// Durably records that force-new-cluster is about to apply the log up to `index`.
     pub(super) fn force(&self, group: u64, index: u64) -> Result<(), StoreError> {
         let mut batch = LogBatch::default();
