@@ -9,7 +9,7 @@ use crate::mvcc::keyspace::background::{Job, with_shutdown_timeout};
 use crate::mvcc::keyspace::blob::STALE_AGE_MS;
 use crate::mvcc::keyspace::identity::get_or_create;
 use crate::mvcc::keyspace::lease_clock::Stamp;
-use crate::mvcc::keyspace::{Layout, WriterRecord, successor};
+use crate::mvcc::keyspace::{Layout, State, WriterRecord, successor};
 use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store, View,
 };
@@ -74,33 +74,52 @@ pub async fn last_known(view: &View, layout: &Layout, writer: u64) -> Result<Opt
     if let Some(last) = last(view, layout, writer).await? {
         return Ok(Some(last));
     }
+    saved(view, layout).await
+}
+
+/// Returns the stamp of the most recent writer that has shut down.
+pub(crate) async fn saved(view: &View, layout: &Layout) -> Result<Option<Stamp>> {
     let saved = view.get(&layout.meta(META_CLOCK)).await?;
     saved.map(Stamp::decode).transpose()
 }
 
 /// Removes the record of a writer that is shutting down and has no batch with an unknown outcome.
-/// The most recent writer passes `saved`, from which the next one resumes the clocks.
-pub async fn forget(store: &Store, layout: &Layout, writer: u64, saved: Option<Stamp>) {
-    let saved = saved.map(|saved| Op::Set(layout.meta(META_CLOCK), saved.encode()));
-    let batch = Batch {
+/// If it has written the newest state that it knows, it passes that as `last`, with the stamp from
+/// which the other servers resume the clocks.
+pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(State, Stamp)>) {
+    let removal = || Batch {
         id: BatchId {
             writer,
             sequence: 0,
         },
         guard: None,
-        ops: saved
-            .into_iter()
-            .chain([Op::Clear(layout.writer(writer))])
-            .collect(),
+        ops: vec![Op::Clear(layout.writer(writer))],
     };
-    let removal = async { Ok(store.apply(batch).await?) };
+    let removal = async {
+        if let Some((state, stamp)) = last {
+            let mut batch = removal();
+            batch
+                .ops
+                .push(Op::Set(layout.meta(META_CLOCK), stamp.encode()));
+            // A later writer may have saved its own stamp.
+            batch.guard = Some(Guard {
+                key: layout.state(),
+                expected: Some(state.encode()),
+            });
+            match store.apply(batch).await {
+                Err(ApplyError::Conflict) => {}
+                outcome => return Ok(outcome?),
+            }
+        }
+        Ok(store.apply(removal()).await?)
+    };
     if let Err(error) = with_shutdown_timeout(removal).await {
         tracing::debug!(%error, "could not remove the writer record; leaving it to garbage collection");
     }
 }
 
-/// Removes other writers' records that are older than [`STALE_AGE_MS`]. Returns how many were
-/// removed.
+/// Removes other writers' records that are older than [`STALE_AGE_MS`], except that of the last
+/// writer, from which servers resume the clocks. Returns how many were removed.
 pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
     let own = job.layout.writer(job.writer);
     let (mut from, end) = job.layout.subspace(b'w');
@@ -108,9 +127,15 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
     loop {
         let view = job.store.view(Consistency::Linearizable).await?;
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
+        let state = view
+            .get(&job.layout.state())
+            .await?
+            .map(State::decode)
+            .transpose()?;
+        let last = state.map(|state| job.layout.writer(state.batch.writer));
         for (key, record) in &page.items {
             let written_ms = WriterRecord::decode(record.clone())?.written_ms;
-            if *key == own || now_ms - written_ms < STALE_AGE_MS {
+            if *key == own || Some(key) == last.as_ref() || now_ms - written_ms < STALE_AGE_MS {
                 continue;
             }
             if !job.leads() {

@@ -35,6 +35,13 @@ impl Instance {
         self.inner.publisher.lease_clock.now_ms()
     }
 
+    /// Sets this server's lease clock back, as an outage does.
+    #[cfg(test)]
+    pub(crate) fn set_lease_clock_back(&self, by_ms: i64) {
+        let clock = &self.inner.publisher.lease_clock;
+        clock.set_back(clock.now_ms() - by_ms);
+    }
+
     /// Grants a lease.
     ///
     /// # Errors

@@ -45,7 +45,7 @@ pub struct Stamp {
 
 impl Stamp {
     /// Returns the time that the writer's lease deadlines refer to.
-    fn time_ms(&self) -> i64 {
+    pub(crate) fn time_ms(&self) -> i64 {
         self.lease_ms.unwrap_or(self.record.time_ms)
     }
 
@@ -90,6 +90,8 @@ struct Inner {
     confirmed: Instant,
     /// The sequence number of the newest stamp of another server.
     observed: u64,
+    /// The latest time that this stamp allowed, unless the leader has changed since.
+    allowed_ms: Option<i64>,
     /// Whether an older version wrote that stamp.
     follows_older: bool,
     /// When this server last stamped a batch.
@@ -120,8 +122,11 @@ impl Inner {
 
     fn set(&mut self, time_ms: i64) {
         let (time_us, now) = (i128::from(time_ms) * 1000, Instant::now());
+        let counted_us = self.time_us(now) - self.adjusted_us;
         self.adjusted_us += time_us - self.time_us(now);
         (self.confirmed_us, self.confirmed) = (time_us, now);
+        // The deadlines in memory refer to the counted time, which no adjustment may move.
+        debug_assert_eq!(self.time_us(now) - self.adjusted_us, counted_us);
     }
 }
 
@@ -134,6 +139,7 @@ impl LeaseClock {
             adjusted_us: 0,
             confirmed: now,
             observed: 0,
+            allowed_ms: None,
             follows_older: false,
             stamped: now,
             is_stamp_wanted: false,
@@ -192,7 +198,9 @@ impl LeaseClock {
 
     /// Discards the time since the last confirmation, because there was no leader.
     pub fn discard_unconfirmed(&self) {
-        self.0.lock().confirmed = Instant::now();
+        let mut inner = self.0.lock();
+        inner.confirmed = Instant::now();
+        inner.allowed_ms = None;
     }
 
     /// Continues from `stamp`, as if no time had passed since.
@@ -202,12 +210,12 @@ impl LeaseClock {
         inner.set(stamp.time_ms());
     }
 
-    /// Adjusts the clock to another server's `stamp`. `all_expire` says whether every server
-    /// expires leases.
+    /// Adjusts the clock to another server's `stamp`. `published` is the sequence number of the newest
+    /// batch that this server has seen.
     ///
-    /// The batch may have set deadlines, so a clock that is ahead of it is always set back. Only a
-    /// server that expires leases can move the clock forward.
-    pub fn observe(&self, stamp: &Stamp, all_expire: bool) {
+    /// The batch may have set deadlines, so a clock that is ahead of it is always set back. It moves
+    /// forward only to a leader's stamp, unless `follows_all` is set.
+    pub fn observe(&self, stamp: &Stamp, published: u64, follows_all: bool) {
         let mut inner = self.0.lock();
         if stamp.record.sequence <= inner.observed {
             return;
@@ -215,14 +223,20 @@ impl LeaseClock {
         (inner.observed, inner.follows_older) = (stamp.record.sequence, stamp.lease_ms.is_none());
         let (time_ms, leads) = (stamp.time_ms(), stamp.record.leads);
         // A leader adds no margin to its deadlines, even if it has been replaced without knowing.
-        let latest_ms = match leads {
+        let mut latest_ms = match leads {
             true => time_ms,
             false => time_ms.saturating_add(TOLERANCE_MS),
         };
+        let allowed_ms = inner.allowed_ms.replace(latest_ms);
+        if stamp.record.sequence > published + 1 {
+            // The writer may have used up the tolerance of the batches that this server has missed.
+            // Their stamps follow the one that it has seen last.
+            latest_ms = allowed_ms.unwrap_or(time_ms).clamp(time_ms, latest_ms);
+        }
         let now_ms = inner.now_ms();
         if now_ms > latest_ms {
             inner.set(latest_ms);
-        } else if now_ms < time_ms && (leads || all_expire) {
+        } else if now_ms < time_ms && (leads || follows_all) {
             inner.set(time_ms);
         }
     }
@@ -348,10 +362,10 @@ mod tests {
             (5000, false, 5000 + TOLERANCE_MS),
         ] {
             let clock = LeaseClock::new(10_000);
-            clock.observe(&stamp(2, time_ms, leads), false);
+            clock.observe(&stamp(2, time_ms, leads), 1, false);
             assert_eq!(clock.now_ms(), expected_ms, "{time_ms}");
             // An earlier batch says nothing new.
-            clock.observe(&stamp(1, 0, true), false);
+            clock.observe(&stamp(1, 0, true), 2, false);
             assert_eq!(clock.now_ms(), expected_ms, "{time_ms}");
         }
     }

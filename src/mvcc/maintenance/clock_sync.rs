@@ -46,9 +46,8 @@ pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: 
             && let Ok(Some(stamp)) = writer_record::last(&view, &job.layout, writer).await
         {
             let (last, until_ms) = (stamp.record, clock.now_ms());
-            // The tailer does not see the stamps of relayed batches.
-            let lease_clock = &publisher.lease_clock;
-            lease_clock.observe(&stamp, job.runs_everywhere);
+            // Releases up to 0.6.0 relay their batches without a stamp.
+            publisher.observe(&stamp, &job);
             if !is_leader && (last.leads || job.runs_everywhere) {
                 clock.synchronize(last.time_ms, since_ms, until_ms);
             } else if is_leader && Clock::contradicts(last.time_ms, since_ms, until_ms) {

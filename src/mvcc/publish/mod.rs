@@ -142,6 +142,16 @@ impl Publisher {
         Stamp { record, lease_ms }
     }
 
+    /// Adjusts the lease clock to the stamp of another server's batch. That must happen before the
+    /// batch is published, because its deadlines count from then on.
+    pub(crate) fn observe(&self, stamp: &Stamp, job: &Job) {
+        let is_follower = !job.leadership.borrow().is_leader;
+        // The stamp of an older version depends on its wall clock.
+        let follows_all = job.runs_everywhere || is_follower && stamp.lease_ms.is_some();
+        self.lease_clock
+            .observe(stamp, self.state().batch.sequence, follows_all);
+    }
+
     /// Returns whether the instance has any watchers.
     pub fn is_watched(&self) -> bool {
         self.hub.is_watched()

@@ -6,6 +6,7 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::commit::{Committed, NO_REVISION};
+use crate::mvcc::keyspace::lease_clock::Stamp;
 use crate::mvcc::keyspace::{
     BLOB_CHUNK_BYTES, Change, KeyTransition, Layout, Revision, State, changes,
 };
@@ -39,7 +40,16 @@ pub struct Report {
 /// A message that is encoded once, on first use.
 struct LazyMessage {
     batch: v1::Batch,
+    extension: Extension,
     encoded: OnceLock<Bytes>,
+}
+
+/// Further fields of [`v1::Batch`]. That type is public, so a new field would break its users.
+#[derive(Clone, Message)]
+struct Extension {
+    /// The writer record after the batch.
+    #[prost(bytes = "bytes", optional, tag = "7")]
+    stamp: Option<Bytes>,
 }
 
 /// A batch received from the server that committed it.
@@ -52,6 +62,8 @@ pub struct Relayed {
     pub payload: Payload,
     /// A store version that includes the batch, for stores whose views can lag.
     pub version: Option<i64>,
+    /// The times of the batch, unless the sender is of 0.6.0 or older.
+    pub(crate) stamp: Option<Stamp>,
 }
 
 /// The contents of a relayed batch.
@@ -110,13 +122,19 @@ impl Relay {
             summary: Some(summary(batch)),
             ..message.clone()
         });
+        let writer = layout.writer(batch.state.batch.writer);
+        let stamp = ops.iter().rev().find_map(|op| match op {
+            Op::Set(key, stamp) if *key == writer => Some(stamp.clone()),
+            _ => None,
+        });
+        let stamped = |batch| LazyMessage::new(batch, stamp.clone());
         Some(Report {
-            full: LazyMessage::new(v1::Batch {
+            full: stamped(v1::Batch {
                 records,
                 chunks,
                 ..message
             }),
-            summary: summary.map(LazyMessage::new),
+            summary: summary.map(stamped),
         })
     }
 
@@ -148,7 +166,7 @@ impl Report {
             ..v1::Batch::default()
         };
         Self {
-            full: LazyMessage::new(batch),
+            full: LazyMessage::new(batch, None),
             summary: None,
         }
     }
@@ -156,17 +174,26 @@ impl Report {
     /// Returns the encoded batch, or its summary if there is one and `is_summary_enough` is set.
     pub fn encoded(&self, is_summary_enough: bool) -> Bytes {
         let summary = self.summary.as_ref().filter(|_| is_summary_enough);
-        let LazyMessage { batch, encoded } = summary.unwrap_or(&self.full);
-        encoded.get_or_init(|| batch.encode_to_vec().into()).clone()
+        let message = summary.unwrap_or(&self.full);
+        message.encoded.get_or_init(|| message.encode()).clone()
     }
 }
 
 impl LazyMessage {
-    fn new(batch: v1::Batch) -> Self {
+    fn new(batch: v1::Batch, stamp: Option<Bytes>) -> Self {
         Self {
             batch,
+            extension: Extension { stamp },
             encoded: OnceLock::new(),
         }
+    }
+
+    /// Encodes both parts, which then read as one message.
+    fn encode(&self) -> Bytes {
+        let mut encoded = self.extension.encode_to_vec();
+        encoded.reserve_exact(self.batch.encoded_len());
+        self.batch.encode(&mut encoded).expect("a vector grows");
+        encoded.into()
     }
 }
 
@@ -204,7 +231,9 @@ impl Relayed {
             subspace: char::from(APPENDED_SUBSPACE),
             detail,
         };
-        let batch = v1::Batch::decode(batch).map_err(|_| corrupt("malformed relayed batch"))?;
+        let malformed = |_| corrupt("malformed relayed batch");
+        let Extension { stamp } = Extension::decode(batch.clone()).map_err(malformed)?;
+        let batch = v1::Batch::decode(batch).map_err(malformed)?;
         let (history, _) = layout.subspace(APPENDED_SUBSPACE);
         let chunks = batch.chunks.into_iter();
         let mut chunks: HashMap<_, _> = chunks.map(|chunk| (chunk.key, chunk.value)).collect();
@@ -242,6 +271,7 @@ impl Relayed {
             state: State::decode(batch.state)?,
             payload,
             version: batch.version,
+            stamp: stamp.map(Stamp::decode).transpose()?,
         })
     }
 }

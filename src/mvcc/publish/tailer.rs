@@ -7,6 +7,7 @@ use crate::mvcc::cache::Admission;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::commit::{Committed, NO_REVISION};
 use crate::mvcc::keyspace::background::{Job, pause_after};
+use crate::mvcc::keyspace::lease_clock::Stamp;
 use crate::mvcc::keyspace::{
     BLOB_CHUNK_BYTES, Change, Current, Revision, State, changes, lookup, retention,
 };
@@ -243,7 +244,7 @@ impl Tailer {
             return;
         }
         // A former leader may still be relaying. A leader reads those batches from the store, because
-        // it must adjust its lease clock to their stamps.
+        // releases up to 0.6.0 relay no stamp.
         let is_leader = self.job.leadership.borrow().is_leader;
         if is_leader || batch.from != self.publisher.state().revision {
             self.end_relay();
@@ -251,6 +252,9 @@ impl Tailer {
         }
         if let Some(version) = batch.version {
             self.job.store.note_version(version);
+        }
+        if let Some(stamp) = &batch.stamp {
+            self.publisher.observe(stamp, &self.job);
         }
         let writer = batch.state.batch.writer;
         match batch.payload {
@@ -299,14 +303,8 @@ impl Tailer {
                 let rules = &self.publisher.rules;
                 rules.load(state.auth, view, &self.job.layout).await?;
             }
-            if let Some(last) = last?.filter(|_| state.batch.writer != self.job.writer) {
-                // A server that was stalled may still consider itself the leader, and its next
-                // batch must not carry an old timestamp.
-                if last.record.leads {
-                    self.publisher.clock.advance(last.record.time_ms);
-                }
-                let clock = &self.publisher.lease_clock;
-                clock.observe(&last, self.job.runs_everywhere);
+            if state.batch.writer != self.job.writer {
+                self.adjust_clocks(view, state, last?).await?;
             }
             let batch = match pulled.unwrap_or(Ok(None))? {
                 Some(changes) => self.committed(known.revision, *state, changes),
@@ -318,6 +316,24 @@ impl Tailer {
                 self.relay.notify(state);
             }
         }
+    }
+
+    /// Adjusts the clocks to the batch of `state`. `last` is the record of its writer, if that exists.
+    async fn adjust_clocks(&self, view: &View, state: &State, last: Option<Stamp>) -> Result<()> {
+        if let Some(last) = last {
+            // A server that was stalled may still consider itself the leader, and its next batch must
+            // not carry an old timestamp.
+            if last.record.leads {
+                self.publisher.clock.advance(last.record.time_ms);
+            }
+            self.publisher.observe(&last, &self.job);
+        } else if let Some(saved) = writer_record::saved(view, &self.job.layout).await?
+            && saved.record.sequence == state.batch.sequence
+        {
+            // The writer has shut down. It may have been a leader, whose deadlines have no margin.
+            self.publisher.lease_clock.set_back(saved.time_ms());
+        }
+        Ok(())
     }
 
     /// Fails if the store was rolled back to before `known`, even if other servers have since

@@ -12,6 +12,7 @@ mod linearizable;
 mod model;
 mod renewals;
 mod retries;
+mod stamps;
 mod wire;
 
 use super::servers::{FOLLOWS, FOREVER, LEADS, Server, at, keys, layout, put};

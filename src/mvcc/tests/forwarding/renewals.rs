@@ -6,9 +6,9 @@ use crate::mvcc::keyspace::LeaseRecord;
 use crate::mvcc::lease::primary::HORIZON;
 use tokio::time::Instant;
 
-const MILLISECOND: Duration = Duration::from_millis(1);
+pub(super) const MILLISECOND: Duration = Duration::from_millis(1);
 
-async fn exists(memory: &Memory, id: i64) -> bool {
+pub(super) async fn exists(memory: &Memory, id: i64) -> bool {
     let key = layout(memory).await.lease(id);
     memory.view().unwrap().get(&key).is_some()
 }

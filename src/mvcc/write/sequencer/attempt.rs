@@ -6,6 +6,7 @@ use crate::mvcc::cache::Admission;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::commit::{Committed, NO_REVISION};
 use crate::mvcc::keyspace::State;
+use crate::mvcc::keyspace::lease_clock::TOLERANCE_MS;
 use crate::mvcc::overlay::Overlay;
 use crate::mvcc::publish::relay::Report;
 use crate::mvcc::stats::Tally;
@@ -51,7 +52,11 @@ impl Attempt {
             .ops
             .push(Op::Set(layout.state(), outcome.state.encode()));
         let is_leader = context.job.leadership.borrow().is_leader;
-        let stamp = context.publisher.stamp(id.sequence, is_leader);
+        let mut stamp = context.publisher.stamp(id.sequence, is_leader);
+        if let Some(time_ms) = tally.set_back_ms {
+            // The evaluation may have waited for the commit before it. Its deadlines are that old.
+            stamp.lease_ms = stamp.lease_ms.min(Some(time_ms - TOLERANCE_MS));
+        }
         let mark = writer_record::mark(layout, id.writer, &stamp);
         outcome.ops.push(mark);
         let mut from = before.revision;

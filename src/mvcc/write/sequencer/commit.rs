@@ -186,6 +186,8 @@ impl Sequencer {
             let is_full = next.has_enough_bytes(self.batch_limits());
             self.linger.should_pipeline(next.responses.len(), is_full)
                 && !self.contention.is_active()
+                // The next stamp must show the clock after it was set back.
+                && attempt.tally.set_back_ms.is_none()
         });
         self.evaluated = next;
         // They are guarded by the state that this batch has replaced, or follow one that is.

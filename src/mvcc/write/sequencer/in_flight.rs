@@ -53,6 +53,8 @@ pub(super) fn has_room(batches: &VecDeque<Sent>, next: &Evaluation, limits: Batc
         bytes += batch.expanded_bytes;
     }
     batches.len() < IN_FLIGHT_MAX
+        // The next stamp must show the clock after it was set back.
+        && batches.iter().all(|batch| batch.attempt.tally.set_back_ms.is_none())
         && requests <= limits.requests
         && bytes <= limits.bytes.min(limits.expanded_bytes)
         && !next.overlay.is_too_large()

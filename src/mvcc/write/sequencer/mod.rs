@@ -328,9 +328,10 @@ impl Sequencer {
     async fn shut_down(self) {
         if self.unresolved.is_empty() {
             let Context { job, publisher, .. } = &self.context;
-            let last = publisher.state().batch;
-            let saved = (last.writer == job.writer).then(|| publisher.stamp(last.sequence, false));
-            writer_record::forget(&job.store, &job.layout, job.writer, saved).await;
+            let state = publisher.state();
+            let is_last = state.batch.writer == job.writer;
+            let last = is_last.then(|| (state, publisher.stamp(state.batch.sequence, false)));
+            writer_record::forget(&job.store, &job.layout, job.writer, last).await;
         }
     }
 
