@@ -369,7 +369,7 @@ async fn stalled_member_serves_everything_and_is_reported() {
 
 /// Lets a member read writes from a peer that its own log never gets, and then ends all its peers.
 /// `last` runs just before that. Returns `false` if the syncs cannot be stalled.
-async fn leave_behind(
+pub async fn leave_behind(
     cluster: &mut RaftCluster,
     member: usize,
     token: &str,

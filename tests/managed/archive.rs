@@ -2,6 +2,7 @@
 
 use super::site::{Site, copy, kvtool};
 use crate::backup::{Archive, OTHER_SECRET_KEY, PUBLIC_KEY, SECRET_KEY};
+use crate::slow_disk::leave_behind;
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::wait::eventually;
@@ -162,6 +163,23 @@ async fn the_command_restores_an_archive_that_is_newer_than_the_survivor() {
     site.settle().await;
     assert_eq!(site.keys(0).await, "a b");
     back_up(&mut site, &archive);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_command_restores_an_archive_whose_writes_the_survivor_has_read_from_a_peer() {
+    let (mut site, archive) = backed_up(3).await;
+    site.keys(2).await;
+    let mut backup = archive.run(site.group.server(0), &[]);
+    let finish = async || assert!(backup.terminate().success(), "{}", backup.log());
+    if !leave_behind(&mut site.group, 2, "", finish).await {
+        return;
+    }
+    let (is_done, text) = site.force(2, &["--even-if-alive"]);
+    assert!(
+        is_done && text.contains("writes that the archive has"),
+        "{text}"
+    );
+    assert_eq!(site.keys(2).await, "a missed");
 }
 
 #[tokio::test]
