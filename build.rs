@@ -163,13 +163,12 @@ fn can_link_fdb_client() -> Result<bool, Box<dyn Error>> {
 /// Returns `KVTOOL_COMMIT` or, in an optimized build, the commit of this checkout. The latter ends
 /// in `-dirty` if the source differs from it.
 fn commit() -> Option<String> {
-    const SOURCE: [&str; 7] = [
+    const SOURCE: [&str; 6] = [
         "Cargo.lock",
         "Cargo.toml",
         "build.rs",
-        "foundationdb-sys",
+        "patches",
         "proto",
-        "protobuf-build",
         "src",
     ];
     println!("cargo::rerun-if-env-changed=KVTOOL_COMMIT");

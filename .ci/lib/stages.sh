@@ -238,7 +238,7 @@ stage_build_optimized() {
         CARGO_INCREMENTAL=0 cargo build --locked --release --bin kvtool
         binary=target/release/kvtool
     elif ! built=$("$binary" --version | grep -oP '\(\K[0-9a-f]+(?=\))') ||
-        ! git diff --quiet "$built" -- Cargo.{lock,toml} build.rs foundationdb-sys proto{,buf-build} src; then
+        ! git diff --quiet "$built" -- Cargo.{lock,toml} build.rs patches proto src; then
         echo "FAILED KVTOOL_OPTIMIZED: '$binary --version' names no commit with the source of this checkout"
         exit 1
     fi
