@@ -84,6 +84,7 @@ pub mod output;
 pub mod pb;
 mod pem;
 mod permissions;
+mod random;
 mod retry;
 pub mod server;
 pub mod shard;
@@ -104,6 +105,9 @@ mod yaml;
 #[allow(dead_code)]
 #[path = "../tests/support/report.rs"]
 mod test_report;
+#[cfg(test)]
+#[path = "../tests/support/seed.rs"]
+mod test_seed;
 
 // The unit tests share the linearizability checker of the integration tests.
 #[cfg(test)]

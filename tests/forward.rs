@@ -222,10 +222,7 @@ async fn run(instance: &str, count: usize, faults: &[Fault]) {
         return;
     };
     let rounds = support::env_number("KVTOOL_FORWARD_ROUNDS", DEFAULT_ROUNDS);
-    let mut random = Random::new(support::env_number(
-        "KVTOOL_FORWARD_SEED",
-        Random::fresh_seed(),
-    ));
+    let mut random = Random::new(support::seed::or(1));
     let mut servers = Servers::start(cluster, instance, count);
     let ended = Arc::new(AtomicBool::new(false));
     let completed = Arc::new(AtomicUsize::new(0));

@@ -38,7 +38,7 @@ fn mutate(input: &mut Vec<u8>, random: &mut Random) {
 #[test]
 fn parsers_survive_mutations_of_valid_inputs() {
     let runs: usize = env_number("KVTOOL_FUZZ_RUNS", 2000);
-    let mut random = Random::new(env_number("KVTOOL_FUZZ_SEED", 1));
+    let mut random = Random::new(crate::support::seed::or(1));
     for target in TARGETS {
         let (name, seeds) = (target.name, (target.seeds)());
         for (number, seed) in seeds.iter().enumerate() {

@@ -2,7 +2,7 @@
 //! lost. Unlike `kill -9`, this loses all that was written but not synced.
 //!
 //! - `KVTOOL_POWER_ROUNDS`: how often each test cuts the power.
-//! - `KVTOOL_POWER_SEED`: the random seed. It reproduces the requests but not their timing.
+//! - `KVTOOL_TEST_SEED`: the random seed. It reproduces the requests but not their timing.
 
 use crate::support::client::Client;
 use crate::support::image::Image;
@@ -189,7 +189,7 @@ fn plan(test: &str) -> Option<(u64, usize)> {
         skip(test, "set KVTOOL_TEST_LONG=1");
         return None;
     }
-    let seed = env_number("KVTOOL_POWER_SEED", Random::fresh_seed());
+    let seed = crate::support::seed::or(1);
     let rounds = env_number("KVTOOL_POWER_ROUNDS", 12);
     note(test, &format!("seed {seed}, {rounds} rounds"));
     Some((seed, rounds))

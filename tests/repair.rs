@@ -107,7 +107,7 @@ async fn read_all(endpoint: &str) -> Option<Model> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn members_repair_themselves_under_load() {
     let rounds = env_number("KVTOOL_REPAIR_ROUNDS", if long() { 50 } else { 3 });
-    let mut random = Random::new(env_number("KVTOOL_REPAIR_SEED", 1));
+    let mut random = Random::new(crate::support::seed::or(1));
     let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();
     let (mut model, mut client) = (Model::new(), cluster.client(0).await);

@@ -3,7 +3,7 @@
 //!
 //! - `KVTOOL_TEST_ETCD`: the etcd binary, 3.7 or newer (default `etcd37`, then `etcd`).
 //! - `KVTOOL_DIFF_OPS`: the number of calls.
-//! - `KVTOOL_DIFF_SEED`: the random seed. The default is fixed, so that the test is not flaky.
+//! - `KVTOOL_TEST_SEED`: the random seed. The default is fixed, so that the test is not flaky.
 
 mod call;
 
@@ -43,7 +43,7 @@ async fn compare(test: &str, default_calls: u64, tokens: &str) {
         return support::skip(test, "no etcd 3.7; set KVTOOL_TEST_ETCD");
     };
     let calls = support::env_number("KVTOOL_DIFF_OPS", default_calls);
-    let seed = support::env_number("KVTOOL_DIFF_SEED", DEFAULT_SEED);
+    let seed = support::seed::or(DEFAULT_SEED);
     let directories = tempfile::tempdir().expect("a temporary directory");
     let start = |program: &Program, name: &str| {
         Server::start(
@@ -73,7 +73,7 @@ async fn compare(test: &str, default_calls: u64, tokens: &str) {
         assert_eq!(
             ours,
             theirs,
-            "left is kvtool, right is etcd; after\n{}\n\nagain: KVTOOL_DIFF_SEED={seed} \
+            "left is kvtool, right is etcd; after\n{}\n\nagain: KVTOOL_TEST_SEED={seed} \
              KVTOOL_DIFF_OPS={} cargo test --test integration auth::",
             Vec::from(trace).join("\n"),
             done + 1

@@ -119,7 +119,7 @@ impl Model {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_revision_is_restored_after_kills() {
-    let seed = env_number("KVTOOL_BACKUP_SEED", Random::fresh_seed());
+    let seed = crate::support::seed::or(1);
     let restores = env_number("KVTOOL_BACKUP_RESTORES", if long() { 6 } else { 2 });
     note(
         "backup under kills",

@@ -2,7 +2,7 @@
 //! write is lost and none is partially applied.
 //!
 //! - `KVTOOL_CRASH_ROUNDS`: how often the server is killed.
-//! - `KVTOOL_CRASH_SEED`: the random seed. It reproduces the requests but not their timing.
+//! - `KVTOOL_TEST_SEED`: the random seed. It reproduces the requests but not their timing.
 //! - `KVTOOL_TEST_SUBJECT`: an etcd to run instead of kvtool, to validate the test itself.
 
 mod checker;
@@ -36,7 +36,7 @@ const WRITERS: u64 = 8;
 async fn nothing_acknowledged_is_lost_by_kill_9() {
     crate::support::repeat_on(&["fdb"]);
     let rounds = support::env_number("KVTOOL_CRASH_ROUNDS", DEFAULT_ROUNDS);
-    let seed = support::env_number("KVTOOL_CRASH_SEED", Random::fresh_seed());
+    let seed = support::seed::or(1);
     let mut random = Random::new(seed);
     let program = Program::subject();
     let directory = tempfile::tempdir().expect("a temporary directory");
@@ -59,7 +59,7 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
     ];
     for round in 0..=rounds {
         let context = |error: String| -> ! {
-            panic!("KVTOOL_CRASH_SEED={seed}, after {round} rounds: {error}")
+            panic!("KVTOOL_TEST_SEED={seed}, after {round} rounds: {error}")
         };
         if random.one_in(4) {
             // Kill the server during startup, at a point that varies between runs.

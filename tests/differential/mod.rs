@@ -5,7 +5,7 @@
 //!
 //! - `KVTOOL_TEST_ETCD`: the etcd binary, 3.7 or newer (default `etcd37`, then `etcd`).
 //! - `KVTOOL_DIFF_OPS`: the number of operations.
-//! - `KVTOOL_DIFF_SEED`: the random seed. The default is fixed, so that the test is not flaky.
+//! - `KVTOOL_TEST_SEED`: the random seed. The default is fixed, so that the test is not flaky.
 //! - `KVTOOL_TEST_SUBJECT`: an etcd to run instead of kvtool, to validate the test itself.
 
 mod edges;
@@ -58,7 +58,7 @@ async fn random_operations_match_etcd_without_a_cache() {
 async fn random_operations_match_etcd_with_a_small_cache() {
     let evicted = compare("differential with a small cache", Some(SMALL_CACHE_BYTES)).await;
     // The operations of some other seeds cause no eviction.
-    if support::env_number("KVTOOL_DIFF_SEED", DEFAULT_SEED) == DEFAULT_SEED {
+    if support::seed::or(DEFAULT_SEED) == DEFAULT_SEED {
         assert!(evicted.is_none_or(|segments| segments > 0.0));
     }
 }
@@ -79,7 +79,7 @@ async fn compare(test: &str, cache_bytes: Option<u64>) -> Option<f64> {
     let operations: u64 = support::env_number("KVTOOL_DIFF_OPS", DEFAULT_OPERATIONS);
     // Runs with a cache size repeat the default run's operations, so a third is enough.
     let operations = operations / cache_bytes.map_or(1, |_| 3);
-    let seed = support::env_number("KVTOOL_DIFF_SEED", DEFAULT_SEED);
+    let seed = support::seed::or(DEFAULT_SEED);
     let directories = tempfile::tempdir().expect("a temporary directory");
     let start = |program: &Program, name: &str, cache: &[String]| {
         let mut arguments = vec![PROGRESS];
@@ -226,7 +226,7 @@ impl Run {
         }
         panic!(
             "{trace}\nleft is kvtool, right is etcd; operation {done} differs:\n{difference}\n\n\
-             again: KVTOOL_DIFF_SEED={seed} KVTOOL_DIFF_OPS={ops} cargo test --test integration differential::, three \
+             again: KVTOOL_TEST_SEED={seed} KVTOOL_DIFF_OPS={ops} cargo test --test integration differential::, three \
              times as many where the cache is set",
             done = self.done,
             seed = self.seed,

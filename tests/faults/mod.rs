@@ -3,7 +3,7 @@
 //! misses an event, and service resumes without intervention.
 //!
 //! - `KVTOOL_FAULT_SECONDS`: how long each kind of fault is injected.
-//! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the choices but not their timing.
+//! - `KVTOOL_TEST_SEED`: the random seed. It reproduces the choices but not their timing.
 
 mod checker;
 pub mod clock;

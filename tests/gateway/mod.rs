@@ -3,7 +3,7 @@
 //!
 //! - `KVTOOL_TEST_ETCD`: the etcd binary, 3.7 or newer (default `etcd37`, then `etcd`).
 //! - `KVTOOL_DIFF_OPS`: ten times the number of random requests.
-//! - `KVTOOL_DIFF_SEED`: the random seed. The default is fixed, so that the test is not flaky.
+//! - `KVTOOL_TEST_SEED`: the random seed. The default is fixed, so that the test is not flaky.
 #![allow(clippy::unwrap_used)]
 
 mod cases;
@@ -78,7 +78,7 @@ async fn random_requests_match_etcd() {
     };
     let operations = support::env_number("KVTOOL_DIFF_OPS", DEFAULT_OPERATIONS);
     let requests = operations / OPERATIONS_PER_REQUEST;
-    let seed = support::env_number("KVTOOL_DIFF_SEED", DEFAULT_SEED);
+    let seed = support::seed::or(DEFAULT_SEED);
     let mut generator = Generator::new(seed);
     let mut counts: BTreeMap<u16, u64> = BTreeMap::new();
     for _ in 0..requests {

@@ -1,7 +1,7 @@
 //! Lets any number of servers fail at once, and then follows the advice that they print.
 //!
 //! - `KVTOOL_MANAGED_DISASTERS`: the number of rounds.
-//! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the faults but not their timing.
+//! - `KVTOOL_TEST_SEED`: the random seed. It reproduces the faults but not their timing.
 
 use super::site::{Site, copy, kvtool};
 use crate::backup::Archive;
@@ -46,7 +46,7 @@ fn follow_advice(site: &Site) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_advice_recovers_the_cluster_and_no_last_copy_is_deleted() {
     use Fault::*;
-    let seed = env_number("KVTOOL_FAULT_SEED", Random::fresh_seed());
+    let seed = crate::support::seed::or(1);
     let (mut random, archive) = (Random::new(seed), Archive::new());
     fs::create_dir(&archive.url).unwrap();
     let mut site = Site::start(SERVERS, SERVERS, &["--restore-from", &archive.url]);

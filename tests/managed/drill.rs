@@ -1,7 +1,7 @@
 //! Makes random steps under load, and checks the history.
 //!
 //! - `KVTOOL_MANAGED_STEPS`: the number of steps.
-//! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the steps but not their timing.
+//! - `KVTOOL_TEST_SEED`: the random seed. It reproduces the steps but not their timing.
 
 use super::site::Site;
 use crate::raft_faults::network::Network;

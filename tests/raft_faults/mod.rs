@@ -3,7 +3,7 @@
 //! service resumes without intervention.
 //!
 //! - `KVTOOL_FAULT_SECONDS`: how long each kind of fault is injected. By default, it is done twice.
-//! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the choices but not their timing.
+//! - `KVTOOL_TEST_SEED`: the random seed. It reproduces the choices but not their timing.
 
 pub mod network;
 mod testbed;

@@ -1,11 +1,11 @@
 //! Shard nodes and the gRPC data plane.
 
 use super::{Plane, call};
+use crate::support::long;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::server::{Program, Server};
 use crate::support::wait::eventually;
-use crate::support::{env_number, long};
 use bytes::Bytes;
 use kvtool::client::sharded::{ShardClient, bad_node, default_args};
 use kvtool::pb::etcdserverpb::RangeRequest;
@@ -313,8 +313,8 @@ fn check(calls: &[&Call], value: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn appends_apply_once_and_in_order_under_kills_and_moves() {
-    let seed = env_number("KVTOOL_SHARD_SEED", Random::fresh_seed());
-    println!("KVTOOL_SHARD_SEED={seed}");
+    let seed = crate::support::seed::or(1);
+    println!("KVTOOL_TEST_SEED={seed}");
     let directory = tempfile::tempdir().unwrap();
     let master = Server::start(&Program::Kvtool, directory.path(), &[]);
     let plane = Plane(master.endpoint());

@@ -41,7 +41,7 @@ pub type Fault = Option<(Victim, &'static str)>;
 /// Returns `default`, or every fault with `KVTOOL_SWITCH_FAULTS=1`.
 pub fn faults(default: &[Option<Victim>]) -> Vec<Fault> {
     if env_number("KVTOOL_SWITCH_FAULTS", 0) == 0 {
-        let mut random = Random::new(env_number("KVTOOL_FAULT_SEED", 1));
+        let mut random = Random::new(crate::support::seed::or(1));
         let mut at_a_step = |victim| (victim, random.pick(&STEPS[1..]));
         return default.iter().map(|it| it.map(&mut at_a_step)).collect();
     }

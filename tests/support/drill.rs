@@ -86,7 +86,7 @@ impl<S: Deployment> Drill<S> {
             .await
             .expect("the semaphore is never closed");
         let site = site.await?;
-        let seed = support::env_number("KVTOOL_FAULT_SEED", Random::fresh_seed());
+        let seed = support::seed::or(1);
         let mut random = Random::new(seed);
         let progress = Arc::<Progress>::default();
         let stop = watch::Sender::new(false);

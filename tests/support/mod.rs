@@ -21,6 +21,7 @@ pub mod raft_cluster;
 pub mod random;
 pub mod recorder;
 pub mod report;
+pub mod seed;
 pub mod server;
 pub mod sync_fault;
 pub mod tenant;

@@ -11,14 +11,6 @@ impl Random {
         Self(seed)
     }
 
-    /// Returns a seed derived from the clock.
-    pub fn fresh_seed() -> u64 {
-        let now = std::time::SystemTime::now()
-            .duration_since(std::time::UNIX_EPOCH)
-            .expect("the clock is past 1970");
-        now.as_nanos() as u64 % 1_000_000_000
-    }
-
     /// Returns the next number.
     pub fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);

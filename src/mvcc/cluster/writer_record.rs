@@ -25,7 +25,7 @@ const PAGE: PageLimit = PageLimit {
 /// Creates the record of a new writer and returns its random ID.
 pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64> {
     // The highest IDs are reserved; see `keyspace::partial`.
-    let writer = rand::random::<u64>() >> 1;
+    let writer = crate::random::random::<u64>() >> 1;
     let key = layout.writer(writer);
     let none_yet = unwritten(0, now_ms);
     get_or_create(store, &key, || vec![mark(layout, writer, &none_yet)]).await?;

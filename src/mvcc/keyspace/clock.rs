@@ -30,9 +30,20 @@ pub fn now_ms() -> i64 {
     /// Large enough for tests that use times far in the past.
     const BEGIN_MS: i64 = 1_000_000_000_000;
     static BEGIN: LazyLock<std::time::Instant> = LazyLock::new(std::time::Instant::now);
-    let begin = *BEGIN;
+    let begin = THREAD_BEGIN.get().unwrap_or(*BEGIN);
     let elapsed = Instant::now().into_std().saturating_duration_since(begin);
     BEGIN_MS + elapsed.as_millis() as i64
+}
+
+#[cfg(test)]
+thread_local! {
+    static THREAD_BEGIN: std::cell::Cell<Option<std::time::Instant>> = const { std::cell::Cell::new(None) };
+}
+
+/// Gives a simulation on this thread the same times in every run.
+#[cfg(test)]
+pub(crate) fn restart_on_thread() {
+    THREAD_BEGIN.set(Some(Instant::now().into_std()));
 }
 
 /// The keyspace clock: the time on which the servers of a keyspace agree.

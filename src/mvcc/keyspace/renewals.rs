@@ -113,7 +113,7 @@ struct Inner {
 impl Inner {
     fn new() -> Self {
         Self {
-            id: rand::random::<u64>().max(1),
+            id: crate::random::random::<u64>().max(1),
             leases: HashMap::default(),
             is_closed: false,
         }
@@ -150,7 +150,9 @@ impl Renewals {
     }
 
     pub(crate) fn ids(&self) -> Vec<i64> {
-        self.0.lock().leases.keys().copied().collect()
+        let mut ids = Vec::from_iter(self.0.lock().leases.keys().copied());
+        ids.sort_unstable();
+        ids
     }
 
     /// Returns the remaining time of a lease, in milliseconds.
@@ -212,6 +214,8 @@ impl Renewals {
                 due_ms => next_ms = Some(next_ms.map_or(due_ms, |it| it.min(due_ms))),
             }
         }
+        // The map's order differs between two runs of a simulation.
+        due.sort_unstable();
         (due, next_ms)
     }
 

@@ -46,7 +46,7 @@ impl StandbyRecord {
     pub(crate) fn new(source: u64, complete_ms: i64) -> Self {
         Self {
             source,
-            fence: u64::from(rand::random::<u32>().max(1)) << ABORT_BITS,
+            fence: u64::from(crate::random::random::<u32>().max(1)) << ABORT_BITS,
             complete_ms: complete_ms.min(clock::now_ms()),
             ..Self::default()
         }

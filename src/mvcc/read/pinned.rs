@@ -57,7 +57,7 @@ impl<'a> Views<'a> {
             attempts: 1,
             views: 1,
             outage: None,
-            holder: rand::random(),
+            holder: crate::random::random(),
         })
     }
 

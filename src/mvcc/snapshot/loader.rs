@@ -62,7 +62,7 @@ impl<'a> KeyspaceLoader<'a> {
             ops: Vec::new(),
             bytes: 0,
             id: BatchId {
-                writer: rand::random(),
+                writer: crate::random::random(),
                 sequence: state.map_or(0, |state| state.batch.sequence),
             },
             state: state.map(State::encode),

@@ -113,7 +113,7 @@ impl Overrides {
     pub async fn save(&self, store: &Store, layout: &Layout) -> Result<()> {
         let batch = Batch {
             id: BatchId {
-                writer: rand::random(),
+                writer: crate::random::random(),
                 sequence: 0,
             },
             guard: None,

@@ -31,7 +31,11 @@ impl Original<'_> {
         // The copies are listed before the record changes, so none of them can still replace the
         // keyspace when it is deleted.
         let earlier = self.copies().await?;
-        let name = format!("{}{INFIX}{:016x}", self.name, rand::random::<u64>());
+        let name = format!(
+            "{}{INFIX}{:016x}",
+            self.name,
+            crate::random::random::<u64>()
+        );
         let batch = Batch {
             id: BatchId::NOBODY,
             guard: None,

@@ -38,7 +38,7 @@ impl Suspension {
             None => Op::Clear(key),
         };
         let id = BatchId {
-            writer: rand::random(),
+            writer: crate::random::random(),
             sequence: 0,
         };
         let (guard, ops) = (None, vec![op]);

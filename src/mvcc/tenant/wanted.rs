@@ -22,7 +22,11 @@ const PAGE: PageLimit = PageLimit {
 
 /// Asks for the tenant `name`.
 pub(crate) async fn ask(store: &Store, own: &Layout, name: &str) -> Result<()> {
-    let last = [&rand::random::<u64>().to_be_bytes()[..], name.as_bytes()].concat();
+    let last = [
+        &crate::random::random::<u64>().to_be_bytes()[..],
+        name.as_bytes(),
+    ]
+    .concat();
     let request = own.meta(&[REQUESTS[0], name].concat());
     write(
         store,

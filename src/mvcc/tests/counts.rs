@@ -213,11 +213,12 @@ async fn stress(servers: &[Server]) {
     let mut watchers = Vec::new();
     let mut others = Vec::new();
     let mut readers = Vec::new();
+    let mut seeds = StdRng::seed_from_u64(crate::test_seed::or(1));
     for server in servers {
         for _ in 0..2 {
             let server = server.clone();
+            let mut random = StdRng::from_rng(&mut seeds);
             others.push(crate::task::spawn(async move {
-                let mut random = StdRng::seed_from_u64(rand::random());
                 loop {
                     server.write(&mut random).await;
                     tokio::task::yield_now().await;
@@ -238,8 +239,8 @@ async fn stress(servers: &[Server]) {
         watchers.push(events);
         for _ in 0..3 {
             let server = server.clone();
+            let mut random = StdRng::from_rng(&mut seeds);
             readers.push(crate::task::spawn(async move {
-                let mut random = StdRng::seed_from_u64(rand::random());
                 let mut after = server.instance.header().revision;
                 let mut compared = 0;
                 for _ in 0..READS {

@@ -80,7 +80,7 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
 async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Batch> {
     let layout = &job.layout;
     // The sequencer resolves unknown outcomes by its writer record, so this batch has its own writer.
-    let after = before.with_format(format, rand::random::<u64>() >> 1);
+    let after = before.with_format(format, crate::random::random::<u64>() >> 1);
     let mut ops = vec![identity::format(layout, format)];
     // No other server can have an unshared store open, and no tailer would publish the new state.
     if job.store.is_shared() {

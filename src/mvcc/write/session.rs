@@ -64,7 +64,7 @@ impl Session {
             .is_ok()
         {
             // The highest IDs are reserved; see `keyspace::partial`.
-            let id = rand::random_range(1..u64::MAX >> 1);
+            let id = (crate::random::random::<u64>() >> 1).max(1);
             let key = job.layout.writer(id);
             let record = SessionRecord::default().encode(clock::now_ms());
             let create = || vec![Op::Set(key.clone(), record.clone())];

@@ -107,9 +107,8 @@ async fn with_groups(seed: u64) -> Network {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_apply_exactly_once_while_partitions_move() {
-    let seed = std::env::var("KVTOOL_SHARD_SEED")
-        .map_or_else(|_| rand::random(), |it| it.parse().unwrap());
-    println!("KVTOOL_SHARD_SEED={seed}");
+    let seed = crate::test_seed::or(1);
+    println!("KVTOOL_TEST_SEED={seed}");
     let network = with_groups(seed).await;
     network.set_faults(20);
     let shuffling = [1, 2].map(|it| crate::task::spawn(shuffle(network.operator(), seed ^ it)));

@@ -8,7 +8,7 @@
 //! After every message, the two sides must not both be writable, and a promoted standby must have
 //! every acknowledged write. At the end all faults stop, and one side must become writable.
 //!
-//! `KVTOOL_SIM_SEEDS=100000` runs more seeds, and `KVTOOL_SIM_SEED=17` runs one.
+//! `KVTOOL_TEST_SEEDS=100000` runs more seeds, and `KVTOOL_TEST_SEED=17` runs one.
 #![allow(clippy::unwrap_used)]
 
 use super::*;
@@ -264,10 +264,7 @@ fn run(seed: u64, sabotage: Sabotage) -> Result<StandbyRecord, &'static str> {
 
 #[test]
 fn sides_are_never_both_writable_and_no_write_is_missing() {
-    let number = |name| std::env::var(name).ok()?.parse::<u64>().ok();
-    let first = number("KVTOOL_SIM_FIRST_SEED").unwrap_or(0);
-    let all = first..first + number("KVTOOL_SIM_SEEDS").unwrap_or(SEEDS);
-    let seeds = number("KVTOOL_SIM_SEED").map_or(all, |seed| seed..seed + 1);
+    let seeds = crate::test_seed::seeds(SEEDS);
     let check = |seed| run(seed, Sabotage::None).unwrap_or_else(|it| panic!("seed {seed}: {it}"));
     let records = Vec::from_iter(seeds.map(check));
     let promoted = records.iter().filter(|it| it.is_promoted()).count();

@@ -11,15 +11,17 @@ pub(super) fn random(seed: u64, stream: u64) -> StdRng {
     StdRng::seed_from_u64(seed << 8 | stream)
 }
 
-/// Runs `test` on a new cluster for each seed. `KVTOOL_SIM_SEEDS=1000` runs more seeds, from
-/// `KVTOOL_SIM_FIRST_SEED` on.
+/// Runs `test` on a new cluster for each of the first `seeds`, or for those that are selected.
 pub(super) fn simulate<T>(seeds: u64, test: impl AsyncFn(&Cluster, u64) -> T) -> Vec<T> {
-    let number = |name| std::env::var(name).ok()?.parse::<u64>().ok();
-    let first = number("KVTOOL_SIM_FIRST_SEED").unwrap_or(0);
-    let run = |seed| {
+    let run = |seed: u64| {
         let mut runtime = tokio::runtime::Builder::new_current_thread();
+        // This decides the order of the branches of `select!`, and of the receivers of a watch channel.
+        #[cfg(tokio_unstable)]
+        runtime.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_be_bytes()));
         let runtime = runtime.enable_time().start_paused(true).build().unwrap();
         runtime.block_on(async {
+            crate::random::seed_thread(seed);
+            clock::restart_on_thread();
             let cluster = Cluster {
                 memory: Memory::shared(),
                 wire: Wire::with([ORDERED, Capabilities::FOUNDATIONDB][seed as usize % 2]),
@@ -32,9 +34,36 @@ pub(super) fn simulate<T>(seeds: u64, test: impl AsyncFn(&Cluster, u64) -> T) ->
             test(&cluster, seed).await
         })
     };
-    (first..first + number("KVTOOL_SIM_SEEDS").unwrap_or(seeds))
-        .map(run)
-        .collect()
+    crate::test_seed::seeds(seeds).map(run).collect()
+}
+
+/// Checks that each seed of `test` commits the same batches at the same times when it runs again.
+pub(super) fn assert_replays<T>(test: impl AsyncFn(&Cluster, u64) -> T) {
+    if !cfg!(tokio_unstable) {
+        return crate::test_report::skip("a replay", "RUSTFLAGS lacks --cfg tokio_unstable");
+    }
+    let record = async |cluster: &Cluster, seed| {
+        let key = layout(&cluster.memory).await.state();
+        let mut history = Vec::new();
+        let mut running = Box::pin(test(cluster, seed));
+        loop {
+            let changed = cluster.memory.changed();
+            history.push((clock::now_ms(), cluster.memory.view().unwrap().get(&key)));
+            tokio::select! {
+                biased;
+                () = changed => {}
+                _ = &mut running => return (seed, history),
+            }
+        }
+    };
+    for ((seed, first), (_, second)) in simulate(3, &record).into_iter().zip(simulate(3, &record)) {
+        assert!(
+            first.len() > 10,
+            "seed {seed} has hardly committed anything"
+        );
+        let differs = first.iter().zip(&second).find(|(one, other)| one != other);
+        assert!(first == second, "seed {seed}: {differs:?}");
+    }
 }
 
 /// Stops a server without letting it write anything more.

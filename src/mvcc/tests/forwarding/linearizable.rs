@@ -1,7 +1,7 @@
 //! Runs transactions, watches and compactions on the simulated cluster, and checks their history.
 
 use super::checker::Report;
-use super::cluster::{Cluster, SECOND, random, simulate};
+use super::cluster::{Cluster, SECOND, assert_replays, random, simulate};
 use super::history::{Outcome, Recorded, Request, Response};
 use super::model::Model;
 use super::*;
@@ -152,7 +152,13 @@ fn history_is_linearizable_across_lost_leaders() {
     for report in simulate(12, Cluster::check) {
         total += report.unwrap();
     }
-    assert!(total.revisions > 100 && total.unknown_done > 0, "{total:?}");
+    let was_busy = total.revisions > 100 && total.unknown_done > 0;
+    assert!(was_busy || crate::test_seed::is_replay(), "{total:?}");
+}
+
+#[test]
+fn seed_replays_its_history() {
+    assert_replays(Cluster::check);
 }
 
 #[test]

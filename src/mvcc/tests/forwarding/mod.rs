@@ -538,11 +538,12 @@ async fn no_write_is_lost_or_duplicated_across_leader_changes() {
     });
     let elections = async {
         let all = Vec::from_iter(&servers);
+        let mut random = cluster::random(crate::test_seed::or(1), 0);
         for term in 2..TERMS_MAX {
             if term >= TERMS && wire.calls() > CALLS {
                 break;
             }
-            let leader = rand::rng().random_range(0..all.len());
+            let leader = random.random_range(0..all.len());
             elect(&all, leader, term).await;
             sleep(Duration::from_millis(25)).await;
         }

@@ -1,6 +1,6 @@
 //! Tests of leases that the leader renews in memory, and a seeded simulation of failovers.
 
-use super::cluster::{Cluster, SECOND, crash, random, simulate};
+use super::cluster::{Cluster, SECOND, assert_replays, crash, random, simulate};
 use super::*;
 use crate::mvcc::keyspace::LeaseRecord;
 use crate::mvcc::lease::primary::HORIZON;
@@ -242,16 +242,24 @@ impl Cluster {
     }
 }
 
-#[test]
-fn leases_outlast_their_renewals_but_not_their_holders() {
+/// Returns the number of acknowledged renewals.
+async fn hold_leases(cluster: &Cluster, seed: u64) -> u32 {
     const FAULTS: Duration = Duration::from_secs(90);
     // A lease must not merely have reached its stored bound.
     assert!(2 * FAULTS + 15 * SECOND < HORIZON);
-    let renewals = simulate(20, async |cluster, seed| {
-        let until = Instant::now() + FAULTS;
-        let holders = (1..=5).map(|number| cluster.hold(random(seed, number), until, seed));
-        let renewals = cluster.disturbed(seed, until, join_all(holders)).await;
-        renewals.into_iter().sum::<u32>()
-    });
+    let until = Instant::now() + FAULTS;
+    let holders = (1..=5).map(|number| cluster.hold(random(seed, number), until, seed));
+    let renewals = cluster.disturbed(seed, until, join_all(holders)).await;
+    renewals.into_iter().sum()
+}
+
+#[test]
+fn seed_replays_its_history() {
+    assert_replays(hold_leases);
+}
+
+#[test]
+fn leases_outlast_their_renewals_but_not_their_holders() {
+    let renewals = simulate(20, hold_leases);
     assert!(renewals.iter().sum::<u32>() as usize > 10 * renewals.len());
 }

@@ -95,7 +95,7 @@ impl Contention {
         if std::mem::take(&mut self.owes_turn) {
             sleep(turn).await;
         } else if self.is_active() {
-            let pause = latency.mul_f64(2.0 * rand::random::<f64>());
+            let pause = latency.mul_f64(2.0 * crate::random::random::<f64>());
             sleep(pause.min(MAX_YIELD)).await;
         } else if context.tailer.is_some() && !context.job.store.is_on_disk() {
             self.look_for_others(turn + latency, context).await;
@@ -154,5 +154,7 @@ pub async fn back_off(conflicts: u32) {
 /// Returns an exponential backoff with full jitter, so that servers do not retry in lockstep.
 fn conflict_pause(doublings: u32) -> Duration {
     let doubled = CONFLICT_PAUSE.saturating_mul(2u32.saturating_pow(doublings - 1));
-    doubled.min(CONFLICT_PAUSE_MAX).mul_f64(rand::random())
+    doubled
+        .min(CONFLICT_PAUSE_MAX)
+        .mul_f64(crate::random::random())
 }

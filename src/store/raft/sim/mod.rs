@@ -14,7 +14,7 @@
 //! correct and reads are not stale. No member may report a fork. At the end all faults stop, and
 //! the members must converge.
 //!
-//! A seed determines a run. `KVTOOL_SIM_SEEDS=10000` runs more seeds, and `KVTOOL_SIM_SEED=17` runs
+//! A seed determines a run. `KVTOOL_TEST_SEEDS=10000` runs more seeds, and `KVTOOL_TEST_SEED=17` runs
 //! one.
 #![allow(clippy::unwrap_used, clippy::large_enum_variant)]
 
@@ -28,6 +28,7 @@ mod network;
 mod random;
 mod world;
 
+use crate::test_seed::{is_replay, seeds};
 use member::Sabotage;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use world::{Counts, World};
@@ -39,7 +40,7 @@ const WRONG_SEEDS_MAX: u64 = 300;
 
 /// Runs one seed. The error is the violation that the checker found.
 fn run(seed: u64, sabotage: Sabotage) -> Result<Counts, String> {
-    let is_verbose = number("KVTOOL_SIM_SEED").is_some();
+    let is_verbose = is_replay();
     // Even seeds start with three members, odd seeds with five.
     let initial_members = if seed.is_multiple_of(2) { 3 } else { 5 };
     let ran = catch_unwind(AssertUnwindSafe(|| {
@@ -56,21 +57,6 @@ fn run(seed: u64, sabotage: Sabotage) -> Result<Counts, String> {
     })
 }
 
-fn number(name: &str) -> Option<u64> {
-    std::env::var(name).ok()?.parse().ok()
-}
-
-/// Returns the seeds that the environment selects, or else the first `count`.
-fn seeds(count: u64) -> std::ops::Range<u64> {
-    match number("KVTOOL_SIM_SEED") {
-        Some(seed) => seed..seed + 1,
-        None => {
-            let first = number("KVTOOL_SIM_FIRST_SEED").unwrap_or(0);
-            first..first + number("KVTOOL_SIM_SEEDS").unwrap_or(count)
-        }
-    }
-}
-
 #[test]
 fn one_history_holds_under_random_faults() {
     let seeds = seeds(SEEDS);
@@ -80,7 +66,7 @@ fn one_history_holds_under_random_faults() {
         match run(seed, Sabotage::None) {
             Ok(counts) => all.add(counts),
             Err(message) => {
-                let again = format!("KVTOOL_SIM_SEED={seed} cargo test --lib one_history");
+                let again = format!("KVTOOL_TEST_SEED={seed} cargo test --lib one_history");
                 println!("{message}\n  {again}");
                 failures.push(again);
             }
@@ -104,9 +90,9 @@ fn corrupt_members_are_repaired_under_random_faults() {
     let mut all = Counts::default();
     let seeds = seeds(SEEDS / 2);
     for seed in seeds.clone() {
-        println!("KVTOOL_SIM_SEED={seed}");
+        println!("KVTOOL_TEST_SEED={seed}");
         let mut world = World::new(seed, 3 + 2 * (seed % 2), Sabotage::None).with_corruption();
-        world.is_verbose = number("KVTOOL_SIM_SEED").is_some();
+        world.is_verbose = is_replay();
         world.run();
         all.add(world.counts);
     }

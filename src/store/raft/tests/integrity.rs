@@ -2,7 +2,7 @@
 //! store must return the right data or an error, a start that fails must delete no data, and the
 //! offline check must find every corruption that has an effect.
 //!
-//! `KVTOOL_CORRUPTION_SEED` selects the first seed, and `KVTOOL_TEST_LONG=1` runs
+//! `KVTOOL_TEST_SEED` selects the first seed, and `KVTOOL_TEST_LONG=1` runs
 //! `KVTOOL_CORRUPTION_ROUNDS` seeds (40).
 
 use super::*;
@@ -218,7 +218,7 @@ async fn corrupt_each_file(open: Open, seed: u64) {
 
 /// An odd seed starts from a crash, and an even one from a clean stop.
 fn seeds() -> std::ops::Range<u64> {
-    let first = std::env::var("KVTOOL_CORRUPTION_SEED").map_or(1, |seed| seed.parse().unwrap());
+    let first = crate::test_seed::or(1);
     let count = std::env::var("KVTOOL_CORRUPTION_ROUNDS").map_or(40, |it| it.parse().unwrap());
     first..first + if crate::test_report::long() { count } else { 1 }
 }

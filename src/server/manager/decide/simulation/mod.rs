@@ -9,7 +9,7 @@
 //! - `scenes`: fixed orders of events, with the side that must win.
 //! - `clients`: the revisions and writes that clients remember.
 //!
-//! This file has the faults. `KVTOOL_SIM_SEEDS=10000` runs more seeds, and `KVTOOL_SIM_SEED=17` prints
+//! This file has the faults. `KVTOOL_TEST_SEEDS=10000` runs more seeds, and `KVTOOL_TEST_SEED=17` prints
 //! the steps of one.
 
 mod clients;
@@ -305,10 +305,6 @@ impl World {
     }
 }
 
-fn number(name: &str) -> Option<u64> {
-    std::env::var(name).ok()?.parse().ok()
-}
-
 /// Returns the events that have occurred.
 fn run_seeds(seeds: impl Iterator<Item = u64>, is_verbose: bool) -> BTreeSet<&'static str> {
     let shapes = [(3, 3), (3, 3), (3, 1), (3, 2), (1, 1), (4, 3), (5, 5)];
@@ -320,7 +316,7 @@ fn run_seeds(seeds: impl Iterator<Item = u64>, is_verbose: bool) -> BTreeSet<&'s
         let ran = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| world.run(size)));
         assert!(
             ran.is_ok(),
-            "KVTOOL_SIM_SEED={seed} cargo test --lib manager::decide"
+            "KVTOOL_TEST_SEED={seed} cargo test --lib manager::decide"
         );
         events.extend(world.events);
     }
@@ -329,12 +325,12 @@ fn run_seeds(seeds: impl Iterator<Item = u64>, is_verbose: bool) -> BTreeSet<&'s
 
 #[test]
 fn the_rules_of_recovery_hold_under_random_faults() {
-    if let Some(seed) = number("KVTOOL_SIM_SEED") {
-        run_seeds(seed..=seed, true);
+    let seeds = crate::test_seed::seeds(SEEDS);
+    if crate::test_seed::is_replay() {
+        run_seeds(seeds, true);
         return;
     }
-    let first = number("KVTOOL_SIM_FIRST_SEED").unwrap_or(0);
-    let end = first + number("KVTOOL_SIM_SEEDS").unwrap_or(SEEDS);
+    let std::ops::Range { start: first, end } = seeds;
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     let events = std::thread::scope(|scope| {
         let part = |at| scope.spawn(move || run_seeds((first + at..end).step_by(threads), false));

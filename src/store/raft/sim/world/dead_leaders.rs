@@ -28,7 +28,7 @@ impl World {
 /// Returns healthy clusters, each with its leader and its followers.
 fn clusters(size: u64) -> impl Iterator<Item = (World, u64, Vec<u64>)> {
     seeds(20).map(move |seed| {
-        println!("KVTOOL_SIM_SEED={seed}");
+        println!("KVTOOL_TEST_SEED={seed}");
         let mut world = World::new(seed, size, Sabotage::None);
         world.stop_faults();
         world.network.conditions.delay = (3, 3);

@@ -28,7 +28,7 @@ impl World {
 
     /// Returns a cluster without faults that 1 leads. 2 is at a second site, and 3 is far from both.
     fn on_two_sites(seed: u64) -> Self {
-        println!("KVTOOL_SIM_SEED={seed}");
+        println!("KVTOOL_TEST_SEED={seed}");
         let mut world = Self::new(seed, 3, Sabotage::None);
         world.priorities = [(1, 1), (2, 0), (3, -1)].into();
         world.network.distances = [(2, TICK / 2), (3, TICK)].into();
@@ -54,7 +54,7 @@ impl World {
 #[test]
 fn highest_priority_leads_for_good_once_random_faults_end() {
     for seed in seeds(12) {
-        println!("KVTOOL_SIM_SEED={seed}");
+        println!("KVTOOL_TEST_SEED={seed}");
         let mut world = World::new(seed, 3 + 2 * (seed % 2), Sabotage::None);
         world.priorities = (1..=12)
             .map(|id| (id, world.random.between(-1, 2)))

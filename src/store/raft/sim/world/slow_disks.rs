@@ -10,7 +10,7 @@ const FOREVER: u64 = u64::MAX;
 /// Returns healthy clusters of three, in which 1 leads and has the highest priority.
 fn clusters() -> impl Iterator<Item = World> {
     seeds(2).map(|seed| {
-        println!("KVTOOL_SIM_SEED={seed}");
+        println!("KVTOOL_TEST_SEED={seed}");
         let mut world = World::new(seed, 3, Sabotage::None);
         world.priorities = [(1, 1), (2, 0), (3, 0)].into();
         world.stop_faults();
