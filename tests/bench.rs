@@ -209,12 +209,14 @@ fn ctrl_c_ends_a_run_that_asks_for_a_password() {
         env!("CARGO_BIN_EXE_kvtool")
     );
     // `script` provides a terminal.
-    let mut script = Command::new("script")
+    let script = Command::new("script")
         .args(["-qec", &run, "/dev/null"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
+        .spawn();
+    let Ok(mut script) = script else {
+        return crate::support::skip("a password prompt", "script is not installed");
+    };
     let mut question = [0; "Password for root: ".len()];
     let mut shown = script.stdout.take().unwrap();
     shown.read_exact(&mut question).unwrap();

@@ -36,15 +36,14 @@ have_passed() {
 # A later stage may run a skipped test, so only the stage `accounting` reports the skips of tests.
 skips_of() { [[ $1 = tests* ]] || sed -n 's/^SKIP //p' "$results/$1.log"; }
 
-# start_stage STAGE [WRAPPER...]: starts the stage's function in a shell of its own, with a timeout.
+# start_stage STAGE: starts the stage's function in a shell of its own, with a timeout.
 start_stage() {
     local name=$1
-    shift
     echo "0 unfinished" >"$results/$name.result"
     [[ $name != tests* ]] || rm -f "$results/accounting.result"
     state_at_start[$name]=$(checkout_state)
     # Bash makes a background job ignore two signals, and the servers under test would inherit that.
-    env --default-signal=INT,QUIT timeout --verbose --kill-after 1m "${minutes[$name]}m" "$@" \
+    env --default-signal=INT,QUIT timeout --verbose --kill-after 1m "${minutes[$name]}m" \
         bash -euo pipefail -c "$(declare -p name form results in_memory)
             source .ci/lib/tools.sh; source .ci/lib/stages.sh
             PATH=\$full_path; stage_${name//-/_}" &>"$results/$name.log" &
@@ -63,12 +62,12 @@ is_ready() {
     return 1
 }
 
-# run_stage STAGE: runs the stage, or waits for it if it has started. It sets `failed` on a failure.
+# run_stage STAGE: runs the stage. It sets `failed` on a failure.
 run_stage() {
     local name=$1 log=$results/$1.log start=$SECONDS status=0 result
     echo "=== $name"
     is_ready "$name" || { failed=1 && return; }
-    [ -n "${process[$name]:-}" ] || start_stage "$name"
+    start_stage "$name"
     wait "${process[$name]}" || status=$?
     result=FAILED
     if skips_of "$name" | .ci/check-skips >/dev/null; then

@@ -24,8 +24,9 @@ stage all     lints              10 "Lints Go, Python, shell and the workflows"
 stage all     layers              1 "Checks the dependencies between modules"
 stage all     manual              2 "Builds the manual, and checks its links"
 stage all     cargo-routes        3 "Checks what cargo install and cargo package need"
-stage default tests              60 "Runs all tests" build lints
-stage long    tests              60 "Runs all tests without tools" build
+stage all     clients            30 "Builds the sessions of other projects' client libraries"
+stage default tests              60 "Runs all tests" build lints clients
+stage long    tests              60 "Runs all tests without tools" build clients
 stage all     clippy             60 "Runs Clippy and rustdoc, and compares the Rust API with the release"
 stage long    api-checker         5 "Tests that comparison on a tiny crate"
 stage all     simulation          5 "Simulates 10,000 recoveries" build
@@ -87,6 +88,7 @@ stage_tools() {
 
 stage_deny() { cargo deny check bans licenses sources; }
 stage_lints() { .ci/lint-other; }
+stage_clients() { tests/clients/build; }
 stage_layers() { python3 .ci/layers.py; }
 stage_manual() { .ci/check-manual; }
 stage_cargo_routes() { .ci/check-cargo; }

@@ -143,7 +143,7 @@ start_installers() {
     provide fetch_cosign cosign
     provide fetch_registry docker-registry
     # Maven downloads hundreds of small files one at a time, so it starts long before the tests need
-    # them. Nothing waits for it, because the tests download whatever is still missing.
+    # them. Nothing waits for it, because the stage `clients` downloads whatever is still missing.
     if have mvn && [ ! -d "$tools/java" ]; then
         in_background fetch_java_client
     fi
