@@ -17,7 +17,7 @@ use kvtool::pb::mvccpb::Event;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
-use tokio::sync::{Semaphore, SemaphorePermit, watch};
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 /// A drill injects at least this many faults, however slow the machine is.
@@ -25,10 +25,6 @@ const FAULTS_MIN: usize = 2;
 
 const WRITERS_PER_SERVER: usize = 3;
 const TENANTS_PER_SERVER: usize = 2;
-
-/// Limits concurrent drills to two, so that their time limits measure the servers and not an
-/// overloaded machine.
-static DRILLS: Semaphore = Semaphore::const_new(2);
 
 /// Lifetime of the watch streams that are periodically reopened. The others use `NEVER`.
 const RENEWAL: Duration = Duration::from_secs(2);
@@ -74,17 +70,14 @@ pub struct Drill<S> {
     /// The longest time a restarted cluster took to respond.
     recovery: Duration,
     frozen: Vec<(Instant, Instant)>,
-    _permit: SemaphorePermit<'static>,
 }
 
 impl<S: Deployment> Drill<S> {
-    /// Waits for a drill slot, creates the deployment and starts the load. Returns `None` if the
+    /// Waits for permits, creates the deployment and starts the load. Returns `None` if the
     /// deployment cannot be created on this machine.
     pub async fn begin(test: &'static str, site: impl Future<Output = Option<S>>) -> Option<Self> {
-        let permit = DRILLS
-            .acquire()
-            .await
-            .expect("the semaphore is never closed");
+        // The load takes about as much CPU time as three more servers.
+        super::permits::take(S::SERVERS + 3);
         let site = site.await?;
         let seed = support::seed::or(1);
         let mut random = Random::new(seed);
@@ -137,7 +130,6 @@ impl<S: Deployment> Drill<S> {
             resumes: Vec::new(),
             recovery: Duration::ZERO,
             frozen: Vec::new(),
-            _permit: permit,
         })
     }
 

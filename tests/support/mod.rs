@@ -16,6 +16,7 @@ pub mod load;
 pub mod model;
 pub mod mount;
 pub mod network;
+pub mod permits;
 pub mod port;
 pub mod raft_cluster;
 pub mod random;

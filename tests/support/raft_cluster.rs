@@ -52,6 +52,7 @@ impl RaftCluster {
 
     /// Configures one member per host, with `scheme` in the peer URLs, without starting them.
     pub fn at(hosts: Vec<Host>, scheme: &str, flags: &[&str]) -> Self {
+        super::permits::take(hosts.len());
         let root = tempfile::tempdir().expect("a temporary directory");
         let member = |(number, host): (usize, Host)| {
             let [client, peer] = host.addresses;

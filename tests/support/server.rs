@@ -145,6 +145,7 @@ fn add_backend_flags(command: &mut Command, data_dir: &Path) {
             command.arg("--data-dir").arg(data_dir);
         }
         "raft3" => {
+            super::permits::take(3);
             command.args(Trio::at(data_dir).flags(0));
         }
         other => panic!("KVTOOL_TEST_STORE={other}: raft, raft3, local or fdb"),
