@@ -107,9 +107,6 @@ pub(super) struct Driver {
     refused: HashSet<(u64, Refusal)>,
     /// When the member stops, if it was removed.
     stop_deadline: Option<Instant>,
-    /// When a leadership transfer was last attempted because of a full disk.
-    full_disk_transfer_at: Option<Instant>,
-    /// The attempts to transfer leadership because of corrupt data.
     transfers: Transfers,
     /// The attempts to repair the state, or `None` if repairs are turned off.
     attempts: Option<Attempts>,
@@ -183,7 +180,6 @@ impl Driver {
             snapshots,
             refused: HashSet::new(),
             stop_deadline: None,
-            full_disk_transfer_at: None,
             transfers: Transfers::default(),
             attempts: may_repair.then(Attempts::default),
             closing: None,
@@ -356,8 +352,7 @@ impl Driver {
             .poll(&self.shared)
             .map_err(Failure::of_state)?;
         self.watch_corruption()?;
-        self.transfer_if_corrupt();
-        self.transfer_if_stalled();
+        self.transfer_if_unfit();
         self.watch_disks();
         self.update_standing();
         self.publish_commit_stall();

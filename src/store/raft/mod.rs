@@ -14,7 +14,7 @@
 //! - `conf_change`: validates membership changes.
 //! - `members`: the membership record.
 //! - `apply`: applies committed entries to the state machine.
-//! - `transfer`: chooses the successor of a leader whose data is corrupt.
+//! - `transfer`: chooses the successor of a leader whose state is corrupt, stalled or full.
 //! - `repair`: the rules for replacing a corrupt state with the leader's.
 //! - `queue`: bounded message queues.
 //! - `sim`: a deterministic, single-threaded cluster simulator.

@@ -4,19 +4,14 @@ use super::Driver;
 use super::compaction::{LOG_MEMTABLES_MAX, SPARE_MEMTABLES_MIN};
 use crate::store::StoreError;
 use crate::store::local::Shared;
-use crate::store::raft::Role;
 use crate::store::raft::node::{DiskHealth, Standing};
+use crate::store::raft::transfer::{Condition, Reason, UNAPPLIED_TIMEOUT};
 use futures_util::FutureExt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::task::JoinHandle;
 
-/// How long a write stall may last before the leader transfers leadership to a member whose disk
-/// may be faster. Shorter in tests.
-const UNAPPLIED_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 3 } else { 10 });
-/// Minimum interval between attempts to transfer leadership because of a full disk.
-const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(30);
 /// How long a write stall may last before the member's clients are served from another member.
 const UNAPPLIED_LAG: Duration = Duration::from_millis(200);
 
@@ -80,19 +75,14 @@ impl Driver {
         }
     }
 
-    /// Tells the node whether this member should get the leadership. It should not if it would give
-    /// it up again.
+    /// Tells the node whether this member should get the leadership.
     pub(super) fn update_standing(&mut self) {
         let status = &self.publisher.status;
         let is_stopping = status
             .management
             .get()
             .is_some_and(|it| it.is_stopping.load(Ordering::Relaxed));
-        let is_full = self.shared.was_nearly_full();
-        let is_healthy = !is_stopping
-            && !is_full
-            && self.shared.corruption().is_none()
-            && self.unapplied.stalled_for() < self.election_timeout;
+        let is_healthy = !is_stopping && self.condition().is_fit_to_lead(self.election_timeout);
         let members = &self.node.point().members;
         let is_reached =
             |id: &&u64| **id == self.id || !self.transport.connected_for(**id).is_zero();
@@ -111,40 +101,36 @@ impl Driver {
             .set_standing(priority.map(|priority| Standing { priority, reach }));
     }
 
-    /// Transfers leadership if the state is corrupt. This member still votes and stores entries,
-    /// because its log is intact.
-    pub(super) fn transfer_if_corrupt(&mut self) {
-        if self.node.status().role != Role::Leader || self.shared.corruption().is_none() {
-            return;
-        }
-        let best = |tried: &[u64]| self.node.transferee(|id| !tried.contains(&id));
-        if let Some(transferee) = self
-            .transfers
-            .next(Instant::now(), self.election_timeout, best)
-        {
-            tracing::warn!("this member's data is corrupt; transferring leadership");
-            self.node.transfer(transferee);
+    fn condition(&self) -> Condition {
+        Condition {
+            is_corrupt: self.shared.corruption().is_some(),
+            is_full: self.shared.was_nearly_full(),
+            stalled_for: self.unapplied.stalled_for(),
         }
     }
 
-    /// Transfers leadership if a write stall has lasted too long.
-    pub(super) fn transfer_if_stalled(&mut self) {
+    /// Transfers leadership if the state is corrupt or stalled, or the disk is nearly full.
+    pub(super) fn transfer_if_unfit(&mut self) {
         if self.unapplied.is_empty() {
             self.unapplied.reset_stall_timer();
-        } else if self.unapplied.stalled_for() >= UNAPPLIED_TIMEOUT
-            && self.node.status().role == Role::Leader
-            && let Some(transferee) = self.node.transferee(|_| true)
-        {
-            tracing::warn!("the disk is too slow to apply entries; transferring leadership");
+        }
+        let own = self.condition();
+        let has_space = |id| self.transport.has_room(id) == Some(true);
+        let now = self.started.elapsed();
+        let decision =
+            self.transfers
+                .decide(&self.node, own, has_space, now, self.election_timeout);
+        if let Some((transferee, reason)) = decision {
+            tracing::warn!("{reason}; transferring leadership");
             self.node.transfer(transferee);
-            self.unapplied.reset_stall_timer();
+            if reason == Reason::Stalled {
+                self.unapplied.reset_stall_timer();
+            }
         }
     }
 
-    /// Checks whether a quorum has free disk space. A leader whose disk is nearly full
-    /// transfers leadership to a member with space: it may stop soon, and losing a follower is less
-    /// disruptive.
-    pub(super) fn watch_disks(&mut self) {
+    /// Checks whether a quorum has free disk space.
+    pub(super) fn watch_disks(&self) {
         let is_full = self.shared.was_nearly_full();
         let free_space = |id: u64| match id == self.id {
             true => Some(!is_full),
@@ -161,18 +147,6 @@ impl Driver {
                 && !members.have_quorum(has_space)
         };
         self.publish_cluster_full(is_cluster_full);
-        // Limit the rate: each transfer that fails blocks writes for a while.
-        let may_transfer = self
-            .full_disk_transfer_at
-            .is_none_or(|at| at.elapsed() >= TRANSFER_RETRY_INTERVAL);
-        if is_full
-            && may_transfer
-            && let Some(transferee) = self.node.transferee(has_space)
-        {
-            tracing::warn!("the disk is nearly full; transferring leadership");
-            self.full_disk_transfer_at = Some(Instant::now());
-            self.node.transfer(transferee);
-        }
     }
 
     /// Publishes whether too few voters have free disk space to form a quorum, and logs a change.

@@ -4,6 +4,7 @@
 use super::checker::Checker;
 use super::disk::{Disk, Map, Shared, change};
 use super::random::Random;
+use super::world::TICK;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::apply::evaluate;
 use crate::store::raft::members::{MEMBERS_KEY, Members};
@@ -11,6 +12,7 @@ use crate::store::raft::node::{DiskHealth, Node, Settings, Standing};
 use crate::store::raft::pipeline::{self, Host};
 use crate::store::raft::ready::{Committed, Payload, Write};
 use crate::store::raft::repair::{replay, skip_batches};
+use crate::store::raft::transfer::{Condition, Reason, Transfers};
 use crate::store::raft::{LeaderDown, Log, NodeStatus, NotProposed, Point, Refused, Token, encode};
 use crate::store::{ApplyError, Batch};
 use bytes::Bytes;
@@ -21,6 +23,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 pub const ELECTION_TICKS: usize = 10;
+const ELECTION_TIMEOUT: Duration = Duration::from_millis(ELECTION_TICKS as u64 * TICK);
 /// The limit on the entries that wait for the disk, low enough to be reached often.
 const UNSYNCED_BYTES_MAX: usize = 4 << 10;
 
@@ -98,6 +101,10 @@ pub struct Member {
     pub starts: u64,
     /// Whether the state is a placeholder for a corrupt one.
     pub is_corrupt: bool,
+    /// Whether the disk is nearly full.
+    pub is_full: bool,
+    /// Whether a write stall keeps committed entries from being applied.
+    pub is_state_stalled: bool,
     pub standing: Option<Standing>,
 }
 
@@ -113,6 +120,9 @@ pub struct Process {
     staged: Vec<(Point, Map)>,
     /// Committed entries queued during a write stall.
     unapplied: Vec<Committed>,
+    /// The first tick that has found those entries waiting.
+    stall_start: Option<Duration>,
+    transfers: Transfers,
 }
 
 /// The process crashed.
@@ -127,6 +137,8 @@ impl Member {
             process: None,
             starts: 0,
             is_corrupt: false,
+            is_full: false,
+            is_state_stalled: false,
             standing: None,
         }
     }
@@ -150,6 +162,8 @@ impl Member {
             durable: 0,
             staged: Vec::new(),
             unapplied: Vec::new(),
+            stall_start: None,
+            transfers: Transfers::default(),
         });
     }
 
@@ -279,6 +293,41 @@ impl Scene<'_> {
         }
     }
 
+    /// Applies the rules that give up the leadership, as the driver does at each tick.
+    fn tick(&mut self, id: u64) {
+        let with_space = self.members.values().filter(|member| !member.is_full);
+        let with_space = Vec::from_iter(with_space.map(|member| member.id));
+        let member = self.members.get_mut(&id).expect("a member of the scene");
+        let process = member.process.as_mut().expect("it is up");
+        if process.unapplied.is_empty() {
+            process.stall_start = None;
+        }
+        let own = Condition {
+            is_corrupt: member.is_corrupt,
+            is_full: member.is_full,
+            stalled_for: self.now - *process.stall_start.get_or_insert(self.now),
+        };
+        let core = &mut process.core;
+        let has_space = |id| with_space.contains(&id);
+        let decision = process
+            .transfers
+            .decide(core, own, has_space, self.now, ELECTION_TIMEOUT);
+        if let Some((transferee, reason)) = decision {
+            core.transfer(transferee);
+            if reason == Reason::Stalled {
+                process.stall_start = None;
+            }
+        }
+        let mut standing = member.standing;
+        if let Some(standing) = &mut standing
+            && !own.is_fit_to_lead(ELECTION_TIMEOUT)
+        {
+            standing.reach = 0;
+        }
+        core.set_standing(standing);
+        core.tick();
+    }
+
     fn handle_input(&mut self, id: u64, input: Input) {
         let is_hasty = self.member(id).sabotage == Sabotage::ReadsAtOnce;
         let member = self.members.get_mut(&id).expect("a member of the scene");
@@ -286,13 +335,7 @@ impl Scene<'_> {
         let process = member.process.as_mut().expect("it is up");
         let core = &mut process.core;
         let (token, proposed) = match input {
-            Input::Tick => {
-                if let Some(transferee) = core.transferee(|_| member.is_corrupt) {
-                    core.transfer(transferee);
-                }
-                core.set_standing(member.standing);
-                return core.tick();
-            }
+            Input::Tick => return self.tick(id),
             Input::SnapshotSent {
                 to,
                 term,
@@ -379,11 +422,13 @@ impl Scene<'_> {
     fn take_committed(&mut self, id: u64, committed: Vec<Committed>) -> Result<(), Died> {
         let is_change = |entry: &Committed| matches!(entry.payload, Payload::Members(..));
         let is_urgent = committed.iter().any(is_change);
-        let has_room = self.random.below(1000) >= self.odds.stall;
+        let has_room =
+            self.random.below(1000) >= self.odds.stall && !self.member(id).is_state_stalled;
         let unapplied = &mut self.process(id).unapplied;
         unapplied.extend(committed);
         if (has_room || is_urgent) && !unapplied.is_empty() {
             let committed = std::mem::take(unapplied);
+            self.process(id).stall_start = None;
             self.apply(id, committed)?;
         }
         Ok(())

@@ -4,6 +4,7 @@ mod dead_leaders;
 mod faults;
 mod priorities;
 mod slow_disks;
+mod standing_faults;
 
 use super::checker::Checker;
 use super::disk::Map;
@@ -20,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::time::Duration;
 
 /// The milliseconds between two ticks.
-const TICK: u64 = 100;
+pub(super) const TICK: u64 = 100;
 const CLIENTS: usize = 4;
 /// The first token used for membership changes. Clients use lower tokens.
 const CHANGE_TOKENS: Token = 1 << 60;
@@ -63,6 +64,9 @@ pub struct World {
     checking: BTreeSet<u64>,
     /// The members that have a leader priority.
     priorities: BTreeMap<u64, i64>,
+    /// When each member has last served a write, and a read.
+    last_write: BTreeMap<u64, u64>,
+    last_read: BTreeMap<u64, u64>,
     sabotage: Sabotage,
     is_calm: bool,
     /// Whether to print every event.
@@ -125,6 +129,8 @@ impl World {
             checking: BTreeSet::new(),
             sabotage,
             priorities: BTreeMap::new(),
+            last_write: BTreeMap::new(),
+            last_read: BTreeMap::new(),
             is_calm: false,
             is_verbose: false,
             counts: Counts::default(),
@@ -323,6 +329,7 @@ impl World {
                     response => {
                         self.checker.check_write(token, response, floor);
                         self.counts.responses += 1;
+                        self.last_write.insert(from, self.now);
                         self.counts.conflicts += u64::from(response.is_err());
                     }
                 }
@@ -341,6 +348,7 @@ impl World {
                     .map(|(key, value)| (key.clone(), Some(value.clone())));
                 client.seen = all.collect();
                 self.counts.reads += 1;
+                self.last_read.insert(from, self.now);
             }
         }
     }

@@ -6,7 +6,7 @@ use super::faults::Fault;
 use super::{TICK, World};
 use crate::store::raft::node::Standing;
 
-const TIMEOUT: u64 = ELECTION_TICKS as u64 * TICK;
+pub(super) const TIMEOUT: u64 = ELECTION_TICKS as u64 * TICK;
 
 impl World {
     /// Gives a member what its driver would know.
