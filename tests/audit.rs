@@ -2,6 +2,7 @@
 //! table that `kvtool top` shows.
 #![allow(clippy::unwrap_used)]
 
+use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace::put_request;
 use crate::support::server::{Program, Server};
@@ -9,7 +10,6 @@ use kvtool::pb::etcdserverpb::request_op::Request;
 use kvtool::pb::etcdserverpb::*;
 use serde_json::{Value, json};
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 /// Returns a transaction that puts `key` if it does not exist.
@@ -135,7 +135,7 @@ async fn slow_requests_and_top_name_the_user() {
         }
     });
     let top = |user: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args(["top", "--no-watch", "-o", "json", "--endpoints"]);
         let output = command.arg(server.endpoint()).args(user).output().unwrap();
         serde_json::from_slice::<Value>(&output.stdout).unwrap()
@@ -175,7 +175,7 @@ fn unusable_audit_log_and_memory_limit_stop_the_start() {
             "smaller than --max-memory",
         ),
     ] {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args([
             "serve",
             "--store=memory",

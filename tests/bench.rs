@@ -5,6 +5,7 @@
 mod traffic;
 
 use crate::support::{
+    self,
     client::Client,
     cluster::Cluster,
     server::{Etcd, Program, Server},
@@ -38,7 +39,7 @@ const WORKLOADS: &[&str] = &[
 const SMALL: &str = "--total 60 --clients 6 --conns 2 --threads 2 --key-space 50";
 
 fn bench(flags: &str) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_kvtool"))
+    support::kvtool()
         .arg("bench")
         .args(flags.split_whitespace())
         .output()
@@ -206,7 +207,7 @@ fn ctrl_c_ends_a_run_that_asks_for_a_password() {
     // The test runner's parent may ignore SIGINT, which children inherit.
     let run = format!(
         "env --default-signal=INT {} bench put --user root --endpoints 127.0.0.1:9",
-        env!("CARGO_BIN_EXE_kvtool")
+        support::KVTOOL
     );
     // `script` provides a terminal.
     let script = Command::new("script")
@@ -706,7 +707,7 @@ fn fields(object: &Value) -> Vec<&str> {
 
 /// Returns the dump of all keys under `prefix`.
 fn dumped(prefix: &str, endpoint: &str) -> String {
-    let dump = Command::new(env!("CARGO_BIN_EXE_kvtool"))
+    let dump = support::kvtool()
         .args(["dump", "--prefix", prefix, endpoint])
         .output()
         .unwrap();
@@ -991,7 +992,7 @@ fn interrupted(signal: &str, run: Child) -> Output {
 fn start_run(flags: &str) -> Child {
     // The test runner's parent may ignore SIGHUP, which children inherit.
     let child = Command::new("env")
-        .args(["--default-signal=HUP", env!("CARGO_BIN_EXE_kvtool")])
+        .args(["--default-signal=HUP", support::KVTOOL])
         .args(["bench", "put", "--target", "noop", "-o", "json"])
         .args(flags.split_whitespace())
         .stdout(Stdio::piped())

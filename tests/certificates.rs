@@ -4,7 +4,7 @@
 
 use crate::support::ca::CertificateAuthority;
 use crate::support::server::{Server, free_port};
-use crate::support::{long, skip};
+use crate::support::{self, long, skip};
 use kvtool::api::tls::{Ciphers, Encryption, HTTP2, Identity, Options, Tls, Trust};
 use kvtool::mvcc::auth::{Jwt, TokenError};
 use std::fs;
@@ -426,7 +426,7 @@ fn errors_name_the_file_and_the_fix() {
             "legacy.key: the key is",
         ),
     ] {
-        let output = files.run(env!("CARGO_BIN_EXE_kvtool"), &arguments);
+        let output = files.run(support::KVTOOL, &arguments);
         let error = String::from_utf8_lossy(&output.stderr);
         assert!(error.contains(expected), "{arguments}: {error}");
     }
@@ -494,7 +494,7 @@ fn etcd_client_tls_settings_are_accepted() {
     );
     fs::write(files.path("etcd", "yaml"), config).unwrap();
     let etcd = files.0.path().join("etcd");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kvtool"), &etcd).unwrap();
+    std::os::unix::fs::symlink(support::KVTOOL, &etcd).unwrap();
     let mut command = Command::new(etcd);
     command
         .arg("--config-file=etcd.yaml")
@@ -506,7 +506,7 @@ fn etcd_client_tls_settings_are_accepted() {
             "status --endpoints https://localhost:{port} --cacert ca.crt --cert {name}.crt --key \
              {name}.key --dial-timeout 30s --command-timeout 30s"
         );
-        let output = files.run(env!("CARGO_BIN_EXE_kvtool"), &status);
+        let output = files.run(support::KVTOOL, &status);
         assert_eq!(output.status.success(), name == "allowed", "{output:?}");
     }
     assert!(server.wait_for_log("client certificate authentication failed"));

@@ -2,13 +2,13 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::snapshots::fill;
+use crate::support;
 use crate::support::mount::Mount;
 use crate::support::server::{Program, Server};
 use flate2::{Compression, write::GzEncoder};
 use std::fs;
 use std::io::{Cursor, Write};
 use std::path::Path;
-use std::process::Command;
 use zip::{ZipWriter, write::SimpleFileOptions};
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
@@ -40,7 +40,7 @@ fn zip(files: &[&[u8]]) -> Vec<u8> {
 /// Runs `kvtool snapshot` in `directory`, which is also its temporary directory. Returns the exit
 /// code and the output.
 fn snapshot(directory: &Path, args: &[&str]) -> (Option<i32>, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.current_dir(directory).env("TMPDIR", directory);
     let output = command.arg("snapshot").args(args).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat());

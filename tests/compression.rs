@@ -1,16 +1,16 @@
 //! Turns compression on in a running cluster, and checks what clients and new members get.
 #![allow(clippy::unwrap_used)]
 
+use crate::support;
 use crate::support::keyspace::{everything, put_request};
 use crate::support::raft_cluster::RaftCluster;
 use serde_json::Value;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// Runs `kvtool`, checks its exit code, and returns its output followed by its errors.
 #[track_caller]
 pub fn kvtool(endpoint: &str, arguments: &[&str], code: i32) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(arguments).env("KVTOOL_ENDPOINTS", endpoint);
     let output = command
         .env("KVTOOL_COMMAND_TIMEOUT", "60s")
@@ -74,7 +74,7 @@ async fn older_cluster_compresses_on_command_and_a_new_member_copies_both_forms(
     assert!(refusal.contains(&format!("m{other}")), "{refusal}");
     cluster.start(other);
     assert!(cluster.server(other).wait_for_log("ready to serve"));
-    while !Command::new(env!("CARGO_BIN_EXE_kvtool"))
+    while !support::kvtool()
         .args(["enable-compression", "--dry-run", "--endpoints", endpoint])
         .output()
         .unwrap()

@@ -1,6 +1,7 @@
 //! Tests of corruption detection: a corrupt member is identified by an alarm, and writes are
 //! rejected until it is replaced.
 
+use crate::support;
 use crate::support::client::{Client, get};
 use crate::support::keyspace::{self, put_request};
 use crate::support::raft_cluster::RaftCluster;
@@ -116,7 +117,7 @@ async fn check_names_the_corrupt_member() {
     let (mut cluster, victim, id) = corrupted_cluster(&[]).await;
     let healthy = cluster.endpoint((victim + 1) % 3);
     let check = || {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         let output = command.args(["check", "--endpoints", &healthy]).output();
         let output = output.expect("kvtool runs");
         let text = String::from_utf8_lossy(&output.stdout).into_owned();

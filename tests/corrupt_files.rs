@@ -1,6 +1,7 @@
 //! Tests of servers with a corrupt table or blob file: they say so, and the rest of the data stays
 //! usable.
 
+use crate::support;
 use crate::support::client::{Client, get};
 use crate::support::keyspace::{leased_put, put};
 use crate::support::raft_cluster::RaftCluster;
@@ -11,12 +12,10 @@ use bytes::Bytes;
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Instant;
 use tokio_stream::StreamExt;
 use tonic::{Code, Status, Streaming};
 
-const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
 const LEASE: i64 = 7;
 
 /// Returns a value that cannot be compressed, so that it can be found in the files.
@@ -44,7 +43,7 @@ fn corrupt(directory: &Path, value: &[u8]) -> PathBuf {
 }
 
 async fn start(store: &str, directory: &Path) -> (Server, Client) {
-    let (port, mut command) = (free_port(), Command::new(KVTOOL));
+    let (port, mut command) = (free_port(), support::kvtool());
     command
         .args(["serve", "--store", store, "--data-dir"])
         .arg(directory);
@@ -56,7 +55,7 @@ async fn start(store: &str, directory: &Path) -> (Server, Client) {
 
 /// Returns the exit code and all output of a command.
 fn kvtool(args: &[&str]) -> (Option<i32>, String) {
-    let output = Command::new(KVTOOL).args(args).output().expect("runs");
+    let output = support::kvtool().args(args).output().expect("runs");
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     (output.status.code(), text)
 }

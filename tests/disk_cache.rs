@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::metrics::Page;
+use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::put_request;
@@ -21,7 +22,7 @@ const VALUE_BYTES: usize = 100_000;
 const STORED_BYTES: f64 = (26 * 4096) as f64;
 
 fn serve(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.arg("serve").args(arguments);
     command
 }

@@ -1,5 +1,6 @@
 //! Tests the settings of FoundationDB's client on a real cluster: TLS and external libraries.
 
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
@@ -10,7 +11,7 @@ use std::process::{Command, Output};
 
 /// Returns a `kvtool serve` command for `cluster` with the given flags.
 fn serve(cluster: &Cluster, port: u16, flags: &[OsString]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--listen-client-urls"]);
     command.arg(format!("http://127.0.0.1:{port}"));
     command.args(["--store", "fdb", "--fdb-cluster-file"]);
@@ -129,7 +130,7 @@ async fn cluster_is_reachable_through_an_external_library() {
             .put(put_request("a", ""))
             .await
             .expect("a response");
-        let status = Command::new(env!("CARGO_BIN_EXE_kvtool"))
+        let status = support::kvtool()
             .args([
                 "status",
                 "--check",

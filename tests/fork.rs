@@ -1,6 +1,7 @@
 //! Tests of clusters in which a member is started from an older copy of its data directory.
 #![allow(clippy::unwrap_used)]
 
+use crate::support;
 use crate::support::client::get;
 use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
@@ -86,7 +87,7 @@ fn failed_start(cluster: &RaftCluster, number: usize) -> (Option<i32>, String) {
 }
 
 fn force_new_cluster(cluster: &RaftCluster, number: usize) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["force-new-cluster", "--data-dir"]);
     let output = command.arg(cluster.directory(number)).output();
     let output = output.expect("kvtool runs");

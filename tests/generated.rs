@@ -3,6 +3,7 @@
 //! `KVTOOL_REGENERATE=1 cargo test generated::` regenerates them.
 #![allow(clippy::unwrap_used)]
 
+use crate::support;
 use clap::{Arg, Command, CommandFactory};
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -54,7 +55,7 @@ fn reference() -> String {
         page += &format!("| [`{name}`](#kvtool-{name}) | {} |\n", escaped(about));
     }
     // Only the program knows the flags that it adds to every command.
-    let mut help = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut help = support::kvtool();
     let help = help.env_clear().args(["get", "-h"]).output().unwrap();
     let help = String::from_utf8(help.stdout).unwrap();
     let shared = help.split("\n\n").find(|it| it.starts_with("Connection:"));

@@ -5,7 +5,7 @@ use crate::support::client::Client;
 use crate::support::history::mod_revision;
 use crate::support::keyspace::{self, leased_put, put_request, revision};
 use crate::support::server::{Program, Server, test_store};
-use crate::support::{long, repeat_on, skip};
+use crate::support::{self, long, repeat_on, skip};
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
 use std::time::Duration;
@@ -147,7 +147,7 @@ async fn large_delete_is_migrated() {
             "--data-dir",
             text(&copy),
         ];
-        let (is_done, output) = run(env!("CARGO_BIN_EXE_kvtool"), &args);
+        let (is_done, output) = run(support::KVTOOL, &args);
         assert!(is_done && output.contains("hashes match"), "{output}");
     };
     migrate();

@@ -2,6 +2,7 @@
 //! members.
 #![allow(clippy::unwrap_used)]
 
+use crate::support;
 use crate::support::client::{Client, get};
 use crate::support::keyspace::put_request;
 use crate::support::server::{Program, Server, free_port};
@@ -94,7 +95,7 @@ impl TestCluster {
         let endpoints = self
             .client_ports
             .map(|port| format!("http://127.0.0.1:{port}"));
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command
             .args(arguments)
             .args(["--endpoints", &endpoints.join(",")]);
@@ -163,7 +164,7 @@ impl TestCluster {
     fn leader(&self) -> Option<usize> {
         (0..3).find(|member| {
             let endpoint = format!("http://127.0.0.1:{}", self.client_ports[*member]);
-            let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+            let mut command = support::kvtool();
             command.args(["status", "-o", "json", "--endpoints", &endpoint]);
             let output = command.output().unwrap();
             let rows: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
@@ -332,7 +333,7 @@ fn member_removed_while_down_exits_on_start() {
 fn server_with_unreachable_peer_url_rejects_member_add() {
     let directory = tempfile::tempdir().unwrap();
     let member = |server: &Server, arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.arg("member").args(arguments);
         command.args(["-o", "json", "--endpoints", &server.endpoint()]);
         let output = command.output().unwrap();
@@ -375,7 +376,7 @@ fn move_leader_skips_a_failing_endpoint() {
         let _ = stream.read(&mut [0; 64]);
     });
     let json = |arguments: &[&str], endpoints: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args(arguments).args(["-o", "json", "--endpoints"]);
         let output = command.arg(endpoints).output().unwrap();
         let error = String::from_utf8_lossy(&output.stderr).into_owned();
@@ -401,7 +402,7 @@ fn force_new_cluster_recovers_from_one_member() {
         directory.to_str().unwrap(),
     ];
     let kvtool = |more: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args(force).args(["-o", "json"]).args(more);
         command.output().unwrap()
     };
@@ -446,7 +447,7 @@ async fn member_without_quorum_is_live_but_not_ready() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let [watched, peer, other, client] = [(); 4].map(|()| free_port());
     let url = |port: u16| format!("http://127.0.0.1:{port}");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     let data = directory.path().join("a");
     command
         .args(["serve", "--name", "a", "--data-dir"])

@@ -1,17 +1,17 @@
 //! Tests Raft groups whose members have `--store memory`.
 #![allow(clippy::unwrap_used)]
 
+use crate::support;
 use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::skip;
 use crate::support::wait::retry;
 use kvtool::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use std::path::Path;
-use std::process::Command;
 
 /// Starts a member with the same flags each time.
 fn start(cluster: &mut RaftCluster, number: usize) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store=memory", "--name"]);
     command.arg(format!("m{number}"));
     command

@@ -6,6 +6,7 @@ mod front;
 pub mod listing;
 
 use crate::snapshots::{WRITES, assert_same, describe_keyspace, fill, run, text, write};
+use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::{leased_put, put_request};
@@ -14,14 +15,13 @@ use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
 use kvtool::pb::etcdserverpb::*;
 use serde_json::Value;
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 fn migrate(endpoint: &str, backend: &[&str]) -> (bool, String) {
     let args = ["migrate", "--endpoints", endpoint, "-o", "json"];
-    run(env!("CARGO_BIN_EXE_kvtool"), &[&args, backend].concat())
+    run(support::KVTOOL, &[&args, backend].concat())
 }
 
 /// Runs a migration that must succeed and returns its report.
@@ -35,7 +35,7 @@ fn migrated(endpoint: &str, backend: &[&str]) -> Value {
 fn serve(backend: &[&str]) -> Server {
     let port = free_port();
     let url = format!("http://127.0.0.1:{port}");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.arg("serve").args(backend);
     command.args(["--listen-client-urls", &url]);
     Server::launch(command, ([127, 0, 0, 1], port).into())
@@ -183,7 +183,7 @@ async fn auth_is_migrated_and_other_clusters_are_refused() {
         let endpoint = server.endpoint();
         let user = format!("root:{password}");
         let args = ["dump", "--endpoints", &endpoint, "--user", &user];
-        run(env!("CARGO_BIN_EXE_kvtool"), &args).0
+        run(support::KVTOOL, &args).0
     };
     assert_eq!([status("secret"), status("wrong")], [true, false]);
 }

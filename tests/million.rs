@@ -16,7 +16,7 @@ use kvtool::pb::etcdserverpb::*;
 use prost::Message;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 const DEFAULT_KEYS: u64 = 1_000_000;
 const VALUE_BYTES: usize = 256;
@@ -97,7 +97,7 @@ async fn count(client: &mut Client, revision: i64) -> Result<i64, String> {
 
 /// Runs `kvtool dump`, and returns a hash of its output.
 fn dump(endpoint: &str, keys: u64) -> u64 {
-    let output = Command::new(env!("CARGO_BIN_EXE_kvtool"))
+    let output = support::kvtool()
         .args(["dump", "--endpoints", endpoint, "--prefix", PREFIX])
         .args(["--output", "jsonl"])
         .stdin(Stdio::null())

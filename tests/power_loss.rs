@@ -12,7 +12,7 @@ use crate::support::random::Random;
 use crate::support::server::{Server, free_port};
 use crate::support::sync_fault::SyncFault;
 use crate::support::wait::TIMEOUT;
-use crate::support::{env_number, long, note, skip};
+use crate::support::{self, env_number, long, note, skip};
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::{CompactionRequest, DefragmentRequest, RangeRequest};
 use std::collections::{BTreeMap, BTreeSet};
@@ -206,7 +206,7 @@ async fn single_server(test: &str, store: &str) {
     };
     let (mut random, mut writes, port) = (Random::new(seed), Writes::default(), free_port());
     for round in 0..=rounds {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args(["serve", "--store", store, "--data-dir"]);
         command.arg(image.data()).arg("--listen-client-urls");
         command.arg(format!("http://127.0.0.1:{port}"));

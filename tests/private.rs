@@ -1,6 +1,7 @@
 //! Checks that no other user can read the files that hold keys or values.
 #![allow(clippy::unwrap_used)]
 
+use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace::put_request;
 use crate::support::server::{Server, free_port};
@@ -10,7 +11,6 @@ use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
 const OTHER_UID: u32 = 65534;
 /// The files of a data directory that hold neither keys nor values.
 const PUBLIC: [&str; 3] = ["FORMAT", "LOCK", "ACKNOWLEDGED"];
@@ -39,7 +39,7 @@ fn open_to_all(path: &Path) {
 /// Returns a command that runs kvtool with a umask that protects nothing.
 fn kvtool() -> Command {
     let mut command = Command::new("sh");
-    command.args(["-c", r#"umask 0 && exec "$0" "$@""#, KVTOOL]);
+    command.args(["-c", r#"umask 0 && exec "$0" "$@""#, support::KVTOOL]);
     command
 }
 

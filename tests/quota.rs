@@ -1,6 +1,7 @@
 //! Tests the backend quota and its alarm against a real etcd, if one is installed, and on
 //! FoundationDB, where usage is estimated.
 
+use crate::support;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::put_request;
@@ -12,7 +13,6 @@ use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::request_op::Request as Op;
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
-use std::process::Command;
 use tonic::{Response, Status};
 
 const QUOTA: &str = "--quota-backend-bytes=262144";
@@ -154,7 +154,7 @@ async fn quota_on_foundationdb_is_eventually_enforced() {
         return;
     };
     let port = free_port();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store=fdb", "--instance=quota"]);
     command.args([
         format!("--fdb-cluster-file={}", cluster.file().display()),

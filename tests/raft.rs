@@ -204,7 +204,7 @@ async fn members_wait_for_a_quorum_and_serve_with_one() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let endpoint = cluster.endpoint(leader);
     let kvtool = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args(arguments).args(["--endpoints", &endpoint]);
         command
     };

@@ -6,7 +6,7 @@ use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::wait::TIMEOUT;
-use crate::support::{env_number, long};
+use crate::support::{self, env_number, long};
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
 use std::collections::BTreeMap;
@@ -157,7 +157,7 @@ async fn members_repair_themselves_under_load() {
             assert!(metrics.contains("\nkvtool_repairs_total 1"), "{case}");
         }
     }
-    let output = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"))
+    let output = support::kvtool()
         .args(["check", "--endpoints", &cluster.endpoint(0)])
         .output();
     let output = output.expect("kvtool runs");

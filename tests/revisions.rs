@@ -15,6 +15,7 @@
 use crate::backup::Archive;
 use crate::faults::clock::Clock;
 use crate::snapshots::etcdutl;
+use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace::{everything, header, revision, watch};
 use crate::support::server::{Server, free_port};
@@ -26,7 +27,6 @@ use std::fs;
 use std::process::{Command, Output};
 use tempfile::TempDir;
 
-const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
 /// The number in the manual.
 const BUMP: &str = "--bump-revision=1000000000";
 /// This bump does not pass the clock, even just after another one.
@@ -86,7 +86,7 @@ impl Site {
             clock: None,
             directory: tempfile::tempdir().unwrap(),
         };
-        std::os::unix::fs::symlink(KVTOOL, site.directory.path().join("etcd")).unwrap();
+        std::os::unix::fs::symlink(support::KVTOOL, site.directory.path().join("etcd")).unwrap();
         site.serve(0, "");
         site.wait_until_healthy(0);
         site
@@ -103,10 +103,10 @@ impl Site {
     fn command(&self, line: &str) -> Command {
         let (program, line) = match line.strip_prefix("etcd ") {
             Some(flags) => (self.directory.path().join("etcd"), flags),
-            None => (KVTOOL.into(), line),
+            None => (support::KVTOOL.into(), line),
         };
-        let mut command = Command::new(program);
-        command.env_clear().current_dir(&self.directory);
+        let mut command = support::clean(program);
+        command.current_dir(&self.directory);
         if let Some(clock) = &self.clock {
             clock.apply_to(&mut command);
         }

@@ -1,6 +1,7 @@
 //! Tests `kvtool serve` as a process: startup, startup errors, signals and restarts.
 #![allow(clippy::unwrap_used)]
 
+use crate::support;
 use crate::support::keyspace::put_request;
 use crate::support::server;
 use crate::support::wait::TIMEOUT;
@@ -22,11 +23,8 @@ use tonic::transport::Channel;
 const ANY_PORT: &str = "http://127.0.0.1:0";
 
 fn kvtool(args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.arg("serve").args(args);
-    for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("KVTOOL_")) {
-        command.env_remove(name);
-    }
     command.stdin(Stdio::null());
     command
 }
@@ -462,7 +460,7 @@ fn unix_socket_is_served_and_reachable() {
     assert_eq!(server.url, url);
     // The form without slashes is gRPC's own syntax.
     for endpoint in [url, format!("unix:{}", path.display())] {
-        let mut status = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut status = support::kvtool();
         let output = status.args(["status", "--endpoints", &endpoint]).output();
         let output = output.unwrap();
         assert!(output.status.success(), "{endpoint}: {output:?}");

@@ -12,11 +12,11 @@ mod recovery;
 mod rest;
 
 use crate::snapshots::run;
+use crate::support;
 use crate::support::json::Http;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
 use serde_json::Value;
-use std::process::Command;
 
 /// A sharded keyspace, identified by the URL of its master.
 struct Plane(String);
@@ -24,10 +24,7 @@ struct Plane(String);
 impl Plane {
     fn run(&self, args: &[&str]) -> (bool, String) {
         let master = ["--endpoints", &self.0];
-        run(
-            env!("CARGO_BIN_EXE_kvtool"),
-            &[&["shard"], args, &master].concat(),
-        )
+        run(support::KVTOOL, &[&["shard"], args, &master].concat())
     }
 
     /// Runs a subcommand that must succeed and returns its output.
@@ -52,7 +49,7 @@ impl Plane {
     fn serve_with(&self, scheme: &str, flags: &[&str]) -> Server {
         let port = free_port();
         let url = format!("{scheme}://127.0.0.1:{port}");
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args(["shard", "serve", "--listen-url", &url]);
         command.args(["--endpoints", &self.0]).args(flags);
         Server::launch(command, ([127, 0, 0, 1], port).into())

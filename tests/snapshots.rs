@@ -1,6 +1,7 @@
 //! Tests that kvtool's snapshots restore in kvtool and etcd, and that etcd's restore in kvtool,
 //! with the same keys and `HashKV` at every revision.
 
+use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::{leased_put, put_request};
@@ -149,7 +150,7 @@ pub fn assert_same(found: &[String], expected: &[String], whose: &str) {
 }
 
 pub fn run(program: &str, args: &[&str]) -> (bool, String) {
-    let output = Command::new(program)
+    let output = support::clean(program)
         .args(args)
         .stdin(Stdio::null())
         .output()
@@ -159,7 +160,7 @@ pub fn run(program: &str, args: &[&str]) -> (bool, String) {
 }
 
 fn kvtool(args: &[&str]) {
-    let (done, text) = run(env!("CARGO_BIN_EXE_kvtool"), args);
+    let (done, text) = run(support::KVTOOL, args);
     assert!(done, "{args:?}: {text}");
 }
 
@@ -182,13 +183,13 @@ pub fn text(path: &Path) -> &str {
 async fn restore_and_describe(file: &Path, backend: &[&str]) -> Vec<String> {
     kvtool(&[&["snapshot", "restore", text(file)], backend].concat());
     let again = run(
-        env!("CARGO_BIN_EXE_kvtool"),
+        support::KVTOOL,
         &[&["snapshot", "restore", text(file)], backend].concat(),
     );
     assert!(!again.0 && again.1.contains("not empty"), "{again:?}");
     let port = free_port();
     let url = format!("http://127.0.0.1:{port}");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command
         .arg("serve")
         .args(backend)
@@ -200,7 +201,7 @@ async fn restore_and_describe(file: &Path, backend: &[&str]) -> Vec<String> {
 /// Restores `file` into the data directory of a cluster member.
 fn restore_member(file: &Path, cluster: &RaftCluster, number: usize) -> (bool, String) {
     run(
-        env!("CARGO_BIN_EXE_kvtool"),
+        support::KVTOOL,
         &[
             "snapshot",
             "restore",
@@ -315,7 +316,7 @@ async fn members_restored_from_different_files_reject_each_other() {
         ("raft", "this member is not in the list"),
         ("local", "restored"),
     ] {
-        let mut restore = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut restore = support::kvtool();
         restore.args(["snapshot", "restore", text(&path("a.db"))]);
         restore.args(["--store", store, "--data-dir", text(&path("other"))]);
         let restored = restore.env("KVTOOL_INITIAL_CLUSTER", "a=http://a:1");
@@ -387,7 +388,7 @@ async fn what_kvtool_saves_is_the_same_wherever_it_is_restored() {
     assert!(restored.0, "{}", restored.1);
     let (_, theirs) = run(etcdutl, &["snapshot", "status", text(&file), "-w", "json"]);
     let (_, ours) = run(
-        env!("CARGO_BIN_EXE_kvtool"),
+        support::KVTOOL,
         &["snapshot", "status", text(&file), "-o", "json"],
     );
     let field = |text: &str, name: &str| {
@@ -461,7 +462,7 @@ async fn what_etcd_saves_is_the_same_in_kvtool() {
         "--data-dir",
         text(&nowhere),
     ];
-    let (done, output) = run(env!("CARGO_BIN_EXE_kvtool"), &args);
+    let (done, output) = run(support::KVTOOL, &args);
     assert!(
         !done && output.contains("hash") && !nowhere.exists(),
         "{output}"
@@ -476,10 +477,7 @@ async fn snapshot_has_an_older_storage_version() {
     let server = Server::start(&Program::Kvtool, &path("kvtool"), &[]);
     let (file, endpoint) = (path("saved.db"), server.endpoint());
     kvtool(&["snapshot", "save", text(&file), "--endpoints", &endpoint]);
-    let (_, output) = run(
-        env!("CARGO_BIN_EXE_kvtool"),
-        &["snapshot", "status", text(&file)],
-    );
+    let (_, output) = run(support::KVTOOL, &["snapshot", "status", text(&file)]);
     assert!(output.contains("storage version 3.6.0"), "{output}");
 }
 
@@ -532,7 +530,7 @@ async fn save_and_restore_refuse_to_fill_the_disk() {
         ["restore", text(&file), "--data-dir", text(&small)],
     ] {
         let args = [&["snapshot"], &args[..]].concat();
-        let (done, output) = run(env!("CARGO_BIN_EXE_kvtool"), &args);
+        let (done, output) = run(support::KVTOOL, &args);
         assert!(!done && output.contains("must be free"), "{output}");
         let disk = small.parent().expect("a mount");
         assert_eq!(disk.read_dir().expect("a directory").count(), 0, "{output}");
@@ -552,7 +550,7 @@ async fn the_users_of_a_snapshot_log_in_where_it_is_restored() {
     let file = path("saved.db");
     let endpoint = server.endpoint();
     let refused = ["snapshot", "save", text(&file), "--endpoints", &endpoint];
-    assert!(!run(env!("CARGO_BIN_EXE_kvtool"), &refused).0);
+    assert!(!run(support::KVTOOL, &refused).0);
     let user = ["--user", "root:secret"];
     kvtool(&[&refused[..], &user[..]].concat());
     drop(server);

@@ -1,6 +1,7 @@
 //! Tests that compacted data stops counting as in use, and gives its disk space back, on both
 //! backends that have a data directory.
 
+use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace::put_request;
 use crate::support::mount::Mount;
@@ -12,7 +13,6 @@ use bytes::Bytes;
 use kvtool::pb::etcdserverpb::*;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::process::Command;
 use tonic::{Code, Status};
 
 const STORES: [&str; 2] = ["raft", "local"];
@@ -22,7 +22,7 @@ const VALUE_BYTES: u64 = MIB / 4;
 
 async fn start(store: &str, data: &Path, flags: &[&str]) -> (Server, Client) {
     let port = free_port();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store", store, "--data-dir"]);
     command.arg(data).args(flags).arg("--listen-client-urls");
     command.arg(format!("http://127.0.0.1:{port}"));

@@ -13,6 +13,7 @@ mod switch;
 
 pub use operators::methods;
 
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
@@ -107,7 +108,7 @@ impl TenantServer {
         let path = self.directory.path();
         let files = self.authority.issue_files(path);
         let flag = |name: &str, path: &Path| format!("--{name}={}", path.display());
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.arg("serve").args(&self.store).args([
             format!("--instance=own-{}", self.mark),
             format!("--instance-from={}", self.rule),
@@ -158,7 +159,7 @@ impl TenantServer {
                 std::fs::write(directory.join(file), text).unwrap();
             }
         }
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args(arguments).current_dir(directory);
         command.env(
             "KVTOOL_ENDPOINTS",
@@ -221,7 +222,7 @@ impl TenantServer {
 
     /// Runs `kvtool instance`.
     fn run(&self, arguments: &[&str]) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.arg("instance").args(arguments);
         command.env("KVTOOL_CONTROL_URL", self.control());
         command.output().unwrap()
@@ -596,7 +597,7 @@ async fn check_forwarding(add_flags: impl Fn(usize, &mut Command)) {
     let ports = [(); 3].map(|()| free_port());
     let flag = |name: &str, path: &Path| format!("--{name}={}", path.display());
     let start = |number: usize| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         add_flags(number, command.arg("serve"));
         command.args([
             format!(

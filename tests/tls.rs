@@ -18,7 +18,7 @@ use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Status};
 
 fn serve(directory: &Path, port: u16, arguments: &[String]) -> Server {
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store", "local", "--data-dir"]);
     command.arg(directory.join("data"));
     command.arg(format!("--listen-client-urls=https://127.0.0.1:{port}"));
@@ -304,7 +304,7 @@ async fn check_tenant_isolation(store: &[String]) {
     let trusted = authority.pem();
     let files = authority.issue_files(directory.path());
     let port = free_port();
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.arg("serve").args(store);
     if store.is_empty() {
         command.arg("--data-dir").arg(directory.path().join("data"));
@@ -421,7 +421,7 @@ async fn writes_are_forwarded_over_tls() {
     let start = |name: &str| {
         let (port, watched) = (free_port(), free_port());
         let url = format!("https://localhost:{port}");
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command
             .args([
                 "serve",

@@ -11,7 +11,7 @@ use crate::support::drill::{Deployment, Drill};
 use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Server, free_port, version_of};
-use crate::support::{needs, skip};
+use crate::support::{self, needs, skip};
 use kvtool::error::Error;
 use kvtool::mvcc::keyspace::Layout;
 use kvtool::mvcc::{Instance, Options};
@@ -31,7 +31,7 @@ const SERVERS: usize = 3;
 const INSTANCE: &str = "upgraded";
 
 fn current() -> &'static Path {
-    Path::new(env!("CARGO_BIN_EXE_kvtool"))
+    Path::new(support::KVTOOL)
 }
 
 /// Returns the binary of `release`, or `None` if the test is skipped.

@@ -3,6 +3,7 @@
 use super::*;
 use crate::metrics::Page;
 use crate::snapshots::{etcdutl, run};
+use crate::support;
 use crate::support::cgroup::Cgroup;
 use crate::support::keyspace::put_request;
 use crate::support::server::free_port;
@@ -12,8 +13,6 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use tempfile::TempDir;
-
-const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
 
 /// Returns the metric `kvtool_backup_NAME` of a running backup.
 pub fn metric(backup: &Server, name: &str) -> f64 {
@@ -31,7 +30,7 @@ pub async fn catch_up(backup: &Server, source: &Source) {
 /// Restores a snapshot with the program's own tool, and starts a server on it.
 pub fn start_from(program: &Program, file: &Path, flags: &[&str]) -> Server {
     let (tool, data) = match program {
-        Program::Kvtool => (KVTOOL, file.with_extension("kvtool")),
+        Program::Kvtool => (support::KVTOOL, file.with_extension("kvtool")),
         Program::Etcd(_) => (etcdutl().expect("etcdutl"), file.with_extension("etcd")),
     };
     let restore = ["snapshot", "restore", text(file), "--data-dir", text(&data)];
@@ -109,13 +108,13 @@ impl Archive {
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(KVTOOL);
+        let mut command = support::kvtool();
         if let Some(cgroup) = &self.cgroup {
             command = Command::new("/bin/sh");
             command.args([
                 "-ec",
                 &format!(r#"{}; exec "$0" "$@""#, cgroup.entry()),
-                KVTOOL,
+                support::KVTOOL,
             ]);
         }
         // The machine's own credentials, endpoints and proxies must have no effect.

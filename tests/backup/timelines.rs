@@ -2,6 +2,7 @@
 
 use super::archive::{catch_up, metric};
 use super::*;
+use crate::support;
 use crate::support::cgroup::Cgroup;
 use crate::support::keyspace::put_request;
 use crate::support::wait::block_until;
@@ -230,7 +231,7 @@ async fn revision_that_is_too_large_for_the_memory_starts_one_timeline() {
     assert_eq!(backup.logged("too large for the backup's memory"), 1);
     for (timeline, keys) in [("--timeline=1", 13_000), ("--timeline=2", 1)] {
         let (file, _) = archive.restore(&[timeline]);
-        let mut dump = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut dump = support::kvtool();
         let output = dump
             .args(["inspect-keyspace", "-o=json", "--snapshot", text(&file)])
             .output();

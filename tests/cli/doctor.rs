@@ -2,6 +2,7 @@
 //! other commands must work or name the cause.
 
 use super::{Keyspace, failed, kvtool, path_in, piped, programs, succeeded};
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::keyspace::put_request;
@@ -194,7 +195,7 @@ async fn next_commands_reach_the_examined_cluster() {
 
     let script = format!("kvtool() {{ \"$0\" \"$@\"; }}; {next}");
     let mut shell = Command::new("sh");
-    shell.args(["-c", &script, env!("CARGO_BIN_EXE_kvtool")]);
+    shell.args(["-c", &script, support::KVTOOL]);
     let output = shell.env("KVTOOL_PASSWORD", "secret").output().unwrap();
     assert!(output.status.success(), "{output:?}");
     put().await.unwrap();

@@ -2,6 +2,7 @@
 
 use super::{Keyspace, command, failed, keys, succeeded};
 use crate::support::{
+    self,
     ca::CertificateAuthority,
     cluster::Cluster,
     raft_cluster::RaftCluster,
@@ -225,7 +226,7 @@ fn the_endpoint_comes_from_the_node_and_never_silently_from_the_default() {
     let (files, ca) = (tempfile::tempdir().unwrap(), CertificateAuthority::new());
     let tls = ca.write_files(files.path(), ca.issue_to("node", &["127.0.0.1"], 1));
     let mut script = isolated(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/node.sh"));
-    script.arg(env!("CARGO_BIN_EXE_kvtool"));
+    script.arg(support::KVTOOL);
     let output = script
         .args([tls.authority, tls.certificate, tls.key])
         .output()

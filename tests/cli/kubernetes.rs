@@ -5,6 +5,7 @@
 //! `samples/pod.yaml` hold what `kubectl get` printed for it.
 
 use super::{Keyspace, kvtool, lines, succeeded};
+use crate::support;
 use crate::support::server::{Program, free_port};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -193,7 +194,7 @@ fn inspection_groups_by_resource_and_namespace() {
 fn the_recipes_of_the_guide_work() {
     let mut script = Command::new("bash");
     script.arg(format!("{ROOT}/tests/cli/recipes.sh"));
-    script.args([env!("CARGO_BIN_EXE_kvtool"), &free_port().to_string()]);
+    script.args([support::KVTOOL, &free_port().to_string()]);
     let output = script.output().unwrap();
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{error}");

@@ -141,12 +141,8 @@ fn programs(test: &str) -> Vec<Program> {
 /// Returns a command for a binary of this build, with no stdin and no `KVTOOL_*` or `ETCDCTL_*`
 /// variables.
 fn command(program: &str, args: &[&str]) -> Command {
-    let directory = Path::new(env!("CARGO_BIN_EXE_kvtool")).parent().unwrap();
-    let mut command = Command::new(directory.join(program));
-    let is_setting = |name: &str| name.starts_with("KVTOOL_") || name.starts_with("ETCDCTL_");
-    for (name, _) in std::env::vars().filter(|(name, _)| is_setting(name)) {
-        command.env_remove(name);
-    }
+    let directory = Path::new(support::KVTOOL).parent().unwrap();
+    let mut command = support::clean(directory.join(program));
     command.args(args).stdin(Stdio::null());
     command
 }

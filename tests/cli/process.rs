@@ -1,6 +1,7 @@
 //! Tests of process behavior: flags, environment variables, output, signals and exit codes.
 
 use super::{Keyspace, LARGE_VALUE_BYTES, command, failed, piped, programs, succeeded};
+use crate::support;
 use crate::support::server::Program;
 use std::{fs, io::Read, path::Path, process::Command, time::Duration};
 use tempfile::TempDir;
@@ -100,7 +101,7 @@ async fn subcommands_have_standalone_binaries() {
 
 #[test]
 fn a_standalone_binary_finds_kvtool_on_the_path_or_says_that_it_is_missing() {
-    let built = Path::new(env!("CARGO_BIN_EXE_kvtool")).parent().unwrap();
+    let built = Path::new(support::KVTOOL).parent().unwrap();
     let directory = TempDir::new_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let alone = directory.path().join("renamed");
     fs::hard_link(env!("CARGO_BIN_EXE_kvtool-serve"), &alone).unwrap();
@@ -210,7 +211,7 @@ async fn interrupted_subcommand_exits_immediately_with_130() {
     let inspect = keyspace.command(&["inspect-keyspace", "--growth", "1h"]);
     // The test runner's parent may ignore SIGHUP, which children inherit.
     let status = |hangup: &str| {
-        let program = env!("CARGO_BIN_EXE_kvtool");
+        let program = support::KVTOOL;
         let mut status = command("/usr/bin/env", &[hangup, program, "snapshot", "status"]);
         status.arg(&pipe);
         status

@@ -2,6 +2,7 @@
 
 use super::Keyspace;
 use super::top::keep_writing;
+use crate::support;
 use crate::support::server::Program;
 use crate::support::skip;
 use std::io::{Read, Write};
@@ -13,7 +14,7 @@ fn in_terminal(keyspace: &Keyspace, args: &str) -> Option<Child> {
     let child = Command::new("script")
         .args(["-qefc", &line, "/dev/null"])
         .envs([
-            ("PROGRAM", env!("CARGO_BIN_EXE_kvtool")),
+            ("PROGRAM", support::KVTOOL),
             ("TERM", "xterm"),
             ("SHELL", "/bin/sh"),
         ])

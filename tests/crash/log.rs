@@ -2,13 +2,13 @@
 //! recovery works.
 
 use super::disk::{files, refused};
+use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace::put;
 use crate::support::server::{Server, free_port};
 use kvtool::pb::etcdserverpb::*;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 /// The number of writes before the damaged one, and after it.
 const WRITES: usize = 10;
@@ -16,7 +16,7 @@ const MARKER: &str = "the value that is damaged";
 
 fn spawn(store: &str, directory: &Path, flags: &[&str]) -> Server {
     let port = free_port();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store", store]).args(flags);
     command.arg("--data-dir").arg(directory);
     command.arg(format!("--listen-client-urls=http://127.0.0.1:{port}"));

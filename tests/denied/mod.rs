@@ -223,7 +223,7 @@ async fn expired_client_certificate_is_rejected() {
     let authority = CertificateAuthority::new();
     let files = authority.issue_files(directory.path());
     let port = free_port();
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store", "memory"]);
     command.arg(format!("--listen-client-urls=https://127.0.0.1:{port}"));
     for (flag, path) in [

@@ -33,18 +33,13 @@ use tonic::transport::Endpoint;
 fn etcd(directory: &Path) -> Command {
     let path = directory.join("etcd");
     if !path.exists() {
-        std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kvtool"), &path).unwrap();
+        std::os::unix::fs::symlink(support::KVTOOL, &path).unwrap();
     }
     clean_command(&path, directory)
 }
 
 fn clean_command(program: &Path, directory: &Path) -> Command {
-    let mut command = Command::new(program);
-    for (name, _) in std::env::vars() {
-        if name.starts_with("KVTOOL_") || name.starts_with("ETCD_") {
-            command.env_remove(name);
-        }
-    }
+    let mut command = support::clean(program);
     command.current_dir(directory).stdin(Stdio::null());
     command
 }

@@ -3,6 +3,7 @@
 use super::takeover::refusal;
 use super::{READY, Server, clean_command, etcd};
 use crate::snapshots::etcdutl;
+use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace::{header, put_request};
 use crate::support::server::{Etcd, free_port};
@@ -74,7 +75,7 @@ impl Site {
 
     /// Saves a snapshot of the first member, and returns its path.
     fn save(&self, name: &str) -> PathBuf {
-        let mut command = self.tool(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = self.tool(support::KVTOOL);
         succeed(command.args(["snapshot", "save", name, "--endpoints", &self.urls[0].0]));
         self.path(name)
     }
@@ -164,7 +165,7 @@ async fn restored_member_directory_replaces_the_keyspace_every_time() {
         // `kvtool serve` takes nothing over, and must not ignore the restore either.
         let own = ["m0/kvtool", "m0"].map(|name| site.path(name));
         let own = own.iter().find(|path| path.exists()).unwrap();
-        let mut serve = site.tool(env!("CARGO_BIN_EXE_kvtool"));
+        let mut serve = site.tool(support::KVTOOL);
         serve.args(["serve", "--listen-client-urls", &site.urls[0].0]);
         let output = serve.arg("--data-dir").arg(own).output().unwrap();
         let said = String::from_utf8(output.stderr).unwrap();

@@ -1,6 +1,7 @@
 //! Tests kvtool taking over an etcd data directory.
 
 use super::{Server, clean_command, etcd};
+use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::{header, leased_put};
@@ -71,7 +72,7 @@ impl Node {
     /// output.
     fn restore(&self, member: &str) -> (bool, String) {
         let directory = TempDir::new().unwrap();
-        let output = clean_command(Path::new(env!("CARGO_BIN_EXE_kvtool")), self.path())
+        let output = clean_command(Path::new(support::KVTOOL), self.path())
             .args(["snapshot", "restore", &format!("data/{member}/snap/db")])
             .args(["--skip-hash-check", "--data-dir"])
             .arg(directory.path())
@@ -258,7 +259,7 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
 async fn snapshot_restored_into_an_etcd_directory_is_served() {
     let node = Node::new();
     let kvtool = |args: &[&str]| {
-        let mut command = clean_command(Path::new(env!("CARGO_BIN_EXE_kvtool")), node.path());
+        let mut command = clean_command(Path::new(support::KVTOOL), node.path());
         let output = command.arg("snapshot").args(args).output().unwrap();
         assert!(output.status.success(), "{output:?}");
     };

@@ -1,6 +1,7 @@
 //! Runs FoundationDB's own procedures under running servers: `fdbrestore`, `fdbdr` and new
 //! coordinators.
 
+use crate::support;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};
@@ -13,7 +14,7 @@ use std::time::{Duration, Instant};
 const TEST: &str = "faults operations";
 
 fn kvtool(arguments: &str, file: &Path) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(arguments.split_whitespace());
     command
         .args(["--store=fdb", "--fdb-cluster-file"])

@@ -8,7 +8,7 @@ use crate::support::drill::{Deployment, Drill};
 use crate::support::mount::Mount;
 use crate::support::server::Server;
 use crate::support::wait::{TIMEOUT, eventually};
-use crate::support::{long, note, skip};
+use crate::support::{self, long, note, skip};
 use futures_util::stream;
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseKeepAliveRequest};
 use serde_json::Value;
@@ -122,12 +122,7 @@ impl Replicated {
     fn start_server(&self, number: usize) -> Server {
         let (launcher, address) = self.network.server(number);
         let (address, mut command) = (SocketAddr::new(address, 2379), launched(&launcher));
-        command.args([
-            env!("CARGO_BIN_EXE_kvtool"),
-            "serve",
-            "--store=fdb",
-            "--log-level=debug",
-        ]);
+        command.args([support::KVTOOL, "serve", "--store=fdb", "--log-level=debug"]);
         command.args([
             "--fdb-transaction-tag=kvtool",
             "--name",
@@ -247,7 +242,7 @@ impl Replicated {
 
 /// Returns what `kvtool status` reports for a server.
 fn status_of(server: &Server) -> Value {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["status", "-ojson", "--endpoints", &server.endpoint()]);
     let output = command.output().expect("runs");
     let mut rows: Value = serde_json::from_slice(&output.stdout).expect("JSON");

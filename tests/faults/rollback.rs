@@ -1,5 +1,6 @@
 //! Restores FoundationDB's keys to an earlier state under running servers.
 
+use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::{header, put, watch};
@@ -10,7 +11,6 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::store::fdb::{Connection, Options};
-use std::process::Command;
 
 const TEST: &str = "faults rollback";
 
@@ -40,7 +40,7 @@ async fn start(cluster: &Cluster, name: &str) -> (Server, Client) {
 }
 
 fn bump(server: &Server) {
-    let mut bump = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut bump = support::kvtool();
     bump.args([
         "compact",
         "--bump-revision=1",

@@ -2,13 +2,13 @@
 
 use super::clock::Clock;
 use super::network::Network;
+use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::drill;
 use crate::support::server::{Server, free_port};
 use kvtool::pb::etcdserverpb::StatusRequest;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::process::Command;
 
 /// Number of kvtool servers.
 pub const SERVERS: usize = 2;
@@ -88,9 +88,9 @@ impl Testbed {
                 None => (Vec::new(), IpAddr::from(Ipv4Addr::LOCALHOST)),
             };
             let address = SocketAddr::new(address, free_port());
-            let program = [env!("CARGO_BIN_EXE_kvtool").to_owned()];
+            let program = [support::KVTOOL.to_owned()];
             let mut words = launcher.into_iter().chain(program);
-            let mut command = Command::new(words.next().expect("at least the program"));
+            let mut command = support::clean(words.next().expect("at least the program"));
             command
                 .args(words)
                 .args(["serve", "--store", "fdb", "--log-level", "debug"])

@@ -1,6 +1,7 @@
 //! Tests the gateway's HTTP behavior: access control, listeners and limits.
 
 use super::MIN_BCRYPT_COST;
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::json::{Http, post};
@@ -24,7 +25,7 @@ fn serve(directory: &Path, arguments: &[&str]) -> Server {
 fn serve_tls(directory: &Path, authority: &CertificateAuthority, arguments: &[&str]) -> Server {
     let files = authority.issue_files(directory);
     let port = free_port();
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store", "local", MIN_BCRYPT_COST, "--data-dir"]);
     command.arg(directory.join("data"));
     command.arg(format!("--listen-client-urls=https://127.0.0.1:{port}"));
@@ -335,7 +336,7 @@ async fn http_and_https_share_a_port() {
     let authority = CertificateAuthority::new();
     let port = free_port();
     let files = authority.issue_files(directory.path());
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store", "memory"]);
     command.arg(format!(
         "--listen-client-urls=http://127.0.0.1:{port},https://127.0.0.1:{port}"

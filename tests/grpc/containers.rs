@@ -7,12 +7,11 @@ use crate::support::client::Client;
 use crate::support::mount::Mount;
 use crate::support::server::{Etcd, Program, Server};
 use crate::support::wait::TIMEOUT;
-use crate::support::{env_number, needs, note, repeat_on};
+use crate::support::{self, env_number, needs, note, repeat_on};
 use futures_util::future::join_all;
 use kvtool::pb::etcdserverpb::SnapshotRequest;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::net::SocketAddr;
-use std::process::Command;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
@@ -63,7 +62,7 @@ async fn run_kubernetes(program: &Program, limit_mib: u64) -> Option<Result<(), 
             idle.push(stream);
         }
     }
-    let mut bench = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut bench = support::kvtool();
     bench.args(["bench", "kubernetes", "--endpoints", &server.endpoint()]);
     bench.args(["--nodes", &limit_mib.to_string(), "--api-servers=3"]);
     bench.args([

@@ -4,10 +4,9 @@
 use super::*;
 use crate::support::server::{Server, free_port};
 use crate::support::wait::TIMEOUT;
-use crate::support::{long, note, skip};
+use crate::support::{self, long, note, skip};
 use kvtool::pb::etcdserverpb::{RangeRequest, WatchResponse};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
-use std::process::Command;
 use tokio::time::timeout;
 
 /// The most resident memory that the server may ever use.
@@ -19,7 +18,7 @@ const MIB: usize = 1 << 20;
 
 fn start() -> Server {
     let port = free_port();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["serve", "--store", "memory", "--listen-client-urls"]);
     command.arg(format!("http://127.0.0.1:{port}"));
     // Only the limits of one connection apply, whatever the memory of the machine.

@@ -2,6 +2,7 @@
 //! time, and a server is replaced.
 
 use super::*;
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Cluster;
 use crate::support::long;
@@ -46,10 +47,7 @@ impl Fleet {
 
     /// Starts a server with an empty disk.
     fn serve(&self, number: usize, state: &str) -> Server {
-        let (mut command, port) = (
-            Command::new(env!("CARGO_BIN_EXE_kvtool")),
-            self.ports[number][0],
-        );
+        let (mut command, port) = (support::kvtool(), self.ports[number][0]);
         command.args([
             "serve",
             "--instance-from=client-cert",
@@ -77,7 +75,7 @@ impl Fleet {
     }
 
     fn operator(&self, arguments: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = support::kvtool();
         command.args(arguments.split(' ')).current_dir(&self.root);
         command.args(self.certificate("operator", ["cert", "key", "cacert"]));
         command.env("KVTOOL_ENDPOINTS", self.endpoints());
@@ -192,7 +190,7 @@ async fn tenants_survive_a_flood_a_restore_and_a_replaced_server() {
     let background = |line| Server::run(fleet.operator(line), ([127, 0, 0, 1], 0).into());
     let _backup = background("backup run archive --all-tenants");
     eventually("the first backup", async || {
-        let mut list = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut list = support::kvtool();
         list.args(["backup", "list", "archive", "--tenant=t1"]);
         let listed = list.current_dir(&fleet.root).output().unwrap();
         listed.status.success()

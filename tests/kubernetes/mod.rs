@@ -25,7 +25,7 @@ mod toolkit;
 use crate::support::client::get;
 use crate::support::server::{Etcd, Program, Server, free_port, version_of};
 use crate::support::wait::eventually;
-use crate::support::{note, skip};
+use crate::support::{self, note, skip};
 use apiserver::{Apiserver, Watch};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -176,7 +176,7 @@ async fn a_real_apiserver_survives_replacing_etcd_with_kvtool() {
     };
     let directory = tempfile::tempdir().unwrap();
     let ours = directory.path().join("etcd");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kvtool"), &ours).unwrap();
+    std::os::unix::fs::symlink(support::KVTOOL, &ours).unwrap();
     let (port, data) = (free_port(), directory.path().join("data"));
     let (clients, peers) = (
         format!("http://127.0.0.1:{port}"),

@@ -2,6 +2,7 @@
 //! connected by a bridge. The test acts as their kubelet: it runs the static pods and reports them
 //! to the API server.
 
+use crate::support;
 use crate::support::network::Networks;
 use crate::support::server::Server;
 use crate::support::skip;
@@ -93,7 +94,7 @@ impl Node {
             std::fs::create_dir(directory.path().join(kept)).unwrap();
         }
         let etcd = directory.path().join("bin/etcd");
-        std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kvtool"), etcd).unwrap();
+        std::os::unix::fs::symlink(support::KVTOOL, etcd).unwrap();
         let mut keeper = Command::new(&launcher[0])
             .args(&launcher[1..])
             .args([
@@ -247,7 +248,7 @@ impl Node {
     /// Returns the names of the voting members according to this node's etcd.
     pub fn voters(&self) -> Vec<String> {
         let keys = Path::new("/etc/kubernetes/pki/etcd");
-        let mut command = self.command(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = self.command(support::KVTOOL);
         command
             .args(["member", "list", "--output=json"])
             .arg(format!("--endpoints=https://{}:2379", self.address))

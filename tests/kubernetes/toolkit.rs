@@ -1,6 +1,7 @@
 //! Decodes the objects of a real API server, and restores a deleted namespace while it runs.
 
 use super::apiserver::{self, Apiserver};
+use crate::support;
 use crate::support::server::{Program, Server};
 use crate::support::skip;
 use crate::support::wait::eventually;
@@ -11,13 +12,7 @@ use std::process::Command;
 /// Runs a shell command in which `$0` is kvtool, and returns its output.
 fn shell(etcd: &Server, script: &str) -> String {
     let mut command = Command::new("bash");
-    command.args([
-        "-euo",
-        "pipefail",
-        "-c",
-        script,
-        env!("CARGO_BIN_EXE_kvtool"),
-    ]);
+    command.args(["-euo", "pipefail", "-c", script, support::KVTOOL]);
     let output = command
         .env("KVTOOL_ENDPOINTS", etcd.endpoint())
         .output()

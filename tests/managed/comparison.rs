@@ -2,14 +2,14 @@
 
 use super::archive::{back_up, backed_up};
 use super::liveness::{assert_done, assert_refused};
-use super::site::{KVTOOL, Site, copy, kvtool};
+use super::site::{Site, copy, kvtool};
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::Server;
 use crate::support::wait::eventually;
 use std::fs;
 use std::net::TcpListener;
-use std::process::Command;
 
 #[tokio::test]
 async fn a_survivor_that_restores_the_archive_serves_alone() {
@@ -74,7 +74,7 @@ async fn a_silent_archive_holds_up_neither_the_member_nor_the_command() {
     site.group.start(1);
     site.wait_for_status(0, "force-new-cluster").await;
 
-    let mut command = Command::new(KVTOOL);
+    let mut command = support::kvtool();
     command.args([
         "force-new-cluster",
         "--online",
@@ -103,7 +103,7 @@ async fn tenants_that_the_archive_lacks_are_reported_and_never_served_empty() {
         site.group.kill(0);
         let (common, plain) = (site.group.command(0), site.group.endpoint(0));
         let secure = plain.replace("http:", "https:");
-        let mut command = Command::new(KVTOOL);
+        let mut command = support::kvtool();
         command.args(
             common
                 .get_args()

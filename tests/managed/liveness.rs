@@ -1,6 +1,7 @@
 //! A recovery does not overrule members that are alive, and changes nothing if it refuses.
 
-use super::site::{KVTOOL, Site, kvtool};
+use super::site::{Site, kvtool};
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
 use crate::support::mount::Mount;
@@ -9,7 +10,6 @@ use crate::support::server::{Server, free_port};
 use crate::support::wait::eventually;
 use std::fs;
 use std::net::TcpListener;
-use std::process::Command;
 
 #[track_caller]
 pub fn assert_refused((is_done, text): (bool, String), reason: &str) {
@@ -106,7 +106,7 @@ async fn the_requests_and_the_client_port_of_a_silent_server_prevent_a_recovery(
         true => format!("http://127.0.0.1:{}", free_port()),
         false => it.to_owned(),
     };
-    let mut command = Command::new(KVTOOL);
+    let mut command = support::kvtool();
     command.args(common.get_args().map(|it| hide(it.to_str().unwrap())));
     command.args(["--initial-advertise-peer-urls", &peer_url]);
     let hidden = Server::run(command, ([127, 0, 0, 1], port).into());

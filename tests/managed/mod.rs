@@ -12,11 +12,12 @@ mod liveness;
 mod recovery;
 mod site;
 
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
 use crate::support::raft_cluster::{Host, RaftCluster};
 use crate::support::wait::eventually;
-use site::{KVTOOL, Site};
+use site::Site;
 use std::fs;
 use std::process::Command;
 
@@ -64,7 +65,7 @@ async fn lost_and_outdated_disks_are_replaced_but_a_stopped_member_stays() {
         let after = site.settle().await;
         assert!(after[1] != before[1] && [after[0], after[2]] == [before[0], before[2]]);
         assert_eq!(site.keys(1).await, "a b c");
-        let kept = Command::new(KVTOOL)
+        let kept = support::kvtool()
             .args(["dump", "--data-dir"])
             .arg(directory.join("replaced"))
             .output()
@@ -77,7 +78,7 @@ async fn lost_and_outdated_disks_are_replaced_but_a_stopped_member_stays() {
 #[tokio::test]
 async fn a_new_size_adds_and_removes_members() {
     let mut site = Site::start(3, 1, &[]);
-    let mut force = Command::new(KVTOOL);
+    let mut force = support::kvtool();
     force
         .args(["force-new-cluster", "--online", "--data-dir"])
         .arg(site.group.directory(0));
@@ -175,7 +176,7 @@ async fn a_lost_quorum_waits_for_the_command_that_status_names() {
         assert_eq!(site.group.server(number).logged("ready to serve"), 0);
     }
     let force = ["force-new-cluster", "--online", "--data-dir", &directory];
-    let forced = Command::new(KVTOOL).args(force).output().unwrap();
+    let forced = support::kvtool().args(force).output().unwrap();
     assert!(forced.status.success(), "{forced:?}");
     site.settle().await;
     assert_eq!(site.keys(0).await, "a");
@@ -271,7 +272,7 @@ async fn a_dead_member_blocks_no_growth_and_a_stale_survivor_is_refused() {
     .await;
     site.group.start(1);
     assert!(site.group.server(1).wait_for_log("` on m0"));
-    let mut force = Command::new(KVTOOL);
+    let mut force = support::kvtool();
     force.args(["force-new-cluster", "--online", "--data-dir"]);
     let refused = force.arg(site.group.directory(1)).output().unwrap();
     assert!(

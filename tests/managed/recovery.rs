@@ -1,13 +1,13 @@
 //! Recovers clusters whose servers have different histories, and starts none by mistake.
 
 use super::liveness::assert_done;
-use super::site::{KVTOOL, Site, copy, kvtool};
+use super::site::{Site, copy, kvtool};
+use crate::support;
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::wait::eventually;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
-use std::process::Command;
 use std::time::Duration;
 
 #[tokio::test]
@@ -24,7 +24,7 @@ async fn a_reply_from_another_server_starts_no_empty_cluster() {
             it
         }
     };
-    let mut command = Command::new(KVTOOL);
+    let mut command = support::kvtool();
     command.args(arguments.map(both));
     command.args(["--initial-advertise-peer-urls", &own]);
     site.group.start_as(1, command);

@@ -1,5 +1,6 @@
 //! Servers that read the size of their cluster from one file.
 
+use crate::support;
 use crate::support::client::Client;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::wait::{eventually, until_some};
@@ -9,11 +10,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use tempfile::TempDir;
 
-pub const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
-
 /// Runs kvtool, and returns whether it has succeeded and what it has printed.
 pub fn kvtool(arguments: &[&str]) -> (bool, String) {
-    let output = Command::new(KVTOOL).args(arguments).output().unwrap();
+    let output = support::kvtool().args(arguments).output().unwrap();
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     (output.status.success(), text)
 }
@@ -223,7 +222,7 @@ impl Site {
         fs::write(self.file("own"), size.to_string()).unwrap();
         let common = self.group.command(number);
         let arguments = common.get_args().map(|it| it.to_str().unwrap());
-        let mut command = Command::new(KVTOOL);
+        let mut command = support::kvtool();
         command.args(arguments.map(|it| it.replace("/size", "/own")));
         self.group.start_as(number, command);
     }

@@ -3,17 +3,17 @@
 use super::{migrate, migrated, serve};
 use crate::snapshots::text;
 use crate::standby;
+use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace::{everything, put, revision};
 use crate::support::server::{Etcd, Program, Server};
 use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
-use std::process::Command;
 
 /// Starts `migrate --follow` and waits until it has caught up once.
 pub fn follow(endpoint: &str, copy: &Path, flags: &[&str]) -> Server {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.args(["migrate", "--follow", "--endpoints", endpoint]);
     command.args(["--data-dir", text(copy)]).args(flags);
     let follower = Server::run(command, ([127, 0, 0, 1], 0).into());

@@ -4,6 +4,7 @@
 //! `alice` and the role `reader`. `formats` instead has a sample of each format that is written only
 //! on demand.
 
+use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};
@@ -13,8 +14,6 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use tempfile::TempDir;
-
-const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
 
 const FIRST_RELEASE: &str = "6bc1a0a";
 const SECOND_RELEASE: &str = "6b4aa21";
@@ -65,7 +64,7 @@ fn serve(backend: &[&str], path: impl AsRef<OsStr>) -> Server {
 }
 
 fn serve_at(port: u16, backend: &[&str], path: impl AsRef<OsStr>) -> Server {
-    let mut command = Command::new(KVTOOL);
+    let mut command = support::kvtool();
     command.args(["serve", "--name", "fixture"]);
     command.args(backend).arg(path);
     command.arg(format!("--listen-client-urls=http://127.0.0.1:{port}"));
@@ -81,7 +80,7 @@ fn assert_dump(server: &Server, revision: &str, expected: &str) {
 
 /// Asserts that `kvtool` prints the records of `expected`. A record may have further fields.
 fn assert_prints(args: &[&str], expected: &str) {
-    let printed = output(Command::new(KVTOOL).args(args));
+    let printed = output(support::kvtool().args(args));
     let count = expected.lines().count();
     assert_eq!(printed.lines().count(), count, "{args:?}");
     let parse = |line| serde_json::from_str::<Value>(line).expect("JSON");
@@ -95,7 +94,7 @@ fn assert_prints(args: &[&str], expected: &str) {
 
 /// Checks a keyspace and compares it with a dump, without a server.
 fn assert_offline(source: &[&str], expected: &str) {
-    output(Command::new(KVTOOL).arg("check").args(source));
+    output(support::kvtool().arg("check").args(source));
     let revision = newest_revision(expected);
     let args = ["dump", "--rev", &revision];
     assert_prints(&[&args[..], source].concat(), expected);
@@ -161,7 +160,7 @@ fn keyspace_format_5_opens_and_can_be_promoted() {
     let follow = format!("--follow=127.0.0.1:{}", free_port());
     let server = serve(&[&follow, "--data-dir"], directory.path().join("raft.data"));
     let promote = ["promote", "--force", "--endpoints", &server.endpoint()];
-    assert!(output(Command::new(KVTOOL).args(promote)).contains("revision 3"));
+    assert!(output(support::kvtool().args(promote)).contains("revision 3"));
     let expected = std::fs::read_to_string(sample("formats/keyspace-5.jsonl")).unwrap();
     assert_prints(&["dump", "--endpoints", &server.endpoint()], &expected);
 }
@@ -221,7 +220,7 @@ fn assert_copies_open(release: &str) {
         &[&follow, "--data-dir"],
         directory.path().join("standby.data"),
     );
-    output(Command::new(KVTOOL).args(["promote", "--force", "--endpoints", &server.endpoint()]));
+    output(support::kvtool().args(["promote", "--force", "--endpoints", &server.endpoint()]));
     assert_prints(&["dump", "--endpoints", &server.endpoint()], &expected);
 }
 
@@ -242,7 +241,7 @@ fn assert_shard_node_opens(release: &str) {
     let server = serve_at(port, &flags, directory.path().join("shard.data"));
     for (key, value) in [("greeting", "hello world"), ("zebra", "stripes")] {
         let args = ["shard", "get", key, "--endpoints", &server.endpoint()];
-        assert_eq!(output(Command::new(KVTOOL).args(args)).trim_end(), value);
+        assert_eq!(output(support::kvtool().args(args)).trim_end(), value);
     }
 }
 

@@ -1,15 +1,15 @@
 //! `kvtool shard demo`.
 
+use crate::support;
 use crate::support::long;
 use serde_json::Value;
 use std::net::TcpStream;
-use std::process::Command;
 
 #[test]
 fn the_demo_verifies_its_appends_and_cleans_up() {
     let directory = tempfile::tempdir().unwrap();
     let rounds: u64 = if long() { 6 } else { 1 };
-    let mut demo = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut demo = support::kvtool();
     demo.args(["shard", "demo", "--keys", "60", "-o", "json"]);
     demo.arg(format!("--rounds={rounds}"));
     // The servers must ignore settings that are meant for others.

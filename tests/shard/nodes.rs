@@ -1,6 +1,7 @@
 //! Shard nodes and the gRPC data plane.
 
 use super::{Plane, call};
+use crate::support;
 use crate::support::long;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
@@ -170,7 +171,7 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
             "-ojson",
         ];
         let args = [&args[..], &load[..]].concat();
-        let (done, output) = crate::snapshots::run(env!("CARGO_BIN_EXE_kvtool"), &args);
+        let (done, output) = crate::snapshots::run(support::KVTOOL, &args);
         assert!(done && output.contains("\"error_count\": 0"), "{output}");
     }
     assert_eq!(

@@ -2,6 +2,7 @@
 
 use super::nodes::pair;
 use super::{Plane, call};
+use crate::support;
 use crate::support::server::{Program, Server, free_port};
 use kvtool::client::sharded::ShardClient;
 use std::fs;
@@ -117,7 +118,7 @@ fn invalid_settings_are_named_before_anything_starts() {
         ("--shard-pipeline=a", "set --shard-group"),
     ] {
         let args = ["serve", "--print-config", flag];
-        let (done, output) = crate::snapshots::run(env!("CARGO_BIN_EXE_kvtool"), &args);
+        let (done, output) = crate::snapshots::run(support::KVTOOL, &args);
         assert!(!done && output.contains(problem), "{output}");
     }
 }

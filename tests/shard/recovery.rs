@@ -2,11 +2,12 @@
 
 use super::nodes::registered;
 use super::{Plane, call};
+use crate::support;
 use crate::support::server::{Program, Server, free_port};
 use crate::support::wait::eventually;
 use serde_json::{Value, json};
 use std::fs;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use tempfile::TempDir;
 
 const KEY: &str = "/v1/kv/k";
@@ -54,7 +55,7 @@ impl Setup {
 fn dump(server: &Server, selection: &[&str]) -> String {
     let url = server.endpoint();
     let args = [&["dump", "--endpoints", &url], selection].concat();
-    let (done, output) = crate::snapshots::run(env!("CARGO_BIN_EXE_kvtool"), &args);
+    let (done, output) = crate::snapshots::run(support::KVTOOL, &args);
     assert!(done, "{output}");
     output
 }
@@ -211,7 +212,7 @@ async fn interrupted_restore_is_listed_until_it_is_finished_or_canceled() {
     for (end, value) in ends {
         plane.done(&["put", "k", "later"]);
         group.kill();
-        let mut restore = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut restore = support::kvtool();
         restore.args(["shard", "restore", file, "--endpoints", &plane.0]);
         let mut restore = restore.stderr(Stdio::null()).spawn().unwrap();
         eventually("the restore", async || {

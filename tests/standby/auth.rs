@@ -3,6 +3,7 @@
 use super::site::{EtcdCluster, connect};
 use super::{Node, put, put_of};
 use crate::metrics::Page;
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::server::Program;
@@ -156,7 +157,7 @@ async fn certificate_is_not_shared_and_its_rejection_is_no_loss_of_the_source() 
         return;
     };
     let flags = etcd.follow_flags();
-    let mut open = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut open = support::kvtool();
     open.args([
         "serve",
         "--print-config",

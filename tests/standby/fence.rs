@@ -7,7 +7,7 @@ use crate::support::keyspace::revision;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::timers::{Timers, shortened};
 use crate::support::wait::{TIMEOUT, eventually};
-use crate::support::{needs, repeat_on, skip};
+use crate::support::{self, needs, repeat_on, skip};
 use futures_util::FutureExt;
 use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::*;
@@ -295,7 +295,7 @@ async fn limits_that_the_switch_would_lower_are_named() {
 async fn name_of_a_lost_source_does_not_matter() {
     let directory = tempfile::tempdir().unwrap();
     let url = format!("unix://{}/certificates.sock", directory.path().display());
-    let mut serve = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut serve = support::kvtool();
     serve.args(["serve", "--store=memory", "--listen-client-urls", &url]);
     let mut source = Server::run(serve, ([127, 0, 0, 1], 0).into());
     let standby = Node::standby(&url, &[]).await;

@@ -12,6 +12,7 @@ mod resync;
 pub mod site;
 mod source;
 
+use crate::support;
 use crate::support::client::{Client, get};
 use crate::support::keyspace::{everything, leased_put};
 use crate::support::server::{Etcd, Program, Server};
@@ -172,7 +173,7 @@ async fn compact(client: &Client, revision: i64) {
 }
 
 fn command(name: &str, endpoints: &str, flags: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command
         .args(name.split(' '))
         .args(["-o", "json", "--endpoints", endpoints])

@@ -8,7 +8,7 @@ use crate::support::keyspace::{everything, revision, watch};
 use crate::support::server::{Etcd, Program, Server};
 use crate::support::timers::Timers;
 use crate::support::wait::eventually;
-use crate::support::{kine, needs, repeat_on, skip};
+use crate::support::{self, kine, needs, repeat_on, skip};
 use kvtool::pb::etcdserverpb::WatchCreateRequest;
 use std::process::Command;
 use std::time::Duration;
@@ -212,7 +212,7 @@ async fn etcd_continues_from_a_snapshot_of_the_promoted_standby() {
     standby.promote(&[]);
     let last = put(&standby.client, "after", lease).await.unwrap();
     let [file, data] = ["back.db", "back"].map(|name| source.directory.path().join(name));
-    let mut save = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut save = support::kvtool();
     save.args([
         "snapshot",
         "save",

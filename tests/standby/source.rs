@@ -5,6 +5,7 @@ use super::{Node, command, compact, fails, grant, put, put_of, report, ttl};
 use crate::backup::Archive;
 use crate::migrate::follow::follow;
 use crate::snapshots::text;
+use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::keyspace::revision;
@@ -286,7 +287,7 @@ async fn renewed_certificate_is_used_without_a_restart() {
             authority.write_files(directory, authority.issue_to("root", &["127.0.0.1"], 7))
         };
         let (tls, own) = (issue(served.path()), issue(own.path()));
-        let mut serve = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut serve = support::kvtool();
         serve.args([
             "serve",
             "--data-dir",
@@ -341,7 +342,7 @@ fn error_names_the_unusable_tls_file() {
         (&tls.authority, &foreign.key, &foreign.key),
         (&corrupt, &tls.key, &corrupt),
     ] {
-        let mut serve = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut serve = support::kvtool();
         serve.args(["serve", "--print-config", "--follow=https://127.0.0.1:1"]);
         serve.args([
             "--follow-cacert",

@@ -6,6 +6,7 @@ pub mod cgroup;
 pub mod checker;
 pub mod client;
 pub mod cluster;
+pub mod command;
 pub mod drill;
 pub mod history;
 pub mod image;
@@ -31,6 +32,7 @@ pub mod timers;
 pub mod wait;
 pub mod watcher;
 
+pub use command::{KVTOOL, clean, kvtool};
 pub use report::{long, needs, skip};
 
 use std::io::Write;

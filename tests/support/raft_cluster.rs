@@ -112,9 +112,9 @@ impl RaftCluster {
             client,
             peer_url,
         } = &self.members[number];
-        let program = [env!("CARGO_BIN_EXE_kvtool").to_owned()];
+        let program = [super::KVTOOL.to_owned()];
         let mut words = launcher.iter().chain(&program);
-        let mut command = Command::new(words.next().expect("at least the program"));
+        let mut command = super::clean(words.next().expect("at least the program"));
         command
             .args(words)
             .args(["serve", "--name", &format!("m{number}"), "--data-dir"])

@@ -98,7 +98,7 @@ impl Program {
         let client = format!("http://127.0.0.1:{port}");
         match self {
             Self::Kvtool => {
-                let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+                let mut command = super::kvtool();
                 command.arg("serve");
                 add_backend_flags(&mut command, data_dir);
                 command.args(["--listen-client-urls", &client]);
@@ -106,7 +106,7 @@ impl Program {
             }
             Self::Etcd(etcd) => {
                 let peer = format!("http://127.0.0.1:{}", free_port());
-                let mut command = Command::new(&etcd.path);
+                let mut command = super::clean(&etcd.path);
                 command.arg("--data-dir").arg(data_dir);
                 command.args(["--logger", "zap", "--name", "default"]);
                 command.args(["--listen-client-urls", &client]);
@@ -176,7 +176,7 @@ impl Server {
     pub fn start_after(setup: &str, program: &Program, data_dir: &Path) -> Self {
         let port = free_port();
         let server = program.command(data_dir, port);
-        let mut shell = Command::new("sh");
+        let mut shell = super::clean("sh");
         shell.args(["-c", &format!(r#"{setup} && exec "$0" "$@""#)]);
         shell.arg(server.get_program()).args(server.get_args());
         Self::run(shell, SocketAddr::from(([127, 0, 0, 1], port))).serving(program)
@@ -206,7 +206,7 @@ impl Server {
 
     /// Starts kvtool on a FoundationDB cluster without waiting until it is ready.
     pub fn spawn_on(cluster: &Cluster, instance: &str, name: &str, port: u16) -> Self {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let mut command = super::kvtool();
         let client = format!("http://127.0.0.1:{port}");
         command.args(["serve", "--listen-client-urls", &client]);
         command.args(["--store", "fdb", "--fdb-cluster-file"]);

@@ -3,7 +3,6 @@
 use super::server::{Server, free_port};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 /// Three members under one directory. Their peer ports stay the same across restarts.
 pub struct Trio {
@@ -46,7 +45,7 @@ impl Trio {
     pub fn start_others(&self, arguments: &[&str]) -> Vec<Server> {
         let start = |number| {
             let port = free_port();
-            let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+            let mut command = super::kvtool();
             command.arg("serve").args(self.flags(number));
             command.args([&format!("--listen-client-urls=http://127.0.0.1:{port}")]);
             command.args(arguments);

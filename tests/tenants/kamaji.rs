@@ -1,6 +1,7 @@
 //! Replays the requests with which Kamaji's controller adds, moves and removes a control plane.
 
 use super::*;
+use crate::support;
 use crate::support::keyspace::put_request;
 use crate::support::server::{Etcd, Program};
 use crate::support::wait::eventually;
@@ -70,7 +71,7 @@ async fn replay(program: &Program) -> (Option<Code>, Result<i64, Code>) {
     let server = match program {
         Program::Etcd(_) => Server::spawn(program, &data, port, &flags),
         Program::Kvtool => {
-            let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+            let mut command = support::kvtool();
             command.args(["serve", "--data-dir"]).arg(data).args(flags);
             Server::run(command, ([127, 0, 0, 1], port).into())
         }

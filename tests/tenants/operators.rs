@@ -1,6 +1,7 @@
 //! What operators can do with tenants, and tenants cannot.
 
 use super::*;
+use crate::support;
 use crate::support::keyspace::put_request;
 use crate::support::server::Program;
 use crate::support::wait::eventually;
@@ -157,7 +158,7 @@ async fn operator_uses_any_instance_and_learns_what_is_left_out() {
     // This server would otherwise compact its only keyspace.
     let directory = tempfile::tempdir().unwrap();
     let plain = Server::start(&Program::Kvtool, directory.path(), &[]);
-    let mut compact = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut compact = support::kvtool();
     compact.args([
         "compact",
         "--keep-last=0",

@@ -1,6 +1,7 @@
 //! Backs up tenants, and restores one of them or all.
 
 use super::*;
+use crate::support;
 use crate::support::keyspace::put_request;
 use crate::support::wait::eventually;
 use futures_util::{StreamExt, stream};
@@ -336,10 +337,7 @@ async fn restore_at_startup_takes_the_writes_from_after_tenants_were_turned_off(
         "--instance-from-change=1".to_owned(),
     ];
     let start = |data: &str| {
-        let (address, mut command) = (
-            ([127, 0, 0, 1], free_port()),
-            Command::new(env!("CARGO_BIN_EXE_kvtool")),
-        );
+        let (address, mut command) = (([127, 0, 0, 1], free_port()), support::kvtool());
         command
             .args(["serve", "--data-dir"])
             .arg(site.directory.path().join(data))

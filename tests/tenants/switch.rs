@@ -2,6 +2,7 @@
 //! silence.
 
 use super::*;
+use crate::support;
 use crate::support::cluster::Tls;
 use crate::support::keyspace::put_request;
 use crate::support::wait::eventually;
@@ -27,7 +28,7 @@ async fn count(client: &Client) -> Option<i64> {
 
 fn start(trio: &Trio, number: usize, files: &Tls, port: u16, flags: &[&str]) -> Server {
     let flag = |name: &str, path: &Path| format!("--{name}={}", path.display());
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut command = support::kvtool();
     command.arg("serve").args(trio.flags(number)).args(flags);
     command.args([
         flag("cert-file", &files.certificate),
