@@ -4,6 +4,7 @@
 mod corruption;
 mod integrity;
 mod membership;
+mod merged_writes;
 #[cfg(test)]
 mod node;
 mod repair;

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod fork;
+mod unsynced;
 
 use crate::store::raft::apply::evaluate;
 use crate::store::raft::node::{Node, Settings};
