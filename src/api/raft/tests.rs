@@ -1,6 +1,7 @@
 //! Tests of cluster members that communicate over gRPC.
 
 mod dead_leader;
+mod peer_views;
 mod slow_disk;
 
 use super::{CLUSTER, FRAME_BYTES_MAX, Network, PeerPort, Route, Traffic, describe, removal};

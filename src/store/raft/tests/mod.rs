@@ -7,6 +7,7 @@ mod membership;
 mod merged_writes;
 #[cfg(test)]
 mod node;
+mod peer_views;
 mod repair;
 mod snapshot;
 

@@ -1,0 +1,87 @@
+//! Tests that a member's views never go back, whichever member serves them.
+
+use super::{alone, batch};
+use crate::store::raft::{AtIndex, Raft, RemoteStore};
+use crate::store::{ApplyError, Consistency, Direction, Page, PageLimit, RemoteView, StoreError};
+use bytes::Bytes;
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, ready};
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+
+/// A peer that applies further entries only if a view must include them.
+struct Peer {
+    applied: AtomicU64,
+}
+
+impl RemoteStore for Peer {
+    fn view(
+        &self,
+        _: Consistency,
+        index: u64,
+    ) -> BoxFuture<'_, Option<AtIndex<Arc<dyn RemoteView>>>> {
+        self.applied.fetch_max(index, Relaxed);
+        let view: Arc<dyn RemoteView> = Arc::new(UnreadView);
+        ready(Some((view, self.applied.load(Relaxed)))).boxed()
+    }
+
+    fn apply(&self, _: Bytes) -> BoxFuture<'_, AtIndex<Result<(), ApplyError>>> {
+        unreachable!("the tests only open views")
+    }
+}
+
+struct UnreadView;
+
+impl RemoteView for UnreadView {
+    fn get_many(&self, _: Vec<Bytes>) -> BoxFuture<'_, Result<Vec<Option<Bytes>>, StoreError>> {
+        unreachable!("the tests only open views")
+    }
+
+    fn scan(
+        &self,
+        _: &[u8],
+        _: &[u8],
+        _: PageLimit,
+        _: Direction,
+    ) -> BoxFuture<'_, Result<Page, StoreError>> {
+        unreachable!("the tests only open views")
+    }
+}
+
+/// Opens a view on a new peer that has reached `applied`, and returns the index of that view.
+async fn view_on_peer(raft: &Raft, applied: u64) -> u64 {
+    let peer = Arc::new(Peer {
+        applied: applied.into(),
+    });
+    let _in_use = raft.use_remote(peer.clone());
+    raft.any_view(Consistency::Serializable).await.unwrap();
+    peer.applied.load(Relaxed)
+}
+
+#[tokio::test]
+async fn view_on_a_peer_includes_the_own_state_and_the_views_of_earlier_peers() {
+    let root = tempfile::tempdir().unwrap();
+    let raft = alone(root.path());
+    raft.apply(batch("a", "1")).await.unwrap();
+    let own = raft.progress().applied;
+    assert!(view_on_peer(&raft, 0).await >= own);
+    let seen = view_on_peer(&raft, own + 5).await;
+    assert_eq!(view_on_peer(&raft, own).await, seen);
+    raft.close().await.unwrap();
+}
+
+#[tokio::test]
+async fn own_view_waits_for_the_entries_that_a_peer_has_shown() {
+    let root = tempfile::tempdir().unwrap();
+    let raft = alone(root.path());
+    raft.apply(batch("a", "old")).await.unwrap();
+    view_on_peer(&raft, raft.progress().applied + 5).await;
+    let view = || raft.any_view(Consistency::Serializable);
+    assert!(view().now_or_never().is_none());
+    for _ in 0..5 {
+        raft.apply(batch("a", "new")).await.unwrap();
+    }
+    assert_eq!(view().await.unwrap().get(b"a").unwrap().unwrap(), "new");
+    raft.close().await.unwrap();
+}
