@@ -19,6 +19,8 @@ mod segment;
 mod snapshot;
 
 pub(crate) use group::Caches;
+#[cfg(test)]
+pub(crate) use records::RECORDS_MAX;
 pub(crate) use records::{LeaseCache, LeaseRecords, SessionCache, SessionRecords};
 pub use snapshot::{Part, Snapshot};
 

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use std::hash::Hash;
 
 /// With more records than this, the next batch keeps only its own.
-const RECORDS_MAX: usize = 256;
+pub(crate) const RECORDS_MAX: usize = 256;
 
 /// Lease records by ID. `None` means that the lease does not exist.
 pub(crate) type LeaseRecords = HashMap<i64, Option<LeaseRecord>>;

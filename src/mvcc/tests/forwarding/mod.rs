@@ -7,6 +7,7 @@ mod cluster;
 #[allow(dead_code)]
 #[path = "../../../../tests/support/history.rs"]
 mod history;
+mod late_responses;
 mod linearizable;
 #[path = "../../../../tests/support/model.rs"]
 mod model;

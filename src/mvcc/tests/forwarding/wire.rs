@@ -12,6 +12,8 @@ pub(super) enum LinkState {
     LosesResponses,
     /// Requests seem to be lost, but arrive after this time.
     DelaysRequests(Duration),
+    /// Requests are executed at once, but their responses take this time.
+    DelaysResponses(Duration),
     /// No server is reachable.
     Cut,
     /// The leader has disappeared: it neither responds nor closes the connection.
@@ -163,7 +165,11 @@ impl WireLink {
             crate::task::spawn(sleep(delay).then(|()| outcome));
             return ForwardOutcome::Lost;
         }
-        match (link_state, outcome.await) {
+        let outcome = outcome.await;
+        if let LinkState::DelaysResponses(delay) = link_state {
+            sleep(delay).await;
+        }
+        match (link_state, outcome) {
             (_, None) => {
                 self.closed.send_replace(true);
                 ForwardOutcome::Refused

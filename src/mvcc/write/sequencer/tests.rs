@@ -1,5 +1,7 @@
 //! Tests of writes that are too large, too slow, or hit a failing store.
 
+mod full_caches;
+
 use super::deferred::LONG_EVALUATION;
 use crate::error::Error;
 use crate::mvcc::Options;
