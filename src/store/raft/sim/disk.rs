@@ -52,6 +52,18 @@ struct Record {
     cut: Option<u64>,
 }
 
+impl Record {
+    fn of(write: &Write) -> Self {
+        let install = write.install.as_ref().map(Point::of);
+        Self {
+            reset: install.map(|point| (point.index, point.term)),
+            entries: write.entries.clone(),
+            hard_state: write.hard_state.clone(),
+            cut: None,
+        }
+    }
+}
+
 /// The content of a log, either current or as it would be after a crash.
 #[derive(Debug, Clone, Default)]
 pub struct Image {
@@ -72,6 +84,12 @@ impl Image {
                 keep <= self.entries.len() as u64,
                 "a hole before {}",
                 first.index
+            );
+            assert!(
+                record
+                    .entries
+                    .is_sorted_by(|entry, next| entry.index + 1 == next.index),
+                "the entries of a record are not consecutive"
             );
             self.entries.truncate(keep as usize);
             self.entries.extend(record.entries.iter().cloned());
@@ -113,6 +131,8 @@ pub struct LogFile {
     pub current: Image,
     /// The log that is guaranteed to survive a crash.
     pub durable: Image,
+    /// The writes that wait for the next sync, merged as the real log writer merges them.
+    queued: Write,
     unsynced: VecDeque<Record>,
     /// The number of those writes that the sync in progress covers.
     syncing: usize,
@@ -124,13 +144,23 @@ impl LogFile {
         self.unsynced.push_back(record);
     }
 
+    /// Appends the queued writes to the file as one record. Returns whether it must be synced.
+    fn write_queued(&mut self) -> bool {
+        let write = std::mem::take(&mut self.queued);
+        self.unsynced.push_back(Record::of(&write));
+        write.must_sync
+    }
+
     pub fn sync(&mut self) {
+        self.write_queued();
         self.reach(self.unsynced.len());
     }
 
-    /// Starts a sync, which covers only the writes so far.
+    /// Starts a sync if the queued writes ask for one. It covers only the writes so far.
     pub fn start_sync(&mut self) {
-        self.syncing = self.unsynced.len();
+        if self.write_queued() {
+            self.syncing = self.unsynced.len();
+        }
     }
 
     pub fn finish_sync(&mut self) {
@@ -241,18 +271,20 @@ impl Disk {
         self.states = vec![(point, map)];
     }
 
-    /// Writes the log part of a `Ready`. The snapshot data is installed separately.
+    /// Queues the log part of a `Ready`. The snapshot data is installed separately.
     pub fn write(&mut self, write: &Write) {
-        let install = write.install.as_ref().map(Point::of);
-        self.log.borrow_mut().write(Record {
-            reset: install.map(|point| (point.index, point.term)),
+        let mut log = self.log.borrow_mut();
+        log.current.take(&Record::of(write));
+        log.queued.merge(Write {
+            install: write.install.clone(),
             entries: write.entries.clone(),
             hard_state: write.hard_state.clone(),
-            cut: None,
+            must_sync: write.must_sync,
         });
     }
 
-    /// Compacts the log up to and including `index`.
+    /// Compacts the log up to and including `index`. As in the real log writer, this reaches the
+    /// file before the queued writes.
     pub fn cut(&mut self, index: u64) {
         self.log.borrow_mut().write(Record {
             cut: Some(index),
@@ -263,6 +295,7 @@ impl Disk {
     /// Simulates a power failure. A random prefix of the unsynced writes survives.
     pub fn crash(&mut self, random: &mut Random) {
         let mut log = self.log.borrow_mut();
+        log.write_queued();
         let survive = random.below(log.unsynced.len() as u64 + 1) as usize;
         log.reach(survive);
         log.unsynced.clear();
