@@ -298,6 +298,10 @@ impl GroupLog {
             self.recent = EntryCache::default();
         }
         if let Some((first, last)) = write.entries.first().zip(write.entries.last()) {
+            debug_assert!(
+                self.cut.0 < first.index && first.index <= self.last_index + 1,
+                "an append must neither leave a gap nor replace a compacted entry"
+            );
             let kept = self.unwritten.partition_point(|it| it.1 < first.index);
             self.unwritten.truncate(kept);
             self.unwritten.push_back((number, first.index));
@@ -312,10 +316,20 @@ impl GroupLog {
         self.unwritten.drain(..written);
         self.recent
             .evict(self.unwritten.front().map_or(u64::MAX, |it| it.1));
+        debug_assert!(
+            self.unwritten
+                .front()
+                .is_none_or(|(_, first)| self.is_recent(*first)),
+            "an entry must stay in memory until the files have it"
+        );
     }
 
     /// Lets the log begin after `cut`, the index and term of an entry that is durably applied.
     pub(super) fn set_cut(&mut self, cut: (u64, u64)) {
+        debug_assert!(
+            (self.cut.0..=self.last_index).contains(&cut.0),
+            "the compaction point must lie within the log"
+        );
         self.cut = cut;
     }
 
@@ -344,6 +358,12 @@ impl LogFiles {
     ///
     /// A failed sync panics, so that the member cannot continue.
     pub(super) fn write(&mut self, write: &Write) -> Result<(), StoreError> {
+        debug_assert!(
+            write
+                .entries
+                .is_sorted_by(|entry, next| entry.index + 1 == next.index),
+            "the entries of a record must be consecutive"
+        );
         let begin = Instant::now();
         let (group, batch) = (self.group, &mut self.batch);
         let mut filled = Ok(());

@@ -127,6 +127,16 @@ impl<L: Log> Node<L> {
             } = self.unsynced;
             self.disk.start_write(submitted, index, bytes);
         }
+        debug_assert!(
+            batch.write.must_sync
+                || (batch.write.entries.is_empty() && batch.write.install.is_none()),
+            "entries and snapshots must be synced"
+        );
+        debug_assert_eq!(
+            self.unsynced.term_and_vote,
+            (raft.term, raft.vote),
+            "a new term or vote must be synced"
+        );
         let mut late = std::mem::take(&mut batch.late);
         late.extend((batch.ready.iter_mut()).flat_map(|it| it.take_persisted_messages()));
         self.describe(&mut late);
@@ -173,12 +183,20 @@ impl<L: Log> Node<L> {
     /// Reports that the writes up to `number` are durable. Returns the messages that waited for them.
     pub(in crate::store::raft) fn persisted(&mut self, number: u64) -> Vec<Message> {
         let (unsynced, mut last) = (&mut self.unsynced, None);
+        debug_assert!(
+            (unsynced.durable..=unsynced.submitted).contains(&number),
+            "writes must become durable in order, and after they are submitted"
+        );
         unsynced.durable = number;
         let done = unsynced.writes.partition_point(|it| it.number <= number);
         for write in unsynced.writes.drain(..done) {
             unsynced.bytes -= write.bytes;
             last = write.last.or(last);
         }
+        debug_assert!(
+            !unsynced.writes.is_empty() || unsynced.bytes == 0,
+            "a durable write must not count as unsynced"
+        );
         if let Some((index, term)) = last {
             self.raw.raft.on_persist_entries(index, term);
         }
