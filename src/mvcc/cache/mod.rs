@@ -142,6 +142,11 @@ impl Cache {
         }
     }
 
+    /// Returns the revision of the cached versions.
+    pub(crate) fn revision(&self) -> i64 {
+        self.inner.read().revision
+    }
+
     /// Returns whether the cache can hold items.
     pub fn is_enabled(&self) -> bool {
         self.capacity_bytes() > 0

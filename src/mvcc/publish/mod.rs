@@ -107,6 +107,11 @@ impl Publisher {
     }
 
     fn publish_locked(&self, batch: Committed) {
+        debug_assert_eq!(
+            self.cache.revision(),
+            self.state().revision,
+            "between batches, the cache must be at the published revision"
+        );
         if batch.state.batch.sequence <= self.hub.state().batch.sequence {
             return;
         }

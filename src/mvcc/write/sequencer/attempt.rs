@@ -44,6 +44,10 @@ impl Attempt {
         let tally = overlay.tally;
         let mut outcome = overlay.finish();
         outcome.state.batch = id;
+        debug_assert!(
+            id.sequence > before.batch.sequence && outcome.state.revision >= before.revision,
+            "a batch must lead to a later state, or it would not be published"
+        );
         let leases = &context.publisher.leases;
         leases.advance(&before, outcome.state, outcome.leases);
         let sessions = &context.publisher.sessions;

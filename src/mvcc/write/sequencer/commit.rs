@@ -109,6 +109,15 @@ impl Sequencer {
         may_be_stale: bool,
         is_first: bool,
     ) -> (Sent, Commit) {
+        debug_assert!(
+            is_first || self.unresolved.is_empty(),
+            "batches must not overlap while an outcome is unknown"
+        );
+        let publisher = &self.context.publisher;
+        debug_assert!(
+            is_first || !(publisher.leases.is_full() || publisher.sessions.is_full()),
+            "the caches must keep the leases and sessions of the batches in flight"
+        );
         let Evaluation {
             before,
             mut overlay,
@@ -180,6 +189,14 @@ impl Sequencer {
         next: Option<Evaluation>,
         waiting: &mut VecDeque<Pending>,
     ) {
+        debug_assert!(
+            self.unpublished.is_none(),
+            "the previous batch must have been published"
+        );
+        debug_assert!(
+            attempt.responses.len() <= waiting.len(),
+            "requests must stay in the queue while their batch is in flight"
+        );
         self.linger.record_commit(latency, attempt.responses.len());
         self.context.totals().commit_times.note_time(latency);
         let should_pipeline = next.as_ref().is_some_and(|next| {

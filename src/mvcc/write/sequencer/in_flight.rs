@@ -32,6 +32,12 @@ pub(super) struct InFlight {
 impl InFlight {
     /// Polls the commit once, so that it is sent before any other work.
     pub(super) async fn send(&mut self, (batch, mut commit): (Sent, Commit)) {
+        debug_assert!(
+            self.batches
+                .back()
+                .is_none_or(|last| last.attempt.committed.state == batch.attempt.before),
+            "a batch must be guarded by the state that the one before it writes"
+        );
         if let std::task::Poll::Ready(outcome) = futures_util::poll!(&mut commit) {
             commit = ready(outcome).boxed();
         }

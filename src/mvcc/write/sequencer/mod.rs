@@ -244,6 +244,12 @@ impl Sequencer {
             ControlFlow::Continue(evaluation) => evaluation,
             ControlFlow::Break(step) => return Ok(step),
         };
+        debug_assert!(
+            self.unpublished
+                .as_ref()
+                .is_none_or(|batch| batch.state() == evaluation.before),
+            "an evaluation must include the batch that is not published yet"
+        );
         if evaluation.before.is_partial() {
             return self.wait_or_undo(evaluation.before).await;
         }
