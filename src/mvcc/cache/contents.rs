@@ -239,6 +239,10 @@ impl Contents {
     }
 
     pub fn insert(&mut self, start: Bytes, segment: Segment) {
+        debug_assert!(
+            !self.overlaps_neighbor(&start, &segment),
+            "a key must belong to at most one segment"
+        );
         self.bytes += segment.bytes;
         self.blob_bytes += segment.blob_bytes;
         if let Some(replaced) = self.segments.insert(start, segment) {
@@ -247,10 +251,23 @@ impl Contents {
         }
     }
 
+    /// Returns whether `segment` would overlap a segment that begins before or after `start`.
+    fn overlaps_neighbor(&self, start: &Bytes, segment: &Segment) -> bool {
+        let previous = self.segments.range::<Bytes, _>(..start).next_back();
+        let after = (Bound::Excluded(start), Bound::Unbounded);
+        let next = self.segments.range::<Bytes, _>(after).next();
+        previous.is_some_and(|(_, previous)| previous.reaches_beyond(start))
+            || next.is_some_and(|(next_start, _)| segment.reaches_beyond(next_start))
+    }
+
     pub fn remove(&mut self, start: &[u8]) -> Option<Segment> {
         let segment = self.segments.remove(start)?;
         self.bytes -= segment.bytes;
         self.blob_bytes -= segment.blob_bytes;
+        debug_assert!(
+            !self.segments.is_empty() || (self.bytes == 0 && self.blob_bytes == 0),
+            "an empty cache must count no bytes"
+        );
         Some(segment)
     }
 

@@ -43,6 +43,14 @@ pub(super) struct Segment {
 
 impl Segment {
     pub(super) fn new(end: Option<Bytes>, items: Vec<Item>) -> Self {
+        debug_assert!(
+            items
+                .iter()
+                .map(|(key, _)| key)
+                .chain(&end)
+                .is_sorted_by(|key, next| key < next),
+            "the keys of a segment must ascend and precede its end"
+        );
         let item_bytes: usize = items
             .iter()
             .map(|(key, current)| size_bytes(key, current))
@@ -125,6 +133,10 @@ impl Segment {
             (Err(_), None) => {}
         }
         self.count = items.len();
+        debug_assert!(
+            self.count > 0 || self.bytes == overhead_bytes(self.end.as_ref()),
+            "an empty segment must count only its overhead"
+        );
     }
 
     /// Caches the loaded blob of `loaded`, if that blob is the key's value and is not cached.
