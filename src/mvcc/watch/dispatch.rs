@@ -199,6 +199,10 @@ impl Dispatcher {
     }
 
     fn published(&mut self, state: State, commits: Vec<Commit>) {
+        debug_assert!(
+            state.batch.sequence > self.state.batch.sequence,
+            "states must arrive in commit order"
+        );
         if state.compacted.saturating_sub(self.state.revision) >= JUMP_MIN {
             self.cancel_before(state.compacted);
         }
@@ -264,6 +268,11 @@ impl Dispatcher {
     /// Delivers a commit to the live watchers that match it.
     fn deliver(&mut self, commit: Arc<Commit>) {
         let revision = commit.revision;
+        debug_assert_eq!(
+            revision,
+            self.state.revision + 1,
+            "live watchers must get each revision once and in order"
+        );
         self.start_future(revision);
         let mut refused = Vec::new();
         for (group, events) in self.live.pick(&commit) {
@@ -390,6 +399,10 @@ impl Dispatcher {
                 ..WatchResponse::default()
             },
         );
+        debug_assert!(
+            !entry.watchers.contains_key(&watch_id),
+            "the stream must reject a duplicate watch ID"
+        );
         entry.watchers.insert(watch_id, watcher);
         if start_revision == 0 || start_revision == revision + 1 {
             self.attach(stream, watch_id);
@@ -461,6 +474,10 @@ impl Dispatcher {
         let Some(watcher) = entry.watchers.get_mut(&watch_id) else {
             return;
         };
+        debug_assert!(
+            matches!(watcher.phase, Phase::Future | Phase::Behind(_)),
+            "a watcher that is live or canceled must not be attached"
+        );
         watcher.phase = Phase::Live;
         self.progress.watchers_changed(stream, &entry.requests);
         let members = self.live.members_of(&watcher.selector);

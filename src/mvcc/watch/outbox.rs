@@ -336,6 +336,10 @@ impl Outbox {
             let events = inner.events - watch_ids.len() * delivery.events.len();
             inner.set_sizes(bytes, events);
         }
+        debug_assert!(
+            !inner.items.is_empty() || (inner.bytes == 0 && inner.events == 0),
+            "an empty outbox must count no events, or its watchers could stay parked"
+        );
         let drained = inner.refused && self.is_low(&inner);
         if drained {
             inner.refused = false;

@@ -32,6 +32,14 @@ impl Dispatcher {
         let Some(watcher) = entry.watchers.get_mut(&watch_id) else {
             return;
         };
+        debug_assert!(
+            matches!(watcher.phase, Phase::Live | Phase::Future),
+            "a watcher that is behind or canceled must not get another cursor"
+        );
+        debug_assert!(
+            cursor <= self.state.revision,
+            "a watcher that falls behind must have missed a published revision"
+        );
         let open = Arc::new(AtomicBool::new(true));
         watcher.phase = Phase::Behind(open.clone());
         watcher.owed_from = was_synced.then_some(cursor);
