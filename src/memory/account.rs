@@ -90,15 +90,22 @@ impl Account {
     }
 
     fn give_back(&self, share: Share, bytes: usize) {
-        self.held_bytes[share as usize].fetch_sub(bytes, Relaxed);
-        self.memory.tally(share).fetch_sub(bytes, Relaxed);
+        let held = self.held_bytes[share as usize].fetch_sub(bytes, Relaxed);
+        debug_assert!(
+            bytes <= held,
+            "an account must not give back more than it holds"
+        );
+        self.memory.give_back(share, bytes);
     }
 }
 
 impl Drop for Account {
     fn drop(&mut self) {
-        let calls = self.memory.tally(Share::Calls);
-        calls.fetch_sub(CONNECTION_BYTES, Relaxed);
+        debug_assert!(
+            self.held_bytes.iter().all(|held| held.load(Relaxed) == 0),
+            "an account without reservations must hold nothing"
+        );
+        self.memory.give_back(Share::Calls, CONNECTION_BYTES);
     }
 }
 

@@ -145,6 +145,14 @@ impl Memory {
         &self.used[share as usize].0
     }
 
+    fn give_back(&self, share: Share, bytes: usize) {
+        let used = self.tally(share).fetch_sub(bytes, Relaxed);
+        debug_assert!(
+            bytes <= used,
+            "a share must not get back more than it has given out"
+        );
+    }
+
     /// Returns what a share may hold however much the others do.
     fn guaranteed_bytes(&self) -> usize {
         self.usable_bytes() / 8
@@ -227,6 +235,15 @@ impl Memory {
                 "aborting responses that a client has stopped reading, because other clients \
                  need the memory"
             );
+        }
+    }
+}
+
+impl Drop for Memory {
+    fn drop(&mut self) {
+        // Everything that holds bytes also holds a reference to the pool.
+        for share in Share::ALL {
+            debug_assert_eq!(self.used_bytes(share), 0, "{share:?} must not leak");
         }
     }
 }

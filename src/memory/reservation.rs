@@ -184,7 +184,7 @@ impl Reservation {
         let surplus = self.held_bytes.saturating_sub(bytes);
         if let Some(memory) = self.memory.as_ref().filter(|_| surplus > 0) {
             self.held_bytes = bytes;
-            memory.tally(Share::Reads).fetch_sub(surplus, Relaxed);
+            memory.give_back(Share::Reads, surplus);
             memory.reads.freed.notify_one();
         }
     }
@@ -230,6 +230,10 @@ impl Reservation {
     async fn wait_within(&mut self, needed: usize, wanted: usize) -> Result<()> {
         self.shrink_to(0);
         let memory = self.memory.as_ref().ok_or(Error::MemoryLimit)?;
+        debug_assert_eq!(
+            self.held_bytes, 0,
+            "a read must not hold memory while it waits"
+        );
         if let (Some(slots), None) = (&self.slots, &self.slot) {
             self.slot = slots.0.clone().acquire_owned().await.ok();
         }
