@@ -237,6 +237,32 @@ impl ClientArgs {
         })
     }
 
+    /// Returns those of the `urls` from a server that are among the endpoints, or as well protected
+    /// as all of them. Fails if there are only others.
+    ///
+    /// TLS is never given up, and a secret for a Unix socket leaves this machine only under TLS.
+    pub(crate) fn protected(
+        &self,
+        urls: &[String],
+        has_secret: bool,
+    ) -> Result<Vec<String>, Unprotected> {
+        let parse = |text: &String| self.url(text.trim()).parse::<HostUrl>().ok();
+        let given = Vec::from_iter(self.endpoints.iter().filter_map(parse));
+        let is_protected = |url: HostUrl| {
+            let is_exposed = has_secret && !url.is_private();
+            let is_safer = |own: &HostUrl| {
+                own.tls || (is_exposed && matches!(own.place, ListenAddress::Unix(_)))
+            };
+            url.tls || given.contains(&url) || !given.iter().any(is_safer)
+        };
+        let mut usable = urls.to_vec();
+        usable.retain(|url| parse(url).is_none_or(is_protected));
+        match urls.first() {
+            Some(url) if usable.is_empty() => Err(Unprotected(url.clone())),
+            _ => Ok(usable),
+        }
+    }
+
     /// Adds the parts of a URL that etcdctl lets users omit: the scheme, and the slashes before a
     /// socket path.
     fn url(&self, text: &str) -> String {
@@ -250,6 +276,11 @@ impl ClientArgs {
         }
     }
 }
+
+/// A URL that a server has named, and that must not be used.
+#[derive(Debug, Clone, thiserror::Error)]
+#[error("{0} is less protected than the given endpoints: advertise a URL with TLS in its place")]
+pub(crate) struct Unprotected(String);
 
 /// Returns `uri` with the `http` scheme.
 fn plain(uri: Uri) -> Result<Uri> {

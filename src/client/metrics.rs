@@ -11,6 +11,8 @@ use std::collections::{BTreeMap, HashMap};
 
 /// The maximum size of a metrics page. etcd's has about 1 MiB with `--metrics=extensive`.
 const PAGE_BYTES_MAX: usize = 32 << 20;
+/// How often a page is fetched, because a load balancer passes each request to any member.
+const ATTEMPTS: usize = 8;
 
 /// The labels of one series, with their values still escaped.
 type Labels = BTreeMap<String, String>;
@@ -33,6 +35,19 @@ impl Metrics {
         }
         let page = to_bytes(Body::new(response.into_body()), PAGE_BYTES_MAX).await?;
         Ok(Self::parse(&String::from_utf8_lossy(&page)))
+    }
+
+    /// Like [`Metrics::fetch`], but rejects a page that names another member than `id`.
+    pub(crate) async fn of_member(endpoint: &Endpoint, id: u64) -> Result<Self> {
+        let id = format!("{id:x}");
+        for _ in 0..ATTEMPTS {
+            let page = Self::fetch(endpoint).await?;
+            let is_own = |(labels, _): (&Labels, f64)| labels.get("server_id") == Some(&id);
+            if page.sum("etcd_server_id").is_none() || page.series("etcd_server_id").any(is_own) {
+                return Ok(page);
+            }
+        }
+        bail!("the page is not that of member {id}")
     }
 
     /// Parses the text format. Lines that are not samples are ignored.

@@ -9,6 +9,7 @@
 // - `login`: obtains tokens, and shares them between connections.
 // - `metrics`: fetches and parses a server's Prometheus metrics.
 // - `scan`: scans a key range at one revision.
+// - `survey`: finds the members of a cluster, and connects to each.
 // - `watch`: watches a key range from a given revision.
 // - `shard`: a shard keyspace accessed over gRPC.
 // - `sharded`: the client for the data plane of the sharded service.
@@ -27,6 +28,7 @@ pub(crate) mod metrics;
 pub mod scan;
 pub(crate) mod shard;
 pub mod sharded;
+pub(crate) mod survey;
 pub(crate) mod tenant;
 #[cfg(test)]
 pub(crate) mod testing;
@@ -62,6 +64,7 @@ use login::{Login, SharedLogins};
 use parking_lot::Mutex;
 use std::path::PathBuf;
 use std::time::Duration;
+use survey::{Reached, Role};
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
@@ -210,6 +213,7 @@ impl Client {
 /// Opens connections according to the flags, prompting for the password at most once.
 #[derive(Debug)]
 pub struct Dialer {
+    pub(crate) args: ClientArgs,
     endpoints: Vec<Endpoint>,
     /// Further endpoints of the same cluster, which are tried after the given ones.
     discovered: Mutex<Vec<Endpoint>>,
@@ -220,8 +224,6 @@ pub struct Dialer {
     logins: Option<SharedLogins>,
     /// The instance that the connections select.
     pub(crate) tenant: Option<String>,
-    dial_timeout: Duration,
-    command_timeout: Duration,
 }
 
 impl Dialer {
@@ -238,8 +240,7 @@ impl Dialer {
             password_file: None,
             logins: None,
             tenant: tenant::selected(),
-            dial_timeout: args.dial_timeout,
-            command_timeout: args.command_timeout,
+            args: args.clone(),
         })
     }
 
@@ -252,7 +253,7 @@ impl Dialer {
             password_file: self.password_file.clone(),
             logins: None,
             tenant: tenant.map(str::to_owned),
-            ..*self
+            args: self.args.clone(),
         }
     }
 
@@ -271,8 +272,9 @@ impl Dialer {
         [&self.endpoints[..], &self.discovered.lock()].concat()
     }
 
-    /// Replaces the discovered endpoints.
-    pub(crate) fn discover(&self, mut endpoints: Vec<Endpoint>) {
+    /// Replaces the discovered endpoints with those of `urls` that are protected well enough.
+    pub(crate) fn discover(&self, urls: Vec<String>) {
+        let mut endpoints = survey::advertised(self, &urls).unwrap_or_default();
         endpoints.retain(|new| !self.is_given(new.url()));
         for endpoint in &mut endpoints {
             endpoint.reconnects = self.endpoints.iter().all(|it| it.reconnects);
@@ -332,7 +334,8 @@ impl Dialer {
             let tried = match left == 0 && fallback.is_none() {
                 // This is the only candidate left, so probing it is pointless.
                 true => self.connect_to(endpoint).await.map(|it| (it, true)),
-                false => self.probe(endpoint).await,
+                // The box keeps the futures of all callers small enough for a debug build's stack.
+                false => Box::pin(self.probe(endpoint)).await,
             };
             match tried {
                 Ok((client, true)) => return Ok(client),
@@ -351,13 +354,9 @@ impl Dialer {
     /// connections. The flag is `false` if the server responds but is a learner or has no leader.
     async fn probe(&self, endpoint: &Endpoint) -> Result<(Client, bool)> {
         let probe = async {
-            let mut client = self.connect_to(endpoint).await?;
-            let request = client.request(StatusRequest {});
-            let can_serve = match client.maintenance.status(request).await {
-                Ok(response) => {
-                    let status = response.into_inner();
-                    status.leader != 0 && !status.is_learner
-                }
+            let client = self.connect_to(endpoint).await?;
+            let can_serve = match Reached::over(client.clone()).await {
+                Ok(server) => matches!(server.role(), Role::Leader | Role::Follower),
                 Err(status) if is_transient(&status) => {
                     return Err(status)
                         .with_context(|| format!("{} is unavailable", endpoint.url()));
@@ -453,12 +452,12 @@ impl Dialer {
         opened: impl Future<Output = Result<C, String>>,
     ) -> Result<C> {
         let url = endpoint.url();
-        match tokio::time::timeout(self.dial_timeout, opened).await {
+        match tokio::time::timeout(self.args.dial_timeout, opened).await {
             Ok(Ok(connection)) => Ok(connection),
             Ok(Err(cause)) => Err(ConnectError(connect_error_message(url, &cause)).into()),
             Err(_) => Err(ConnectError(format!(
                 "{url} did not respond within {}: check the address and the network",
-                humantime::format_duration(self.dial_timeout)
+                humantime::format_duration(self.args.dial_timeout)
             ))
             .into()),
         }
@@ -469,7 +468,7 @@ impl Dialer {
         if let Some(name) = &self.tenant {
             token.tenant = Some(tenant::header_value(name)?);
             let transport = InterceptedService::new(channel.clone(), token.clone());
-            let checked = tenant::check_selection(transport, self.command_timeout).await;
+            let checked = tenant::check_selection(transport, self.args.command_timeout).await;
             checked.with_context(|| format!("cannot select {name:?} at {}", endpoint.url()))?;
         }
         let Some((name, password)) = &self.credentials else {
@@ -486,7 +485,7 @@ impl Dialer {
                 name: name.clone(),
                 password: newest.unwrap_or_else(|| password.clone()),
             },
-            timeout: self.command_timeout,
+            timeout: self.args.command_timeout,
         };
         let response = match &self.logins {
             Some(logins) => logins.token(endpoint.url(), login).await,
@@ -523,7 +522,7 @@ impl Dialer {
             clients: ClientsClient::new(channel.clone()),
             auth: AuthClient::new(channel),
             endpoint: endpoint.clone(),
-            command_timeout: self.command_timeout,
+            command_timeout: self.args.command_timeout,
         }
     }
 }

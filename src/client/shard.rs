@@ -24,7 +24,6 @@ use tonic::{Code, Request, Response, Status};
 pub struct Remote(Arc<Inner>);
 
 struct Inner {
-    args: ClientArgs,
     dialer: Dialer,
     client: Mutex<Option<Client>>,
 }
@@ -35,13 +34,12 @@ impl Remote {
         if let Some((name, password)) = args.credentials()? {
             (args.user, args.password) = (Some(name), Some(password));
         }
-        Self::from_args(args)
+        Self::from_args(&args)
     }
 
-    fn from_args(args: ClientArgs) -> Result<Self> {
+    fn from_args(args: &ClientArgs) -> Result<Self> {
         Ok(Self(Arc::new(Inner {
-            dialer: Dialer::new(&args)?,
-            args,
+            dialer: Dialer::new(args)?,
             client: Mutex::default(),
         })))
     }
@@ -50,7 +48,7 @@ impl Remote {
     pub async fn client(&self) -> Result<Client> {
         // Limit the wait for the lock, so callers do not queue up behind a connect to a frozen
         // server.
-        let client = timeout(self.0.args.dial_timeout, self.0.client.lock()).await;
+        let client = timeout(self.0.dialer.args.dial_timeout, self.0.client.lock()).await;
         let mut client = client.map_err(|_| ConnectError::new("its servers are not responding"))?;
         if let Some(client) = &*client {
             return Ok(client.clone());
@@ -80,7 +78,7 @@ impl Remote {
         };
         let error = Error::relayed(status.code(), status.message());
         // Authentication may have been enabled after this client connected.
-        let lacks_token = error == Error::UserEmpty && self.0.args.user.is_some();
+        let lacks_token = error == Error::UserEmpty && self.0.dialer.args.user.is_some();
         if !lacks_token && !needs_reauthentication(&status) && !is_transient(&status) {
             return match error {
                 Error::TooManyRequests => Err(Fault::Unsettled(error.to_string().into())),
@@ -99,16 +97,13 @@ impl Remote {
 
 impl Keyspace for Remote {
     fn beside(&self, endpoints: &[String]) -> Result<Self, Fault> {
-        let args = ClientArgs {
-            endpoints: endpoints.to_vec(),
-            ..self.0.args.clone()
+        let refused = |text: String| Fault::Refused(Error::relayed(Code::InvalidArgument, &text));
+        let mut args = self.0.dialer.args.clone();
+        args.endpoints = match args.user {
+            Some(_) => (args.protected(endpoints, true)).map_err(|url| refused(url.to_string()))?,
+            None => endpoints.to_vec(),
         };
-        Self::from_args(args).map_err(|error| {
-            Fault::Refused(Error::relayed(
-                Code::InvalidArgument,
-                &error_message(&error),
-            ))
-        })
+        Self::from_args(&args).map_err(|error| refused(error_message(&error)))
     }
 
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {

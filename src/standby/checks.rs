@@ -154,7 +154,7 @@ fn problems_of(dialer: &Dialer, survey: &Survey, has_all: bool) -> Vec<String> {
     let errors = survey
         .reached
         .values()
-        .map(|it| (&it.endpoint, it.status.errors.join(", ")));
+        .map(|it| (it.client.endpoint(), it.status.errors.join(", ")));
     let problems = failures
         .chain(errors)
         .filter(|(_, error)| !error.is_empty());
@@ -266,7 +266,14 @@ async fn check_direct_clients(
     let (mut watches, mut keep_alives) = (u64::MAX, u64::MAX);
     for _ in 0..STREAM_COUNTS {
         let mut counts = Vec::new();
-        for count in join_all(survey.reached.values().map(|it| open_streams(&it.endpoint))).await {
+        for count in join_all(
+            survey
+                .reached
+                .values()
+                .map(|it| open_streams(it.client.endpoint())),
+        )
+        .await
+        {
             counts.extend(count.map_err(|error| doubt = Some(unknown(&describe(&error.into())))));
         }
         // One watch is this standby's.

@@ -123,8 +123,8 @@ impl<'a> Standby<'a> {
             && urls != *self.members.borrow()
         {
             let text = String::from_utf8_lossy(&urls);
-            let endpoints = text.lines().flat_map(|url| self.options.args.endpoint(url));
-            self.options.dialer.discover(endpoints.collect());
+            let stored = text.lines().map(str::to_owned);
+            self.options.dialer.discover(stored.collect());
             self.members.replace(urls);
         }
     }

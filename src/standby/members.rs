@@ -6,9 +6,10 @@ use crate::api::transport::listener::ListenAddress;
 use crate::client::Client;
 use crate::client::endpoint::Endpoint;
 use crate::client::host_url::HostUrl;
+use crate::client::survey::{Reached, list};
 use crate::mvcc::instance::standby::Update;
-use crate::pb::etcdserverpb::{Member, MemberListRequest, StatusRequest, StatusResponse};
-use crate::upstream::{Result, SourceError, Upstream, if_supported};
+use crate::pb::etcdserverpb::Member;
+use crate::upstream::{Result, SourceError, Upstream, is_unsupported};
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
@@ -18,13 +19,6 @@ use std::net::IpAddr;
 const CHECKPOINT_MS: i64 = 10_000;
 /// The number of client URLs that are stored. A cluster has at most a few members.
 const URLS_MAX: usize = 64;
-
-/// A member of the source that has responded.
-pub(super) struct Reached {
-    pub(super) endpoint: Endpoint,
-    pub(super) client: Client,
-    pub(super) status: StatusResponse,
-}
 
 /// What all known endpoints of the source have responded.
 #[derive(Default)]
@@ -76,41 +70,37 @@ pub(super) async fn survey(standby: &Standby<'_>) -> Survey {
     standby.load_members().await;
     let dialer = &standby.options.dialer;
     let ask = async |endpoint: &Endpoint| {
-        let mut client = dialer.connect_to(endpoint).await?;
-        let request = client.request(StatusRequest {});
-        let asked = client.maintenance.status(request).map(Ok);
-        let status = dialer.in_time(endpoint, asked).await??.into_inner();
-        let header = status.header.unwrap_or_default();
-        standby.check_identity(&client, header.cluster_id).await?;
-        Ok::<_, SourceError>((header.member_id, client, status))
+        let asked = Reached::over(dialer.connect_to(endpoint).await?).map(Ok);
+        let server = dialer.in_time(endpoint, asked).await??;
+        let cluster = server.id.cluster;
+        standby.check_identity(&server.client, cluster).await?;
+        Ok::<_, SourceError>(Box::new(server))
     };
     let (endpoints, mut survey) = (dialer.all_endpoints(), Survey::default());
     let responses = join_all(endpoints.iter().map(ask)).await;
     for (endpoint, response) in endpoints.into_iter().zip(responses) {
         match response {
-            Ok((id, client, status)) => {
-                let reached = Reached {
-                    endpoint,
-                    client,
-                    status,
-                };
-                survey.reached.entry(id).or_insert(reached);
-            }
+            Ok(server) => match survey.reached.get(&server.id.member) {
+                // A load balancer stands for a member only if no other URL leads to that member.
+                Some(first) if first.confirm().await.is_ok() => {}
+                _ => drop(survey.reached.insert(server.id.member, *server)),
+            },
             Err(error) => survey.failures.push((endpoint, error)),
         }
     }
     survey
 }
 
-/// Lists the members as the server of `client` knows them, which works without a quorum.
+/// Lists the members, or none if the source lacks that request.
 pub(super) async fn members_of(client: &Client) -> Result<Vec<Member>> {
-    let request = client.request(MemberListRequest::default());
-    let listed = if_supported(client.cluster.clone().member_list(request).await)?;
-    Ok(listed.unwrap_or_default().members)
+    match list(client).await {
+        Err(error) if error.downcast_ref().is_some_and(is_unsupported) => Ok(Vec::new()),
+        listed => Ok(listed?.members),
+    }
 }
 
 /// Returns whether an advertised URL is as safe as the `used` one, and means the same server here as
-/// on the source's machine.
+/// on the source's machine. Older releases use the stored URLs without checking them again.
 fn may_stand_in(url: &str, used: &str) -> bool {
     let (Ok(url), Ok(used)) = (url.parse::<HostUrl>(), used.parse::<HostUrl>()) else {
         return false;

@@ -47,7 +47,7 @@ use tokio::sync::mpsc;
 /// The validated `--follow` settings.
 pub(crate) struct Options {
     pub(crate) dialer: Dialer,
-    /// The settings for connections to the members that `--follow` does not name.
+    /// The flags from which the dialer was made.
     pub(crate) args: ClientArgs,
     pub(crate) is_proxy: bool,
 }

@@ -58,7 +58,8 @@ async fn a_full_etcd_cluster_accepts_writes_after_compact_and_defrag() {
     .await;
 
     let (code, _, error) = failed(command(&["defrag"]));
-    assert!(code == 4 && error.contains("kvtool compact"), "{error}");
+    assert!(code == 4 && error.contains("kvtool doctor"), "{error}");
+    assert!(!error.contains("kvtool compact"), "{error}");
     let [_, notes] = run(&["compact", "--keep-last=0", "--defrag"]);
     assert!(
         notes.contains("2 of 3 members") && notes.contains("NOSPACE"),

@@ -23,6 +23,7 @@ mod pages;
 mod process;
 mod secrets;
 mod sources;
+mod survey;
 mod terminal;
 mod top;
 mod undelete;

@@ -130,7 +130,7 @@ struct Report {
 
 pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
-    let mut members = Members::find(&dialer, &args.client).await?;
+    let mut members = Members::find(&dialer).await?;
     let is_standby = members.reached.iter().all(|it| it.status.record.is_some());
     ensure!(is_standby, Error::NotStandby);
     let ends_quorum = args.end_quorum && !args.dry_run;
@@ -140,7 +140,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
     }
     let line = progress::status().with_message("checking both sides");
     let was_promoted = members.record().is_promoted();
-    let asked = members.retry(&dialer, &args.client, async |it| request(&args, it).await);
+    let asked = members.retry(&dialer, async |it| request(&args, it).await);
     let response = asked.await?;
     let mut record = (response.status.as_ref()).map_or(members.record(), record_of);
     let outcome = match (args.abort, args.dry_run) {
@@ -155,7 +155,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
     };
     if ends_quorum && record.former_source() != FormerSource::WithoutQuorum {
         line.set_message("ending the source's quorum");
-        let ended = members.retry(&dialer, &args.client, end_quorum).await;
+        let ended = members.retry(&dialer, end_quorum).await;
         record = ended.context(
             "the standby is promoted, but its source may still renew leases: stop the source, or \
              run this command again",

@@ -61,19 +61,19 @@ struct Report {
 
 pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
-    let mut members = Members::find(&dialer, &args.client).await?;
+    let mut members = Members::find(&dialer).await?;
     let check = async |members: &Members| request(members, true).await;
-    let mut report = members.retry(&dialer, &args.client, check).await?;
+    let mut report = members.retry(&dialer, check).await?;
     if !args.dry_run {
         if !args.yes {
             confirm(&format!("replace {}", both_sides(&report)), "yes", "yes")?;
             // The login may have expired during the prompt.
-            members = Members::find(&dialer, &args.client).await?;
+            members = Members::find(&dialer).await?;
         }
         let line = progress::status().with_message(format!("copying {} keys", report.keys));
         report = request(&members, false).await?;
         line.set_message("opening the new copy");
-        await_new_copy(&dialer, &args.client).await?;
+        await_new_copy(&dialer).await?;
         line.finish_and_clear();
     }
     args.output.print(&report, draw)
@@ -103,11 +103,11 @@ async fn request(members: &Members, dry_run: bool) -> Result<Report> {
 }
 
 /// Waits until every member that responds follows the source.
-async fn await_new_copy(dialer: &Dialer, args: &ClientArgs) -> Result<()> {
+async fn await_new_copy(dialer: &Dialer) -> Result<()> {
     let mut backoff = Backoff::for_command(OPEN_TIMEOUT);
     loop {
         backoff.pause().await;
-        let problem = match Members::find(dialer, args).await.map_err(SourceError::from) {
+        let problem = match Members::find(dialer).await.map_err(SourceError::from) {
             Ok(members) => {
                 let mut statuses = members.reached.into_iter().map(|it| it.status);
                 statuses.find_map(|status| match status.record {

@@ -1,13 +1,13 @@
 //! Finds the members of a standby, whose leader serves `kvtool promote` and `kvtool resync`.
 
-use crate::client::endpoint::{ClientArgs, Endpoint};
+use crate::client::errors::error_message;
+use crate::client::survey::{self, Problem, Role, Survey};
 use crate::client::{Client, ConnectError, Dialer};
 use crate::error::Error;
-use crate::pb::etcdserverpb::{MemberListRequest, StatusRequest};
 use crate::pb::kvtool::admin::v1::{StandbyRecord, StandbyStatus};
-use crate::retry::Backoff;
+use crate::retry::{Backoff, may_succeed_later};
 use crate::upstream::SourceError;
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use futures_util::future::join_all;
 use std::time::Duration;
 use tonic::Status;
@@ -18,8 +18,6 @@ const ELECTION_TIMEOUT: Duration = Duration::from_secs(15);
 /// A member of the standby that has responded.
 pub(super) struct Member {
     pub(super) client: Client,
-    id: u64,
-    cluster: u64,
     pub(super) is_leader: bool,
     pub(super) status: StandbyStatus,
 }
@@ -35,60 +33,45 @@ pub(super) fn record_of(status: &StandbyStatus) -> StandbyRecord {
 }
 
 impl Member {
-    async fn ask(dialer: &Dialer, endpoint: &Endpoint) -> Result<Self, SourceError> {
-        let mut client = dialer.connect_to(endpoint).await?;
-        let request = client.request(StatusRequest {});
-        let own = client.maintenance.status(request).await?.into_inner();
-        let header = own.header.unwrap_or_default();
-        let status = client.standby_status().await?.ok_or(Error::NotStandby)?;
+    async fn ask(member: &survey::Member) -> Result<Self> {
+        let server = member.reached.as_ref();
+        let server = server.map_err(|problem| ConnectError::new(problem.to_string()))?;
+        let status = server.client.standby_status().await?;
         Ok(Self {
-            client,
-            id: header.member_id,
-            cluster: header.cluster_id,
-            is_leader: own.leader == header.member_id,
-            status,
+            client: server.client.clone(),
+            is_leader: server.role() == Role::Leader,
+            status: status.ok_or(Error::NotStandby)?,
         })
     }
 }
 
 impl Members {
-    /// Asks the given endpoints, and the other members at their client URLs.
-    pub(super) async fn find(dialer: &Dialer, args: &ClientArgs) -> Result<Self> {
-        let asked = dialer.endpoints().iter().map(|it| Member::ask(dialer, it));
-        let (mut reached, mut failures) = (Vec::new(), Vec::new());
-        for (member, endpoint) in join_all(asked).await.into_iter().zip(dialer.endpoints()) {
-            match member {
-                Ok(member) => reached.push(member),
-                Err(error) if error.is_transient() => failures.push(error.message()),
-                Err(error) => return Err(error.context(endpoint.url()).into()),
-            }
+    /// Asks all members. Fails if none responds, or a given endpoint rejects the client.
+    pub(super) async fn find(dialer: &Dialer) -> Result<Self> {
+        let client = dialer.connect().await?;
+        match client.standby_status().await {
+            Err(status) if may_succeed_later(&status) => {}
+            status => ensure!(status?.is_some(), Error::NotStandby),
         }
-        let first = reached
-            .first()
-            .ok_or(ConnectError::new(failures.join("; ")))?;
-        let (mut client, cluster) = (first.client.clone(), first.cluster);
-        let is_one = reached.iter().all(|it| it.cluster == cluster);
-        ensure!(
-            is_one,
-            Status::invalid_argument("--endpoints names more than one standby")
-        );
-        let request = client.request(MemberListRequest::default());
-        let mut problems = Vec::new();
-        let list = client.cluster.member_list(request).await?.into_inner();
-        for listed in list.members {
-            for endpoint in listed.client_ur_ls.iter().flat_map(|it| args.endpoint(it)) {
-                if reached.iter().all(|it| it.id != listed.id) {
-                    let member = Member::ask(dialer, &endpoint).await.ok();
-                    reached.extend(member.filter(|it| (it.cluster, it.id) == (cluster, listed.id)));
-                }
+        let list = survey::list(&client).await?;
+        let cluster = list.header.unwrap_or_default().cluster_id;
+        let survey = Survey::take(dialer, list, Duration::MAX).await;
+        for (server, endpoint) in survey.given.into_iter().zip(dialer.endpoints()) {
+            if let Err(Problem::Rejected(_, status)) = server {
+                return Err(status).context(endpoint.url().to_owned());
             }
-            let problem = match reached.iter().find(|it| it.id == listed.id) {
-                Some(member) => member.status.errors.first().map(String::as_str),
-                None => Some("does not respond"),
-            };
-            problems
-                .extend(problem.map(|it| format!("the standby's member {:?} {it}", listed.name)));
+            ensure!(
+                server
+                    .ok()
+                    .is_none_or(|server| server.id.cluster == cluster),
+                Status::invalid_argument("--endpoints names more than one standby")
+            );
         }
+        let asked = join_all(survey.members.iter().map(Member::ask)).await;
+        let problems = Vec::from_iter(survey.members.iter().zip(&asked).filter_map(problem_of));
+        let has_any = asked.iter().any(Result::is_ok);
+        let reached = asked.into_iter().filter(|asked| asked.is_ok() || !has_any);
+        let reached = reached.collect::<Result<_>>()?;
         Ok(Self { reached, problems })
     }
 
@@ -111,7 +94,6 @@ impl Members {
     pub(super) async fn retry<T>(
         &mut self,
         dialer: &Dialer,
-        args: &ClientArgs,
         request: impl AsyncFn(&Self) -> Result<T>,
     ) -> Result<T> {
         let mut backoff = Backoff::for_command(ELECTION_TIMEOUT);
@@ -125,9 +107,18 @@ impl Members {
                 }
                 response => return Ok(response?),
             }
-            *self = Self::find(dialer, args).await?;
+            *self = Self::find(dialer).await?;
         }
     }
+}
+
+fn problem_of((member, asked): (&survey::Member, &Result<Member>)) -> Option<String> {
+    let name = &member.listed.name;
+    let problem = match asked {
+        Ok(asked) => asked.status.errors.first()?.clone(),
+        Err(error) => format!("does not respond ({})", error_message(error)),
+    };
+    Some(format!("the standby's member {name:?} {problem}"))
 }
 
 /// Returns whether the leader has changed, or another command has just promoted the standby.

@@ -4,13 +4,14 @@ use super::tenant_load::alarm_texts;
 use crate::cli::exit::is_unavailable;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
+use crate::client::survey::{self, Identity, Problem};
 use crate::client::{Client, ConnectError, Dialer, kine};
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
-use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest};
+use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListResponse};
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest};
 use crate::upstream::tenants::{list_with_reserved, some_of};
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use futures_util::future::join_all;
 use serde::Serialize;
@@ -68,7 +69,8 @@ pub struct StatusArgs {
     wait: Option<Duration>,
     /// Query every member of the cluster
     ///
-    /// Uses the client URLs in the member list. A member that has never started has none.
+    /// Uses the client URLs in the member list. A member that has never started has none. If
+    /// --endpoints uses TLS, URLs without TLS are not used.
     #[arg(long)]
     cluster: bool,
     #[command(flatten)]
@@ -259,11 +261,24 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
 }
 
 async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
-    let endpoints = match args.cluster {
-        true => cluster_endpoints(dialer, &args.client).await?,
-        false => dialer.endpoints().to_vec(),
-    };
-    let query = || join_all(endpoints.iter().map(|it| query_row(dialer, it)));
+    let mut endpoints = Vec::new();
+    let mut unusable = Vec::new();
+    let mut list = MemberListResponse::default();
+    if args.cluster {
+        list = survey::list(&dialer.connect().await?).await?;
+    }
+    // kine and etcd's gRPC proxy list only themselves, and without an ID.
+    list.members.retain(|member| member.id != 0);
+    for urls in list.members.iter().map(|member| &member.client_ur_ls) {
+        match survey::advertised(dialer, urls) {
+            Ok(usable) => endpoints.extend(usable),
+            Err(problem) => unusable.push(row_of(&urls[0], Err(problem.into()), None)),
+        }
+    }
+    if endpoints.is_empty() && unusable.is_empty() {
+        endpoints = dialer.endpoints().to_vec();
+    }
+    let query = || join_all(endpoints.iter().map(|url| query_row(dialer, url, &list)));
     let mut rows = query().await;
     // The responses may come from before and after a change of leader.
     if rows.iter().any(|row| contradiction(row, &rows).is_some()) {
@@ -273,6 +288,7 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     for (row, error) in rows.iter_mut().zip(contradictions) {
         (row.status.iter_mut()).for_each(|it| it.errors.extend(error.clone()));
     }
+    rows.extend(unusable);
     Ok(rows)
 }
 
@@ -320,38 +336,22 @@ fn contradiction(row: &Row, rows: &[Row]) -> Option<String> {
     })
 }
 
-/// Returns the client URLs of all members, with the connection settings of `args`.
-async fn cluster_endpoints(dialer: &Dialer, args: &ClientArgs) -> Result<Vec<Endpoint>> {
-    let mut client = dialer.connect().await?;
-    // A serializable request also works while the cluster has no quorum.
-    let request = client.request(MemberListRequest {
-        linearizable: false,
-    });
-    let response = client.cluster.member_list(request).await;
-    let members = response
-        .context("cannot list the members")?
-        .into_inner()
-        .members;
-    let urls = members.into_iter().flat_map(|member| member.client_ur_ls);
-    let cluster = ClientArgs {
-        endpoints: urls.collect(),
-        ..args.clone()
-    };
-    cluster.endpoints()
-}
-
-async fn query_row(dialer: &Dialer, endpoint: &Endpoint) -> Row {
+async fn query_row(dialer: &Dialer, endpoint: &Endpoint, list: &MemberListResponse) -> Row {
     let mut foundationdb = None;
     let fetched = match dialer.connect_to(endpoint).await {
-        Ok(client) => fetch_status(client, &mut foundationdb).await,
+        Ok(client) => fetch_status(client, list, &mut foundationdb).await,
         Err(error) => Err(error),
     };
+    row_of(endpoint.url(), fetched, foundationdb)
+}
+
+fn row_of(url: &str, fetched: Result<EndpointStatus>, foundationdb: Option<FoundationDb>) -> Row {
     let message = |error: &anyhow::Error| match error.downcast_ref::<Status>() {
         Some(status) => status_message(status),
         None => error.to_string(),
     };
     Row {
-        endpoint: endpoint.url().to_owned(),
+        endpoint: url.to_owned(),
         error: fetched.as_ref().err().map(message),
         status: fetched.ok(),
         foundationdb,
@@ -361,6 +361,7 @@ async fn query_row(dialer: &Dialer, endpoint: &Endpoint) -> Row {
 /// Sets `foundationdb` even if the endpoint has no status, because those figures may show why.
 async fn fetch_status(
     mut client: Client,
+    list: &MemberListResponse,
     foundationdb: &mut Option<FoundationDb>,
 ) -> Result<EndpointStatus> {
     let started = Instant::now();
@@ -370,6 +371,9 @@ async fn fetch_status(
     }
     let (mut status, summary) = response?;
     let latency = started.elapsed();
+    let meant = survey::advertisers(list, client.url());
+    let is_meant = meant.is_empty() || meant.contains(&Identity::of(status.header));
+    ensure!(is_meant, Problem::OtherServer(client.url().to_owned()));
     kine::correct_status(&mut client, &mut status).await?;
     let header = status.header.unwrap_or_default();
     let alarms = match status.is_learner || status.leader == 0 {

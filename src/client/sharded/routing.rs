@@ -2,7 +2,7 @@
 
 use super::bad_node;
 use crate::client::MESSAGE_LIMIT_BYTES;
-use crate::client::endpoint::ClientArgs;
+use crate::client::endpoint::{ClientArgs, Unprotected};
 use crate::client::errors::error_message;
 use crate::pb::kvtool::data::v1::data_client::DataClient;
 use crate::pb::kvtool::data::v1::{LocateRequest, LocateResponse};
@@ -164,6 +164,11 @@ impl Routing {
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
+        let refused = |url: Unprotected| Status::failed_precondition(url.to_string());
+        let urls: &[String] = match self.bearer.0 {
+            Some(_) => &self.args.protected(urls, true).map_err(refused)?,
+            None => urls,
+        };
         let url = {
             let failures = self.failures.lock();
             urls.iter().min_by_key(|url| failures.get(*url).copied())
@@ -196,13 +201,9 @@ impl Routing {
         if let Some(stub) = self.stubs.lock().get(url) {
             return Ok(stub.clone());
         }
-        let args = ClientArgs {
-            endpoints: vec![url.to_owned()],
-            ..self.args.clone()
-        };
         let invalid = |error| Status::invalid_argument(error_message(&error));
-        let endpoint = args.endpoints().map_err(invalid)?.remove(0);
-        let connected = timeout(args.dial_timeout, endpoint.connect()).await;
+        let endpoint = self.args.endpoint(url.trim()).map_err(invalid)?;
+        let connected = timeout(self.args.dial_timeout, endpoint.connect()).await;
         let channel = connected.unwrap_or_else(|_| Err("timed out".to_owned()));
         let channel =
             channel.map_err(|cause| Status::unavailable(format!("cannot reach {url}: {cause}")))?;

@@ -1,17 +1,16 @@
 //! Checks a running cluster: the hashes of its members, its alarms and its leases.
 
 use super::replay::Leased;
-use crate::client::errors::{error_message, status_message};
+use crate::cli::commands::alarm;
+use crate::client::errors::status_message;
+use crate::client::survey::{self, Reached, Survey};
 use crate::client::{Client, Dialer, is_compacted};
 use crate::mvcc::check::{Findings, Kind, quoted};
-use crate::pb::etcdserverpb::{
-    AlarmRequest, HashKvRequest, HashKvResponse, LeaseLeasesRequest, MemberListRequest,
-    RangeRequest, StatusRequest,
-};
+use crate::pb::etcdserverpb::{HashKvRequest, HashKvResponse, LeaseLeasesRequest, RangeRequest};
 use crate::retry::is_transient;
 use crate::source::server::Server;
 use crate::store::IS_CORRUPT;
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use bytes::Bytes;
 use futures_util::future::join_all;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -26,120 +25,58 @@ const HASH_PAUSE: Duration = Duration::from_millis(500);
 /// The number of leases that are checked concurrently.
 const CONCURRENT_LEASES: usize = 32;
 
-/// A member that has responded.
-struct Member {
-    id: u64,
-    client: Client,
-    revision: i64,
-    /// What the member says about its corrupt files.
-    corruption: Option<String>,
+fn name(member: &Reached) -> String {
+    format!("{:x} ({})", member.id.member, member.client.url())
 }
 
-impl Member {
-    async fn new(client: Result<Client>) -> Result<Self> {
-        let mut client = client?;
-        let request = client.request(StatusRequest {});
-        let status = client.maintenance.status(request).await?.into_inner();
-        let header = status.header.unwrap_or_default();
-        Ok(Self {
-            id: header.member_id,
-            client,
-            revision: header.revision,
-            corruption: status
-                .errors
-                .into_iter()
-                .find(|it| it.ends_with(IS_CORRUPT)),
-        })
-    }
-
-    /// Connects to the first of a member's URLs at which it responds.
-    async fn at(server: &Server, id: u64, urls: &[String]) -> Result<Self> {
-        let mut failure = anyhow!("it has no client URL, so it has not started yet");
-        for url in urls {
-            let reached = async {
-                let endpoint = server.args.endpoint(url)?;
-                Self::new(server.dialer.connect_to(&endpoint).await).await
-            };
-            failure = match reached.await {
-                Ok(member) if member.id == id => return Ok(member),
-                Ok(_) => anyhow!("{url} is another member: add its address to --endpoints"),
-                Err(error) => error,
-            };
-        }
-        Err(failure)
-    }
-
-    fn name(&self) -> String {
-        format!("{:x} ({})", self.id, self.client.url())
-    }
-
-    async fn hash(&self, revision: i64) -> Result<HashKvResponse, Status> {
-        // There is no timeout, because the member reads all of its data.
-        let mut maintenance = self.client.maintenance.clone();
-        let response = match maintenance.hash_kv(HashKvRequest { revision }).await {
-            // Some versions of etcd hash the compacted revision only as the latest one.
-            Err(status) if is_compacted(&status) && revision == self.revision => {
-                maintenance.hash_kv(HashKvRequest { revision: 0 }).await
-            }
-            response => response,
-        };
-        Ok(response?.into_inner())
-    }
+fn revision_of(member: &Reached) -> i64 {
+    member.status.header.unwrap_or_default().revision
 }
 
-/// Connects to every member: at the given endpoints if possible, and else at its own URLs.
-async fn members(
-    server: &Server,
-    client: &mut Client,
-    findings: &mut Findings,
-) -> Result<Vec<Member>> {
-    let request = client.request(MemberListRequest::default());
-    let listed = client.cluster.member_list(request).await;
-    let listed = listed.context("cannot list the members")?.into_inner();
-    let mut reached = BTreeMap::new();
-    for endpoint in server.dialer.endpoints() {
-        // An endpoint that fails is reported below, as the member that it belongs to.
-        if let Ok(member) = Member::new(server.dialer.connect_to(endpoint).await).await {
-            reached.insert(member.id, member);
+async fn hash(member: &Reached, revision: i64) -> Result<HashKvResponse, Status> {
+    // There is no timeout, because the member reads all of its data.
+    let mut maintenance = member.client.maintenance.clone();
+    let response = match maintenance.hash_kv(HashKvRequest { revision }).await {
+        // Some versions of etcd hash the compacted revision only as the latest one.
+        Err(status) if is_compacted(&status) && revision == revision_of(member) => {
+            maintenance.hash_kv(HashKvRequest { revision: 0 }).await?
         }
-    }
-    let mut members = Vec::new();
-    for member in listed.members {
-        let found = match reached.remove(&member.id) {
-            Some(found) => Ok(found),
-            None => Member::at(server, member.id, &member.client_ur_ls).await,
-        };
-        if let Ok(found) = &found
-            && let Some(corruption) = &found.corruption
+        response => response?,
+    };
+    let verified = member.verify(response.get_ref().header);
+    verified.map_err(|problem| Status::unavailable(problem.to_string()))?;
+    Ok(response.into_inner())
+}
+
+/// Returns the members that can be hashed, and reports the others.
+fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
+    let mut voters = Vec::new();
+    for member in &survey.members {
+        if let Ok(found) = &member.reached
+            && let Some(error) =
+                (found.status.errors.iter()).find(|text| text.ends_with(IS_CORRUPT))
         {
-            findings.add(
-                Kind::Checksum,
-                format!("member {}: {corruption}", found.name()),
-            );
+            findings.add(Kind::Checksum, format!("member {}: {error}", name(found)));
         }
-        match found {
-            _ if member.is_learner => {
-                let note = format!("member {:x} is a learner, which serves no hash", member.id);
+        let id = member.id.member;
+        match &member.reached {
+            _ if member.listed.is_learner => {
+                let note = format!("member {id:x} is a learner, which serves no hash");
                 findings.notes.push(note);
             }
-            Ok(found) => members.push(found),
-            Err(error) => {
-                let message = format!(
-                    "cannot check member {:x}: {}",
-                    member.id,
-                    error_message(&error)
-                );
-                findings.add(Kind::Member, message);
+            Ok(found) => voters.push(found),
+            Err(cause) => {
+                findings.add(Kind::Member, format!("cannot check member {id:x}: {cause}"))
             }
         }
     }
-    for other in reached.values() {
-        findings.add(
-            Kind::Member,
-            format!("{} is not a member of this cluster", other.name()),
-        );
+    for server in survey.given.iter().flatten() {
+        if survey.members.iter().all(|member| member.id != server.id) {
+            let message = format!("{} is not a member of this cluster", name(server));
+            findings.add(Kind::Member, message);
+        }
     }
-    Ok(members)
+    voters
 }
 
 /// Reports alarms, and members whose hash at a revision differs.
@@ -148,21 +85,15 @@ pub(super) async fn compare_members(
     revision: Option<i64>,
     findings: &mut Findings,
 ) -> Result<()> {
-    let mut client = server.dialer.connect().await?;
-    let request = client.request(AlarmRequest::default());
-    let alarms = client.maintenance.alarm(request).await;
-    findings.add_alarms(
-        &alarms
-            .context("cannot list the alarms")?
-            .into_inner()
-            .alarms,
-    );
-    let members = members(server, &mut client, findings).await?;
-    let common = members.iter().map(|member| member.revision).min();
+    let client = server.dialer.connect().await?;
+    findings.add_alarms(&alarm::list(&client).await?);
+    let survey = Survey::take(&server.dialer, survey::list(&client).await?, Duration::MAX).await;
+    let members = voters(&survey, findings);
+    let common = members.iter().copied().map(revision_of).min();
     let revision = revision.or(common).unwrap_or_default();
     let mut responses = Vec::new();
     for _ in 0..HASH_ATTEMPTS {
-        responses = join_all(members.iter().map(|member| member.hash(revision))).await;
+        responses = join_all(members.iter().map(|member| hash(member, revision))).await;
         let compactions = responses.iter().flatten().map(|it| it.compact_revision);
         if compactions.collect::<BTreeSet<_>>().len() <= 1 {
             break;
@@ -172,7 +103,7 @@ pub(super) async fn compare_members(
     // The members with each hash, by compacted revision. Only those can be compared.
     let mut hashes: BTreeMap<i64, BTreeMap<u32, Vec<String>>> = BTreeMap::new();
     for (member, response) in members.iter().zip(responses) {
-        let name = member.name();
+        let name = name(member);
         match response {
             Ok(response) => {
                 findings.count("members", 1);

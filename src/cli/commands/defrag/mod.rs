@@ -5,7 +5,8 @@ mod survey;
 
 use super::member::Common;
 use super::{alarm, refusal};
-use crate::client::{Client, Dialer};
+use crate::client::Dialer;
+use crate::client::survey::Reached;
 use crate::output::{bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{DefragmentRequest, MoveLeaderRequest};
 use anyhow::{Context, Result, bail};
@@ -25,12 +26,12 @@ const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 /// leader comes last, and transfers its leadership first. Learners are skipped.
 ///
 /// A NOSPACE alarm is cleared if every member then has 5% of its quota free. The command discards no
-/// history, so run `kvtool compact` first.
+/// history: it frees the space of what `kvtool compact` has discarded.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool defrag --dry-run
-  kvtool compact --keep-last 0 && kvtool defrag
+  kvtool defrag --endpoints http://10.0.0.1:2379
 
 JSON and YAML fields:
   dry_run, nospace (none, cleared or active), leader_moved_to (a name or null), members
@@ -90,7 +91,7 @@ impl Row {
 
 pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     let dialer = Dialer::new(&args.common.client)?;
-    let (mut cluster, mut clients) = survey(&dialer, &args.common.client).await?;
+    let (mut cluster, mut clients) = survey(&dialer).await?;
     let next = |cluster: &Cluster, done: &[u64]| {
         let step = cluster.next(done, args.min_gain, args.force);
         step.map_err(|obstacle| refusal(&obstacle.to_string()))
@@ -99,7 +100,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     if !args.dry_run && cluster.alarms.is_empty() {
         // A server that rejects writes can still be defragmented.
         let _ = survey::refresh_sizes(&dialer).await;
-        (cluster, clients) = survey(&dialer, &args.common.client).await?;
+        (cluster, clients) = survey(&dialer).await?;
         step = next(&cluster, &[])?;
     }
     let (mut report, mut done) = (Report::default(), Vec::new());
@@ -119,7 +120,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
             outcome.with_context(|| format!("cannot defragment member {}", member.name))?;
             let deadline = Instant::now() + RECOVERY_TIMEOUT;
             step = loop {
-                let step = survey(&dialer, &args.common.client).await.and_then(|now| {
+                let step = survey(&dialer).await.and_then(|now| {
                     (cluster, clients) = now;
                     next(&cluster, &done)
                 });
@@ -160,11 +161,12 @@ fn reason_to_skip(member: &Member, is_complete: bool) -> &'static str {
 }
 
 async fn defragment(
-    client: &Client,
+    server: &Reached,
     member: &Member,
     successor: Option<Member>,
     report: &mut Report,
 ) -> Result<()> {
+    let client = &server.client;
     let mut maintenance = client.maintenance.clone();
     if let Some(Member { id, name, .. }) = successor {
         let request = client.request(MoveLeaderRequest { target_id: id });
@@ -176,6 +178,8 @@ async fn defragment(
     progress::waiting(what, client, maintenance.defragment(DefragmentRequest {})).await?;
     let mut row = Row::new(member, "defragmented");
     row.seconds = Some(round(started.elapsed().as_secs_f64(), 3));
+    // The response names no member, and a proxy may have failed over to another one.
+    server.confirm().await?;
     report.members.push(row);
     Ok(())
 }

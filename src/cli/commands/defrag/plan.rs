@@ -39,7 +39,7 @@ pub(super) type Step = (Member, Option<Member>);
 /// Why it is not safe to go on.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Obstacle {
-    #[error("the cluster has a CORRUPT alarm: see `kvtool check`")]
+    #[error("the cluster has a CORRUPT alarm: see `kvtool check <connection flags>`")]
     Corrupt,
     #[error(
         "member {0} is unhealthy ({1}), so pausing another could cost the quorum: repair it, name \
@@ -48,6 +48,8 @@ pub(super) enum Obstacle {
     Unhealthy(String, String),
     #[error("member {0} has not recovered from its defragmentation ({1})")]
     NotRecovered(String, String),
+    #[error("no voting member is healthy at an address of its own: name each in --endpoints")]
+    NoMember,
 }
 
 impl Cluster {
@@ -71,6 +73,7 @@ impl Cluster {
                 None => healthy.push(member),
             }
         }
+        healthy.first().ok_or(Obstacle::NoMember)?;
         let is_due = |it: &&Member| {
             let least = GAIN_BYTES_MIN.max(it.size / 100 * min_percent);
             let gains = min_percent == 0 || it.size.saturating_sub(it.in_use) >= least;
@@ -86,11 +89,13 @@ impl Cluster {
 
     /// Returns why the NOSPACE alarms must stay, unless every member is known to have space.
     pub(super) fn reason_to_keep_alarms(&self) -> Option<String> {
-        let unsure = "if every member has space, run `kvtool alarm disarm`";
+        let unsure = "if every member has space, run `kvtool alarm disarm <connection flags>`";
         let is_member = |id| self.members.iter().any(|it| it.id == id);
         // The fence of a standby begins with such an alarm.
         if !self.alarms.iter().all(|it| is_member(it.member_id)) {
-            return Some(format!("no current member has raised it: {unsure}"));
+            return Some(format!(
+                "no current member has raised it: unless a standby is being promoted, and {unsure}"
+            ));
         }
         let full = self.members.iter().find(|it| !it.has_space())?;
         let (name, size) = (&full.name, bytes(full.size));
@@ -98,8 +103,8 @@ impl Cluster {
             None => format!("the free space of member {name} is unknown: {unsure}"),
             Some(_) if full.is_learner => format!("the learner {name} is full: replace it"),
             Some(quota) => format!(
-                "member {name} still takes {size} of its quota of {quota}: delete keys if need be, \
-                 run `kvtool compact --keep-last 0`, and then this command again"
+                "member {name} still takes {size} of its quota of {quota}: `kvtool doctor \
+                 <connection flags>` shows whether keys or their history fill it"
             ),
         })
     }

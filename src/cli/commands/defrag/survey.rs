@@ -1,11 +1,11 @@
-//! Finds the members of a cluster, and asks each for its health and size.
+//! Asks each member of a cluster for its health and size.
 
 use super::plan::{Cluster, Member};
 use crate::cli::commands::{alarm, refusal};
-use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
-use crate::client::{Client, Dialer, header};
+use crate::client::survey::{self, Reached, Role, Survey};
+use crate::client::{Dialer, header};
 use crate::error::Error;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest};
@@ -31,11 +31,8 @@ pub(super) async fn refresh_sizes(dialer: &Dialer) -> Result<()> {
     Ok(())
 }
 
-/// Returns the state of the cluster, and a connection to each healthy member by its ID.
-pub(super) async fn survey(
-    dialer: &Dialer,
-    args: &ClientArgs,
-) -> Result<(Cluster, HashMap<u64, Client>)> {
+/// Returns the state of the cluster, and a connection to each member that responds, by its ID.
+pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Reached>)> {
     let client = dialer.connect().await?;
     let (status, _) = client.status().await?;
     let id = status.header.unwrap_or_default().cluster_id;
@@ -43,27 +40,17 @@ pub(super) async fn survey(
     if status.leader == 0 {
         return Err(Error::NoLeader).context("the cluster has no quorum");
     }
-    let (listed, alarms) = tokio::try_join!(alarm::members(&client), alarm::list(&client))?;
-    let mut endpoints = dialer.endpoints().to_vec();
-    // A password must not travel without TLS just because a server has named such a URL.
-    let needs_tls = endpoints.iter().any(Endpoint::is_encrypted);
-    let urls = listed.iter().flat_map(|it| &it.client_ur_ls);
-    let advertised = urls.filter_map(|url| args.endpoint(url).ok());
-    let is_usable = |it: &Endpoint| !dialer.is_given(it.url()) && (it.is_encrypted() || !needs_tls);
-    endpoints.extend(advertised.filter(is_usable));
-    let probes = join_all(endpoints.iter().map(|it| probe(dialer, args, it, id))).await;
+    let (list, alarms) = tokio::try_join!(survey::list(&client), alarm::list(&client))?;
+    let found = Survey::take(dialer, list, Duration::MAX).await.members;
+    let probes = join_all(found.iter().map(|member| probe(dialer, member))).await;
     let (mut members, mut clients) = (Vec::new(), HashMap::new());
-    for entry in listed {
-        let mut member = Member::default();
-        if let Some((found, client)) = probes.iter().flatten().find(|it| it.0.id == entry.id) {
-            member = found.clone();
-            clients.insert(entry.id, client.clone());
-        } else {
-            let is_own = |url: &str| entry.client_ur_ls.iter().any(|it| it == url);
-            let own = endpoints.iter().zip(&probes).find(|it| is_own(it.0.url()));
-            let error = own.and_then(|it| it.1.as_ref().err()).map(error_message);
-            member.problem = error.or_else(|| Some("no known URL leads to it".to_owned()));
-        }
+    for (found, probed) in found.into_iter().zip(probes) {
+        let entry = found.listed;
+        clients.extend(found.reached.map(|server| (entry.id, server)));
+        let mut member = probed.unwrap_or_else(|error| Member {
+            problem: Some(error_message(&error)),
+            ..Member::default()
+        });
         (member.id, member.is_learner) = (entry.id, entry.is_learner);
         member.name = match entry.name.as_bytes() {
             [] => format!("{:x}", entry.id),
@@ -79,38 +66,29 @@ pub(super) async fn survey(
     Ok((Cluster { members, alarms }, clients))
 }
 
-async fn probe(
-    dialer: &Dialer,
-    args: &ClientArgs,
-    endpoint: &Endpoint,
-    cluster_id: u64,
-) -> Result<(Member, Client)> {
-    let mut client = dialer.connect_to(endpoint).await?;
-    let (status, _) = client.status().await?;
-    let ids = status.header.unwrap_or_default();
-    ensure!(ids.cluster_id == cluster_id, "another cluster has its URL");
+async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
+    let server = member.reached.clone()?;
+    let Reached { id, client, status } = &server;
     ensure!(status.leader != 0, Error::NoLeader);
     // A linearizable read returns once the member has caught up, even if it is then denied.
-    match header(&mut client, "health".into()).await {
+    match header(&mut client.clone(), "health".into()).await {
         Err(error) if is_transient(&error) && !status.is_learner => return Err(error.into()),
         _ => {}
     }
     let mut quota = status.db_size_quota;
+    let metrics = Metrics::of_member(client.endpoint(), id.member);
     // etcd before 3.6 has its quota only in its metrics.
     if quota == 0
-        && let Ok(Ok(metrics)) = timeout(args.command_timeout, Metrics::fetch(endpoint)).await
+        && let Ok(Ok(metrics)) = timeout(dialer.args.command_timeout, metrics).await
     {
         quota = (metrics.sum("etcd_server_quota_backend_bytes")).unwrap_or_default() as i64;
     }
-    let member = Member {
-        id: ids.member_id,
-        is_leader: status.leader == ids.member_id
-            && matches!(client.standby_status().await, Ok(None)),
+    Ok(Member {
+        is_leader: server.role() == Role::Leader && client.is_etcd().await,
         size: status.db_size.max(0) as u64,
         in_use: status.db_size_in_use.max(0) as u64,
         // A negative quota means that there is no limit.
         quota: (quota != 0).then(|| quota.try_into().unwrap_or(u64::MAX)),
         ..Member::default()
-    };
-    Ok((member, client))
+    })
 }

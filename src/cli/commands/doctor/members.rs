@@ -2,8 +2,8 @@
 
 use super::{Database, DoctorArgs, Report};
 use crate::api::tls;
-use crate::cli::commands::top::member::{Poll, Poller, STEP_TIMEOUT, in_time, milliseconds};
-use crate::cli::commands::top::{discover, metrics_endpoints};
+use crate::cli::commands::top::member::{self, Poll, Poller, STEP_TIMEOUT, in_time, milliseconds};
+use crate::cli::commands::top::metrics_endpoints;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::kine::HEALTH_KEY;
 use crate::client::metrics::Metrics;
@@ -76,19 +76,10 @@ pub struct Certificate {
 /// first member that responds. Fails if none does.
 pub async fn observe(server: &Server, args: &DoctorArgs, report: &mut Report) -> Result<Client> {
     let _spinner = progress::status().with_message("observing the members");
-    let (dialer, urls) = (
-        &server.dialer,
-        metrics_endpoints(&server.args, &args.metrics_urls)?,
-    );
-    let client = dialer.connect().await?;
-    let mut listed = discover::list(client.clone()).await;
-    let others = discover::other_members(dialer, client, &server.args).await;
-    let given = dialer.endpoints().iter().zip(urls);
-    let given = given.map(|(it, metrics)| Poller::new(dialer, it, metrics));
-    let found = others
-        .iter()
-        .map(|(id, it)| Poller::new(dialer, it, it.clone()).expecting(*id));
-    let mut pollers = Vec::from_iter(given.chain(found));
+    let urls = metrics_endpoints(&server.args, &args.metrics_urls)?;
+    let survey = member::discover(&server.dialer, &server.dialer.connect().await?).await;
+    let mut pollers = Poller::all(&server.dialer, &survey, urls);
+    let mut listed = Vec::from_iter(survey.members.into_iter().map(|member| member.listed));
 
     let first = join_all(pollers.iter_mut().map(Poller::poll)).await;
     let headers = || first.iter().filter_map(|it| it.status.as_ref()?.header);
@@ -116,12 +107,9 @@ pub async fn observe(server: &Server, args: &DoctorArgs, report: &mut Report) ->
 
     for ((poll, metrics), read_ms) in polls.iter().zip(&metrics).zip(reads) {
         let url = &poll.member.endpoint;
-        let id = poll
-            .status
-            .as_ref()
-            .and_then(|it| Some(it.header?.member_id));
-        let id = id.or(others.iter().find(|it| it.1.url() == url).map(|it| it.0));
-        if poll.status.is_none() && id.is_some_and(is_active) {
+        let id = poll.id;
+        let has_responded = |other: &Poll| other.id == id && other.status.is_some();
+        if poll.status.is_none() && (id.is_some_and(is_active) || polls.iter().any(has_responded)) {
             continue;
         }
         let place = listed

@@ -7,11 +7,13 @@ use crate::client::endpoint::Endpoint;
 use crate::client::errors::error_message;
 use crate::client::kine;
 use crate::client::metrics::Metrics;
+use crate::client::survey::{self, Identity, Problem, Reached, Role, Survey};
 use crate::client::{Client, Dialer, header};
 use crate::output::round;
-use crate::pb::etcdserverpb::{StatusRequest, StatusResponse};
+use crate::pb::etcdserverpb::StatusResponse;
 use crate::pb::kvtool::admin::v1::{ListClientsRequest, Tenant};
 use anyhow::{Result, anyhow, ensure};
+use futures_util::future::OptionFuture;
 use serde::Serialize;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
@@ -19,6 +21,8 @@ use tonic::Code;
 
 /// How long each step of a poll may take. An endpoint that hangs delays the whole view.
 pub const STEP_TIMEOUT: Duration = Duration::from_secs(2);
+/// The number of further members that are shown.
+const MEMBERS_MAX: usize = 64;
 
 /// The state of one endpoint. The command's help describes the fields.
 #[derive(Debug, Default, Serialize)]
@@ -49,6 +53,8 @@ pub struct Member {
 #[derive(Default)]
 pub struct Poll {
     pub member: Member,
+    /// The member that has responded, or else the one that was expected.
+    pub id: Option<u64>,
     pub status: Option<StatusResponse>,
     /// The growth of the metrics since the previous poll, if both have fetched them.
     pub growth: Option<Metrics>,
@@ -63,7 +69,7 @@ pub struct Poll {
 /// Polls one endpoint, reconnecting after a failure.
 pub struct Poller<'a> {
     dialer: &'a Dialer,
-    endpoint: &'a Endpoint,
+    endpoint: Endpoint,
     metrics_url: Endpoint,
     client: Option<Client>,
     previous: Option<(Metrics, Instant)>,
@@ -71,34 +77,53 @@ pub struct Poller<'a> {
     previous_tenants: Option<(Vec<Tenant>, Instant)>,
     /// Whether the server has said that it does not list tenants for this client.
     lacks_tenants: bool,
-    /// The ID of the member, if the endpoint comes from the member list.
-    expected_id: Option<u64>,
+    /// The member, if the endpoint comes from the member list.
+    expected: Option<Identity>,
+    /// The server that has responded last.
+    last: Option<Identity>,
+}
+
+/// Surveys the cluster of `client`. A server that cannot list its members has none.
+pub async fn discover(dialer: &Dialer, client: &Client) -> Survey {
+    let list = in_time(survey::list(client)).await.unwrap_or_default();
+    Survey::take(dialer, list, STEP_TIMEOUT).await
 }
 
 impl<'a> Poller<'a> {
-    /// Creates a poller, which connects on first use.
-    pub fn new(dialer: &'a Dialer, endpoint: &'a Endpoint, metrics_url: Endpoint) -> Self {
-        Self {
+    /// Returns pollers for the given endpoints, and then for the other members in `survey`.
+    pub fn all(dialer: &'a Dialer, survey: &Survey, metrics_urls: Vec<Endpoint>) -> Vec<Self> {
+        let new = |endpoint: &Endpoint, metrics_url, server: Option<&Reached>, expected| Self {
             dialer,
-            endpoint,
+            endpoint: endpoint.clone(),
             metrics_url,
-            client: None,
+            client: server.map(|server| server.client.clone()),
             previous: None,
             previous_clients: None,
             previous_tenants: None,
             lacks_tenants: false,
-            expected_id: None,
-        }
-    }
-
-    /// Treats the endpoint as unreachable unless it is the member `id`. An advertised URL such as
-    /// `http://localhost:2379` can lead to another server from here.
-    pub fn expecting(self, id: u64) -> Self {
-        let expected_id = Some(id);
-        Self {
-            expected_id,
-            ..self
-        }
+            expected,
+            last: None,
+        };
+        let has_member = survey.members.iter().any(|member| member.reached.is_ok());
+        let given = dialer.endpoints().iter().zip(metrics_urls).enumerate();
+        let given = given.filter_map(|(index, (url, metrics))| match survey.given.get(index) {
+            // A load balancer would show one of the members twice.
+            Some(Err(Problem::Balanced(_))) if has_member => None,
+            server => Some(new(url, metrics, server.into_iter().flatten().next(), None)),
+        });
+        let has_tls = dialer.endpoints().iter().any(Endpoint::is_encrypted);
+        let others = survey.members.iter().filter_map(|member| {
+            let server = member.reached.as_ref().ok();
+            let urls = survey::advertised(dialer, &member.listed.client_ur_ls).ok()?;
+            let is_given = (survey.given.iter().flatten()).any(|given| given.id == member.id)
+                || (server.is_none() && urls.iter().any(|url| dialer.is_given(url.url())));
+            // A member must not seem to be down just because this client has no certificates.
+            let alike = urls.iter().find(|url| url.is_encrypted() == has_tls);
+            let url = server.map(|server| server.client.endpoint()).or(alike)?;
+            (!is_given && survey.members.len() > 1)
+                .then(|| new(url, url.clone(), server, Some(member.id)))
+        });
+        given.chain(others.take(MEMBERS_MAX)).collect()
     }
 
     /// Returns the connection, if the last poll has succeeded.
@@ -113,24 +138,14 @@ impl<'a> Poller<'a> {
 
     /// Requests the status, times a read and fetches the metrics.
     pub async fn poll(&mut self) -> Poll {
-        let url = self.endpoint.url();
+        let url = &self.endpoint.url().to_owned();
         let mut poll = Poll::default();
         poll.member.endpoint = url.to_owned();
         poll.member.role = "unreachable";
-        let (previous, previous_clients) = (self.previous.take(), self.previous_clients.take());
-        let status = async {
-            let (mut client, mut status) = self.status().await?;
-            let id = status.header.unwrap_or_default().member_id;
-            let expected = self.expected_id.unwrap_or(id);
-            ensure!(
-                id == expected,
-                "member {expected:x} advertises this URL, but another server is there: add the \
-                 member to --endpoints"
-            );
-            kine::correct_status(&mut client, &mut status).await?;
-            Ok((client, status))
-        };
-        let (mut client, status) = match in_time(status).await {
+        poll.id = self.expected.map(|id| id.member);
+        let (mut previous, mut previous_clients) =
+            (self.previous.take(), self.previous_clients.take());
+        let server = match in_time(self.status()).await {
             Ok(found) => found,
             Err(error) => {
                 let message = error_message(&error);
@@ -141,7 +156,15 @@ impl<'a> Poller<'a> {
                 return poll;
             }
         };
-        poll.member.set_status(&status);
+        poll.member.set_status(&server);
+        let Reached { id, status, .. } = server;
+        let mut client = server.client;
+        poll.id = Some(id.member);
+        if self.last.replace(id).is_some_and(|last| last != id) {
+            (previous, previous_clients, self.previous_tenants) = Default::default();
+            poll.problems
+                .push(Problem::Balanced(url.clone()).to_string());
+        }
         let errors = status.errors.iter();
         poll.problems
             .extend(errors.map(|error| format!("{url}: {error}")));
@@ -170,7 +193,7 @@ impl<'a> Poller<'a> {
                 .map(|it| format!("{url}: {it}")),
         );
         let (mut is_kvtool, mut metrics_problem) = (false, None);
-        match in_time(Metrics::fetch(&self.metrics_url)).await {
+        match in_time(Metrics::of_member(&self.metrics_url, id.member)).await {
             Ok(metrics) => {
                 poll.member.set_gauges(&metrics);
                 is_kvtool = metrics.sum("kvtool_build_info").is_some();
@@ -241,15 +264,15 @@ impl<'a> Poller<'a> {
     }
 
     /// Takes the connection, so that it is dropped if the request fails or the token has expired.
-    async fn status(&mut self) -> Result<(Client, StatusResponse)> {
-        if let Some(mut client) = self.client.take()
-            && let Ok(status) = client.maintenance.status(StatusRequest {}).await
-        {
-            return Ok((client, status.into_inner()));
-        }
-        let mut client = self.dialer.connect_to(self.endpoint).await?;
-        let status = client.maintenance.status(StatusRequest {}).await?;
-        Ok((client, status.into_inner()))
+    async fn status(&mut self) -> Result<Reached> {
+        let mut server = match OptionFuture::from(self.client.take().map(Reached::over)).await {
+            Some(Ok(server)) => server,
+            _ => Reached::over(self.dialer.connect_to(&self.endpoint).await?).await?,
+        };
+        let is_meant = self.expected.is_none_or(|id| id == server.id);
+        ensure!(is_meant, Problem::OtherServer(self.endpoint.url().into()));
+        kine::correct_status(&mut server.client, &mut server.status).await?;
+        Ok(server)
     }
 }
 
@@ -271,13 +294,14 @@ pub fn milliseconds(seconds: f64) -> f64 {
 }
 
 impl Member {
-    fn set_status(&mut self, status: &StatusResponse) {
+    fn set_status(&mut self, server: &Reached) {
+        let status = &server.status;
         let header = status.header.unwrap_or_default();
-        self.role = match status.leader {
-            0 => "no leader",
-            leader if leader == header.member_id => "leader",
-            _ if status.is_learner => "learner",
-            _ => "follower",
+        self.role = match server.role() {
+            Role::Leaderless => "no leader",
+            Role::Leader => "leader",
+            Role::Learner => "learner",
+            Role::Follower => "follower",
         };
         self.cluster = header.cluster_id;
         self.version = Some(status.version.clone());

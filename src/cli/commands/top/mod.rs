@@ -1,12 +1,11 @@
 //! `kvtool top`: a live view of a cluster's load and health.
 //!
-//! - `discover` finds the other members, and `member` polls one endpoint.
+//! - `member` chooses the endpoints, and polls each.
 //! - `requests` summarizes the endpoints' metrics, `clients` their tables of clients, and `writes`
 //!   counts watch events by prefix.
 //! - `tables` turns a sample into rows of text, which are printed or shown by `screen`.
 
 mod clients;
-pub(super) mod discover;
 pub(super) mod member;
 mod requests;
 mod screen;
@@ -18,6 +17,7 @@ use super::tenant_load::Load;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::metrics::Metrics;
 use crate::client::scan::KeyRange;
+use crate::client::survey::Survey;
 use crate::client::{ConnectError, Dialer};
 use crate::error::UsageError;
 use crate::output::{Format, OutputArgs, round};
@@ -227,10 +227,10 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     let metrics_urls = metrics_endpoints(&args.client, &args.metrics_urls)?;
     // Wrong flags should end the command, whereas later failures are only shown.
     let client = dialer.connect().await?;
-    let others = match discovers {
-        true => discover::other_members(&dialer, client.clone(), &args.client).await,
-        false => Vec::new(),
-    };
+    let mut survey = Survey::default();
+    if discovers {
+        survey = member::discover(&dialer, &client).await;
+    }
     let writes = Writes::new(Naming {
         prefix_len: args.prefix.len(),
         depth: args.depth.into(),
@@ -240,12 +240,8 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
         let range = KeyRange::prefix(args.prefix.as_bytes());
         crate::task::spawn(writes.clone().watch(dialer.clone(), client, range));
     }
-    let endpoints = dialer.endpoints().iter().zip(metrics_urls);
-    let pollers = endpoints.map(|(endpoint, metrics)| Poller::new(&dialer, endpoint, metrics));
-    let found = others.iter();
-    let found = found.map(|(id, it)| Poller::new(&dialer, it, it.clone()).expecting(*id));
     let mut sampler = Sampler {
-        pollers: pollers.chain(found).collect(),
+        pollers: Poller::all(&dialer, &survey, metrics_urls),
         writes: &writes,
         sampled_at: Instant::now(),
     };
@@ -257,11 +253,8 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     let sample = sampler.sample().await;
     let printed = args.output.print(&sample, tables::text);
     let all = dialer.endpoints().len();
-    match sample.members[..all]
-        .iter()
-        .filter(|it| it.revision.is_none())
-        .count()
-    {
+    let is_down = |row: &&Member| row.revision.is_none() && dialer.is_given(&row.endpoint);
+    match sample.members.iter().filter(is_down).count() {
         0 => printed,
         down => {
             Err(ConnectError::new(format!("{down} of {all} endpoints returned no status")).into())
