@@ -60,6 +60,7 @@
 // public only because they were released. They are hidden with `cfg_attr`, which keeps the lint
 // `missing_docs` in effect for them.
 
+mod advice;
 #[cfg_attr(doc, doc(hidden))]
 pub mod api;
 mod audit_log;

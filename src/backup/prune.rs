@@ -88,8 +88,10 @@ pub(super) async fn delete_unneeded(
         let earlier = periods.take_while(|it| it.end.timeline.number < number);
         older = older.min(earlier.map(|it| it.bases.len()).sum::<usize>() + 1);
         progress::warn(format_args!(
-            "{rollback}, and nothing in {} expires from that timeline on: {}, or run `kvtool \
-             backup prune` with --expire-timeline {number}",
+            "{rollback}, and nothing in {} expires from that timeline on: {}. That lets the \
+             timeline be deleted for good, and so does `kvtool backup prune` with \
+             --expire-timeline {number}, so first save its last state with `kvtool backup \
+             restore`",
             archive.url,
             Rollback::TO_ACCEPT
         ));

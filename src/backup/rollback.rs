@@ -5,6 +5,7 @@
 
 use super::catalog::{Catalog, Period};
 use super::{Archive, Time};
+use crate::advice::raise_revision;
 use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 
 /// The end of a timeline that may have the only copy of the data.
@@ -22,8 +23,7 @@ pub(crate) struct Rollback {
 
 impl Rollback {
     /// Says how to choose the newer data while its cluster runs.
-    pub(crate) const TO_ACCEPT: &str =
-        "if its present data is right, run `kvtool compact --bump-revision 1000000000` on it";
+    pub(crate) const TO_ACCEPT: &str = concat!("if its present data is right, ", raise_revision!());
 }
 
 impl Catalog {

@@ -256,8 +256,8 @@ pub(super) async fn restored(
             continue;
         }
         return Err(UsageError::new(format!(
-            "cluster {:x} waits for this member, but {} contains a restored snapshot: empty \
-             the directory to join that cluster, or remove the other members from \
+            "cluster {:x} waits for this member, but {} contains a restored snapshot: move the \
+             directory aside to join that cluster, or remove the other members from \
              --initial-cluster to start a new cluster from the snapshot",
             waiting.cluster_id,
             path.display(),

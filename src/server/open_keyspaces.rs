@@ -36,7 +36,7 @@ pub(super) async fn warn_forever(router: Router<Remote>, master: ClientArgs) {
                 tracing::warn!(
                     "NO AUTHENTICATION on {name} at {url}: anyone who can reach that URL can read, \
                      overwrite and delete its part of the sharded service; run `etcdctl auth \
-                     enable` there, or require client certificates"
+                     enable <connection flags>` there, or require client certificates"
                 );
             }
             let delay = match (result, checked.get(&target)) {

@@ -434,9 +434,8 @@ async fn check_keyspace(instance: &Instance, others: &PeerHashClient) -> Result<
     match compared.all_equal() {
         true => Ok(()),
         false => Err(Error::Store(StoreError::Unreadable(
-            "found data inconsistency with peers: one member is corrupt, usually the one \
-             that no other agrees with; remove it and add it again with an empty data \
-             directory"
+            "found data inconsistency with peers: one member is corrupt, usually the one that no \
+             other agrees with; remove it, move its data directory aside and add it again"
                 .into(),
         ))
         .into()),

@@ -202,7 +202,8 @@ impl Node {
         if self.settings.clients.is_some() && !instance.state().auth.enabled {
             tracing::warn!(
                 "--shard-auth-file does not protect the etcd API on the same ports, which can read \
-                 and write the same keys: enable authentication with `etcdctl auth enable`"
+                 and write the same keys: enable authentication with `etcdctl auth enable \
+                 <connection flags>`"
             );
         }
         let router = Router::with_home(self.master, Some((self.group, instance.clone())));
@@ -239,7 +240,7 @@ async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<Strin
             Err(shard::Error::NoSuchGroup(group)) => {
                 return tracing::warn!(
                     "group {group} has left the sharded service, so this node does not register \
-                     it: run `kvtool shard join {group} {}` to add it again",
+                     it: run `kvtool shard join {group} {} <connection flags>` to add it again",
                     own.join(",")
                 );
             }

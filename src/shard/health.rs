@@ -28,10 +28,13 @@ fn join_command(known: &Configuration, name: &str) -> String {
 fn describe_loss(known: &Configuration, name: &str) -> String {
     let join = join_command(known, name);
     match known.load(name) {
-        0 => format!("it has lost its data, but owns no partitions: run `{join}`"),
+        0 => {
+            format!("it has lost its data, but owns no partitions: run `{join} <connection flags>`")
+        }
         _ => format!(
-            "it has lost its data, or its URLs lead to another cluster: restore it from a backup \
-             or leave it empty, and then run `{join} --force`"
+            "it has lost its data, or its URLs lead to another cluster: check the URLs. If the \
+             data is lost, restore it from a backup or leave it empty, and then run `{join} \
+             --force <connection flags>`, which gives up the keys that it lacks"
         ),
     }
 }

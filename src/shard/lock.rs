@@ -18,7 +18,8 @@ const UNREADABLE: Error = Error::Unreadable("the change record");
 /// The error for a group that has lost its data or whose URLs lead to a different keyspace.
 pub(super) const WRONG_KEYSPACE: Error = Error::Refused(
     "the keyspace at these URLs does not belong to the group, or has lost its data: check the \
-     URLs, or accept its contents with `kvtool shard join GROUP URLS --force`",
+     URLs, or accept its contents with `kvtool shard join GROUP URLS --force`, which gives up the \
+     keys that it lacks",
 );
 
 /// A group's record of the latest change that touched it.

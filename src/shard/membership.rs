@@ -215,7 +215,7 @@ fn already_a_group(known: &Configuration, text: &[u8]) -> Error {
     } else if known.groups.contains_key(group) {
         format!(
             "it is already group {name}: give the URLs of another cluster, or first run `kvtool \
-             shard leave {name}`"
+             shard leave {name} <connection flags>`"
         )
     } else {
         format!("it was group {name}, which has left: join it under that name")

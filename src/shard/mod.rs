@@ -109,8 +109,8 @@ pub enum Error {
     Refused(&'static str),
     /// Another change is in progress; only one runs at a time.
     #[error(
-        "another change is in progress ({0}): wait for it, finish it with `kvtool shard \
-         resume` if its process has exited, or abort it with `kvtool shard cancel`"
+        "another change is in progress ({0}): wait for it, finish it with `kvtool shard resume` if \
+         its process has exited, or abort it with `kvtool shard cancel <connection flags>`"
     )]
     Busy(String),
     /// A group has seen a later configuration than the master has.

@@ -9,6 +9,7 @@ use super::members::{Survey, members_of, survey};
 use super::revisions::Keyspace;
 use super::switch::Connected;
 use super::unversioned::{catch_up, copy_compaction, copy_leases};
+use crate::advice::after_snapshot;
 use crate::api::limits::REQUEST_OVERHEAD_BYTES;
 use crate::client::endpoint::Endpoint;
 use crate::client::kine::{HEALTH_KEY, ONLY_SLASH_KEYS};
@@ -49,7 +50,10 @@ pub(super) async fn check(
     response: &mut PromoteResponse,
 ) -> Result<()> {
     let source = standby.connect_after(&mut None).await;
-    let mut source = source.context("cannot reach the source (if it is lost, see --force)")?;
+    let mut source = source.context(
+        "cannot reach the source (if it is lost, see --force, which discards the history and the \
+         writes that were not copied, so save a snapshot of the standby first)",
+    )?;
     ensure!(
         !is_standby(&source.client).await?,
         "the source is itself a standby, so a fence would not stop its writes: promote it first"
@@ -245,9 +249,10 @@ async fn compare_once(
         None => Ok("keys"),
         Some(difference) => {
             let message = format!(
-                "the standby differs from {} ({difference}): check the source's members, and \
-                 run `kvtool resync`",
-                source.client.url()
+                "the standby differs from {} ({difference}): check the source's members, and if \
+                 their data is right, discard the copy by running {} on the standby",
+                source.client.url(),
+                after_snapshot!("kvtool resync")
             );
             Err(Error::relayed(tonic::Code::DataLoss, &message).into())
         }

@@ -29,6 +29,7 @@ mod unversioned;
 
 pub(crate) use seed::seed;
 
+use crate::advice::after_snapshot;
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::mvcc::Instance;
@@ -87,8 +88,9 @@ async fn run(standby: &Standby<'_>, commands: mpsc::Receiver<Command>) -> Infall
         let record = standby.wait_for(StandbyRecord::is_promoted).await;
         if standby.instance.state().corrupt {
             tracing::warn!(
-                "this keyspace is fenced or corrupt: `kvtool resync` replaces it with a copy of \
-                 the cluster that --follow names"
+                "this keyspace is fenced or corrupt: to discard its data for a copy of the cluster \
+                 that --follow names, run {} on this server",
+                after_snapshot!("kvtool resync")
             );
         } else {
             tracing::info!(

@@ -1,5 +1,6 @@
 //! Describes the errors of a standby with its flags and remedies.
 
+use crate::advice::after_snapshot;
 use crate::error::Error;
 use crate::upstream::SourceError;
 use crate::upstream::continuity::Mismatch;
@@ -69,15 +70,30 @@ fn remedy(error: &SourceError) -> &'static str {
         |it: &Status| Error::relayed(it.code(), it.message()) == Error::PermissionDenied;
     match Reason::of(error) {
         Some(Reason::Mismatch(Mismatch::Cluster)) => {
-            ": check --follow, or replace the copy with one of that cluster by `kvtool resync`"
+            concat!(
+                ": check --follow, or discard the copy for one of that cluster by running ",
+                after_snapshot!("kvtool resync"),
+                " on the standby"
+            )
         }
         Some(Reason::Mismatch(_)) => {
-            ": to keep the source's data, replace the copy by `kvtool resync`; to keep the copy's, \
-             stop the source and run `kvtool promote --force`"
+            concat!(
+                ": to keep the source's data, discard the copy by running ",
+                after_snapshot!("kvtool resync"),
+                " on the standby; to keep the copy's without its history and without the source's \
+                 other writes, stop the source and run ",
+                after_snapshot!("kvtool promote --force"),
+                " on the standby"
+            )
         }
         Some(Reason::Compacted) => ": the standby's leader makes a new copy",
         Some(Reason::Fenced) => {
-            ": to follow a promoted standby, name it in --follow and run `kvtool resync`"
+            concat!(
+                ": to follow a promoted standby, name it in --follow, and discard this copy by \
+                 running ",
+                after_snapshot!("kvtool resync"),
+                " on this standby"
+            )
         }
         None if error.status().is_some_and(is_denied) => {
             ": the user of --follow-user or --follow-cert needs the root role"

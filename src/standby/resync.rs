@@ -147,7 +147,8 @@ impl<'a> Replacer<'a> {
         };
         ensure!(
             !record.is_switching(),
-            "a switch is in progress: wait for it, or run `kvtool promote --abort`"
+            "a switch is in progress: wait for it, or run `kvtool promote --abort <connection \
+             flags>`"
         );
         ensure!(
             !record.is_promoted() || instance.newest_state().await?.corrupt,

@@ -150,7 +150,7 @@ pub(super) fn has_own_data() -> UsageError {
     UsageError::new(
         "--follow needs a new keyspace, but a server has run on this one without that flag, and \
          --follow does not reach a standby of it that has been promoted: start all members with \
-         --follow and empty data directories, or with another --instance",
+         --follow and new, empty data directories, or with another --instance",
     )
 }
 
@@ -165,6 +165,6 @@ pub(super) fn may_be_superseded(cause: &SourceError) -> UsageError {
 pub(super) fn needs_source() -> UsageError {
     UsageError::new(
         "this keyspace is a standby: start the server with --follow, even if the source is lost, \
-         and run `kvtool promote` to make it writable",
+         and run `kvtool promote <connection flags>` to make it writable",
     )
 }

@@ -2,6 +2,7 @@
 //! other commands must work or name the cause.
 
 use super::{Keyspace, failed, kvtool, path_in, piped, programs, succeeded};
+use crate::support::advice;
 use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
@@ -156,7 +157,7 @@ async fn history_free_pages_and_nospace_are_named() {
     }
     let found = finds(&at, &["history"]).await;
     assert!(
-        found.contains("/a/hot") && found.contains("compact --revision 151"),
+        found.contains("/a/hot") && !found.contains("kvtool compact"),
         "{found}"
     );
     succeeded(command(&["compact", "--revision=151", "--no-wait"]));
@@ -176,7 +177,7 @@ async fn history_free_pages_and_nospace_are_named() {
 #[tokio::test(flavor = "multi_thread")]
 async fn next_commands_reach_the_examined_cluster() {
     let Some(etcd) = reference() else { return };
-    let (cluster, _data) = start(&etcd, 1, "http", &["--quota-backend-bytes=8388608"]);
+    let (cluster, data) = start(&etcd, 1, "http", &["--quota-backend-bytes=8388608"]);
     let mut client = cluster.client(cluster.leader(&[0]).await).await;
     let mut put = async || client.kv.put(put_request("/a/hot", vec![7; 20_000])).await;
     while put().await.is_ok() {}
@@ -193,12 +194,36 @@ async fn next_commands_reach_the_examined_cluster() {
         "{warnings}"
     );
 
-    let script = format!("kvtool() {{ \"$0\" \"$@\"; }}; {next}");
-    let mut shell = Command::new("sh");
-    shell.args(["-c", &script, support::KVTOOL]);
+    let mut shell = advice::shell(next, data.path());
     let output = shell.env("KVTOOL_PASSWORD", "secret").output().unwrap();
     assert!(output.status.success(), "{output:?}");
     put().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn advised_compaction_keeps_deleted_keys_in_a_snapshot() {
+    let Some(etcd) = reference() else { return };
+    let (cluster, data) = start(&etcd, 1, "http", &["--quota-backend-bytes=8388608"]);
+    let mut client = cluster.client(cluster.leader(&[0]).await).await;
+    let at = ["--endpoints", &cluster.endpoint(0)];
+    client
+        .kv
+        .put(put_request("gone", "precious"))
+        .await
+        .unwrap();
+    succeeded(kvtool(&[&["del", "gone"][..], &at].concat()));
+    let mut put = async || client.kv.put(put_request("hot", vec![b'x'; 20_000])).await;
+    while put().await.is_ok() {}
+    let found: Value = serde_json::from_str(&finds(&at, &["nospace"]).await).unwrap();
+    let next = found[0]["command"].as_str().unwrap();
+
+    // No snapshot can be saved in a directory that has been removed.
+    let line = format!("mkdir removed; cd removed; rmdir ../removed; {next}");
+    failed(advice::shell(&line, data.path()));
+    let [first, second] = [(); 2].map(|()| advice::paste(next, data.path()));
+    assert!(advice::history(&first).contains("precious"));
+    assert!(!advice::history(&second).contains("precious"));
+    assert!(found[0]["advice"].to_string().contains("cannot be undone"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

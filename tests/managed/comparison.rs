@@ -85,7 +85,12 @@ async fn a_silent_archive_holds_up_neither_the_member_nor_the_command() {
     let mut interrupted = Server::run(command, store.local_addr().unwrap());
     assert!(interrupted.wait_for_log("waiting for the server"));
     interrupted.kill();
-    assert_refused(site.force(0, &[]), "cannot be read");
+    let refusal = site.force(0, &[]);
+    assert!(
+        !refusal.1.contains("kvtool force-new-cluster"),
+        "{refusal:?}"
+    );
+    assert_refused(refusal, "cannot be read");
     assert_eq!(site.group.server(0).logged("stopping the member"), 0);
     assert_done(site.force(0, &["--keep=own"]));
     assert_eq!(site.keys(0).await, "a");

@@ -25,7 +25,7 @@ enum Fault {
 fn follow_advice(site: &Site) {
     for number in 0..SERVERS {
         let status = site.status(number);
-        let Some((_, command)) = status.split_once("`kvtool force-new-cluster --online ") else {
+        let Some((_, command)) = status.split_once("kvtool force-new-cluster --online ") else {
             continue;
         };
         if status.contains("--bump-revision") {

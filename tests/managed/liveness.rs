@@ -1,6 +1,7 @@
 //! A recovery does not overrule members that are alive, and changes nothing if it refuses.
 
 use super::site::{Site, kvtool};
+use crate::support::advice;
 use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
@@ -54,7 +55,15 @@ async fn a_member_with_an_expired_certificate_neither_recovers_nor_stops_the_maj
     authority.issue_files(files[1].path());
     site.wait_for_status(0, "--keep cluster").await;
     assert_refused(site.force(0, &["--keep=cluster"]), "--bump-revision");
-    assert_done(site.bump(1));
+    let status = site.status(0);
+    let bump = advice::proposed(&status, "--bump-revision");
+    let parsed = std::process::Command::new("sh")
+        .args(["-nc", bump])
+        .output();
+    assert!(!parsed.unwrap().status.success(), "a shell accepts: {bump}");
+    let flags = format!("--endpoints={}", site.group.endpoint(1));
+    let saved = advice::paste(&bump.replace("<connection flags>", &flags), &site.file(""));
+    assert!(advice::history(&saved).contains("majority"));
     assert_done(site.force(0, &["--keep=cluster"]));
     site.settle().await;
     assert_eq!(site.keys(0).await, "majority");

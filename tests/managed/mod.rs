@@ -12,6 +12,7 @@ mod liveness;
 mod recovery;
 mod site;
 
+use crate::support::advice;
 use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
@@ -162,7 +163,7 @@ async fn a_lost_quorum_waits_for_the_command_that_status_names() {
 
     site.group.start(2);
     let directory = site.group.directory(2).display().to_string();
-    let advice = format!("`kvtool force-new-cluster --online --data-dir '{directory}'` on m2");
+    let advice = format!("&& kvtool force-new-cluster --online --data-dir '{directory}'` on m2");
     for number in 0..3 {
         eventually("status has the advice", async || {
             site.status(number).contains(&advice)
@@ -175,9 +176,9 @@ async fn a_lost_quorum_waits_for_the_command_that_status_names() {
         );
         assert_eq!(site.group.server(number).logged("ready to serve"), 0);
     }
-    let force = ["force-new-cluster", "--online", "--data-dir", &directory];
-    let forced = support::kvtool().args(force).output().unwrap();
-    assert!(forced.status.success(), "{forced:?}");
+    let status = site.status(0);
+    let saved = advice::paste(advice::proposed(&status, "--online"), &site.file(""));
+    assert!(advice::history(&saved).contains(r#""key":"a""#));
     site.settle().await;
     assert_eq!(site.keys(0).await, "a");
 
@@ -189,6 +190,9 @@ async fn a_lost_quorum_waits_for_the_command_that_status_names() {
         site.status(2).contains("Bring those members back")
     })
     .await;
+    let status = site.status(2);
+    let saved = advice::paste(advice::proposed(&status, "--online"), &site.file(""));
+    assert!(saved.is_file() && advice::history(&saved).contains(r#""key":"a""#));
 }
 
 #[tokio::test]

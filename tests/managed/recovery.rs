@@ -2,6 +2,7 @@
 
 use super::liveness::assert_done;
 use super::site::{Site, copy, kvtool};
+use crate::support::advice;
 use crate::support;
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
@@ -120,8 +121,10 @@ async fn a_majority_with_other_writes_waits_and_keeps_them_when_it_joins() {
 #[tokio::test]
 async fn the_operator_can_keep_the_history_of_a_waiting_server() {
     let site = split().await;
-    assert!(!site.force(1, &[]).0);
-    assert_done(site.force(1, &["--keep=own"]));
+    let (is_done, refusal) = site.force(1, &[]);
+    assert!(!is_done);
+    let saved = advice::paste(advice::proposed(&refusal, "--keep own"), &site.file(""));
+    assert!(advice::history(&saved).contains("majority"));
     site.settle().await;
     assert_eq!(site.keys(0).await, "a majority");
     assert!(site.replaced(0).contains("forced"));

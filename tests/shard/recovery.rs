@@ -73,7 +73,10 @@ async fn group_without_its_data_is_unhealthy_and_its_error_is_the_fix() {
     node.kill();
     setup.erase("a");
     let node = setup.start_node("a", node.port());
-    let fix = format!("`kvtool shard join a {} --force`", node.endpoint());
+    let fix = format!(
+        "`kvtool shard join a {} --force <connection flags>`",
+        node.endpoint()
+    );
     for server in [&gateway, &node] {
         eventually("the recovery", async || {
             let group = &cluster(server).await["groups"][0];

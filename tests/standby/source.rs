@@ -5,6 +5,7 @@ use super::{Node, command, compact, fails, grant, put, put_of, report, ttl};
 use crate::backup::Archive;
 use crate::migrate::follow::follow;
 use crate::snapshots::text;
+use crate::support::advice;
 use crate::support;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
@@ -73,11 +74,14 @@ async fn running_proxy_of_a_rolled_back_source_stays_stopped_until_a_resync() {
     assert_eq!(own_keys(&standby.client).await, ["undone"]);
     assert_eq!(revision(&source.client).await, last);
 
-    report(
-        command("resync", &standby.url(), &["--yes"])
-            .output()
-            .unwrap(),
-    );
+    let status = standby.status();
+    let errors = status["errors"].as_array().unwrap().iter();
+    let errors = String::from_iter(errors.filter_map(|error| error.as_str()));
+    let resync = advice::proposed(&errors, "kvtool resync <connection flags>");
+    let flags = format!("--endpoints={}", standby.url());
+    let line = resync.replace("<connection flags>", &flags) + " --yes";
+    let directory = tempfile::tempdir().unwrap();
+    assert!(advice::history(&advice::paste(&line, directory.path())).contains("undone"));
     assert_eq!(put(&standby.client, "proxied", 0).await.unwrap(), last + 1);
     standby.matches(&source).await;
 }

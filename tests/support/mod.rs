@@ -1,6 +1,7 @@
 //! Shared helpers for black-box tests: server processes, clients, seeded randomness and history
 //! checking.
 
+pub mod advice;
 pub mod ca;
 pub mod cgroup;
 pub mod checker;

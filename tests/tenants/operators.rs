@@ -314,6 +314,11 @@ async fn alarm_ends_when_the_operator_raises_the_limit_that_caused_it() {
             fill(&mut one, 50).await.1.is_some() && has_alarm(&site)
         })
         .await;
+        let (found, _) = site.operate(&["doctor", "--interval=100ms", "--tenant", &name], 1);
+        assert!(
+            found.contains("nospace:") && !found.contains("disarm"),
+            "{found}"
+        );
         if flags.is_empty() {
             site.server = None;
             site.store.push("--log-level=debug".to_owned());

@@ -90,7 +90,8 @@ impl ControlPlanes {
             && !self.exists(&role).await?
         {
             let problem = "an instance has the user's name, and would be left behind: copy it to \
-                           the name of the schema with `kvtool instance restore`, or delete it";
+                           the name of the schema with `kvtool instance restore`, or save a \
+                           snapshot of it and delete it with all its data";
             tracing::warn!(user, schema = role, "{problem}");
             return Err(Status::failed_precondition(format!("kvtool: {problem}")));
         }

@@ -52,8 +52,8 @@ Examples:
   kvtool force-new-cluster --data-dir /var/lib/kvtool
 
 Without --cluster-size, never restart the other members with their old data directories: a quorum of
-them would continue as the old cluster. Empty their directories and add them again with `kvtool member
-add`.
+them would continue as the old cluster. Move their directories aside, and add them again with
+`kvtool member add`.
 
 JSON and YAML fields:
   dry_run, kept (own, archive or cluster), cluster_id, member_id, name, removed (IDs), last_term,

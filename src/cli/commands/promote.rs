@@ -2,6 +2,7 @@
 
 use super::confirm::confirm;
 use super::standby_members::{Members, record_of};
+use crate::advice::raise_revision;
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer};
 use crate::error::Error;
@@ -188,8 +189,10 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
         let text = "the standby has been promoted and may have new writes, so the switch cannot be \
                     aborted: to go back, restore a snapshot of it";
         ensure!(!args.abort, Status::failed_precondition(text));
-        let text = "the standby was already promoted without this bump: restart its clients, or \
-                    run `kvtool compact --bump-revision`";
+        let text = concat!(
+            "the standby was already promoted without this bump: restart its clients, or ",
+            raise_revision!()
+        );
         let has_bump = args.bump_revision.is_none_or(|bump| bump == record.bump);
         ensure!(has_bump, Status::failed_precondition(text));
         return Ok(PromoteResponse::default());
@@ -354,7 +357,8 @@ fn draw(report: &Report) -> String {
     } else if let Some(fence) = &report.fence {
         text += &format!(
             "\nthe source was fenced with a CORRUPT alarm for member {fence}: do not disarm the \
-             alarm\nthe source still renews leases: stop it, or run `kvtool promote --end-quorum`"
+             alarm\nthe source still renews leases: stop it, or remove all of its members but one \
+             by running `kvtool promote --end-quorum <connection flags>` on the promoted cluster"
         );
     }
     for warning in &report.warnings {

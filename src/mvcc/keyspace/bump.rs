@@ -4,6 +4,7 @@
 //! than an instance writes. A fixed increase would repeat revisions if one backup were restored twice.
 
 use super::clock;
+use crate::advice::raise_revision;
 use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -57,7 +58,8 @@ pub(crate) fn clock_warning(revision: i64, now_ms: i64) -> Option<String> {
     if !PLAUSIBLE_MS.contains(&now_ms) {
         return Some(format!(
             "the clock shows {time}, so a recovery ignores it and may repeat revisions: set the \
-             clock, and if a recovery has run, then run `kvtool compact --bump-revision {BUMP_MARGIN}`"
+             clock, and if a recovery has run, then {}",
+            raise_revision!()
         ));
     }
     (revision > clock_revision(revision, now_ms + SKEW_MS)).then(|| {

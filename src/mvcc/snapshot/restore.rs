@@ -104,9 +104,9 @@ pub(crate) async fn restore_with_progress(
     let layout = Layout::new(store.instance_prefix(name).await?);
     if !is_empty(store, &layout).await? {
         let message = format!(
-            "cannot restore into keyspace {name}: it is not empty. Use a new data directory \
-             or another --instance, or delete it through a server that runs another instance \
-             (`kvtool instance delete {name}`)"
+            "cannot restore into keyspace {name}: it is not empty. Use a new data directory or \
+             another --instance. To discard all its data instead, save a snapshot of it, and then \
+             use `kvtool instance delete` through a server that runs another instance"
         );
         return Err(StoreError::Fatal(message.into()).into());
     }
@@ -290,8 +290,9 @@ pub fn check_key(key: &[u8], layout: &Layout, key_bytes_max: usize) -> Result<()
     }
     let message = format!(
         "key \"{}...\" has {} bytes, but this store does not allow more than {} (a zero byte \
-         counts twice): in the source cluster, delete the key, put any other key, compact to \
-         that revision (`etcdctl compaction --physical REVISION`), and try again",
+         counts twice): in the source cluster, save a snapshot, delete the key, put any other key, \
+         discard the history up to that revision (`etcdctl compaction --physical REVISION`), and \
+         try again",
         key[..KEY_SHOWN_BYTES.min(key.len())].escape_ascii(),
         key.len(),
         key_bytes_max - layout.longest_bytes(&[]),

@@ -225,7 +225,7 @@ impl Manager {
         match servers.find(|it| own.is_some_and(|own| it.hosts(own))) {
             Some(owner) if owner.name != self.server.name => Err(UsageError::new(format!(
                 "{} has the data of the server {}, but this is {}: give each server its own data \
-                 directory back, or empty this one",
+                 directory back, or move this one aside",
                 self.path.display(),
                 owner.name,
                 self.server.name
@@ -492,8 +492,9 @@ pub(super) async fn check_sole_voter(
         is_current || described.report.is_forked || described.report.is_outdated,
         UsageError::new(format!(
             "{} is an outdated copy, because the other servers in --initial-cluster have gone on \
-             without it: remove this member, empty its data directory and add it again. If you have \
-             run force-new-cluster to keep only this member, stop the other servers first",
+             without it: remove this member, move its data directory aside and add it again. If \
+             you have run force-new-cluster to keep only this member, stop the other servers \
+             first",
             path.display()
         ))
     );

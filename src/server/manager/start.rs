@@ -19,7 +19,8 @@ use tokio::time::{Instant, sleep};
 
 const WAITING_IN_MEMORY: &str = "waiting for the leader to add this server, or for all servers in \
     --initial-cluster to start: if a majority has restarted, the group is lost, and restarting the \
-    others too starts an empty one";
+    others too discards their data and starts an empty one, so first save a snapshot of one of \
+    them";
 
 /// What the server has done about `--restore-from`.
 enum Restore {

@@ -114,8 +114,9 @@ impl<K: Keyspace> Restore<K> {
         let reader = blocking(&name, move || Reader::open(&path)).await?;
         let stored = operator.0.load().await?;
         if reader.header.plane != stored.configuration.plane && !force {
-            let problem = "it is a snapshot of another sharded service: use --force, or `force` \
-                           in the request, to restore it here";
+            let problem = "it is a snapshot of another sharded service: to discard this service's \
+                           keys in its range and restore it here, save a snapshot, and then use \
+                           --force, or `force` in the request";
             return Err(Error::rejected(name, Code::FailedPrecondition, problem));
         }
         Ok(Self {

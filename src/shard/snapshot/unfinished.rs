@@ -76,7 +76,8 @@ impl Unfinished {
             None => Ok(()),
             Some(restore) => {
                 let problem = "it is unfinished, so a snapshot would hold both old and restored \
-                               keys: finish the restore, or end it with `kvtool shard cancel`";
+                               keys: finish the restore, or end it with `kvtool shard cancel \
+                               <connection flags>`";
                 Err(Error::rejected(restore, Code::FailedPrecondition, problem))
             }
         }

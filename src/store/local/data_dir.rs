@@ -300,8 +300,9 @@ impl DataDir {
             return Ok(());
         }
         let message = format!(
-            "the data in {} is corrupt ({missing} acknowledged commits are missing): restore \
-             it from a backup, or delete its {ACKNOWLEDGED} file to continue without them",
+            "the data in {} is corrupt ({missing} acknowledged commits are missing): copy the \
+             directory, and then restore it from a backup, or delete its {ACKNOWLEDGED} file to \
+             continue without them",
             self.path.display()
         );
         Err(StoreError::Unreadable(message.into()))
@@ -314,10 +315,10 @@ impl DataDir {
             return Ok(());
         }
         let message = format!(
-            "the log in {} is corrupt ({missing} acknowledged entries are missing): if the \
-             other cluster members are available, remove this member, empty its data \
-             directory and add it again; otherwise restore it from a backup, or delete its \
-             {ACKNOWLEDGED} file to continue without them",
+            "the log in {} is corrupt ({missing} acknowledged entries are missing): if the other \
+             cluster members are available, remove this member, move its data directory aside and \
+             add it again; otherwise copy the directory, and then restore it from a backup, or \
+             delete its {ACKNOWLEDGED} file to continue without them",
             self.path.display()
         );
         Err(StoreError::Unreadable(message.into()))

@@ -128,10 +128,10 @@ pub(super) fn create_failed(directory: &Path, error: &io::Error) -> StoreError {
 /// Returns the error for corrupt data, with the ways to recover.
 pub(super) fn corrupted(directory: &Path, cause: impl std::fmt::Display) -> StoreError {
     let message = format!(
-        "the data in {} is corrupt ({cause}): if other members of the cluster are available, \
-         wait for this member to repair itself, or else remove it, empty its data directory and \
-         add it again; otherwise restore it from a backup, or see \"Recover from corrupt data\" \
-         in docs/OPERATIONS.md",
+        "the data in {} is corrupt ({cause}): if other members of the cluster are available, wait \
+         for this member to repair itself, or else remove it, move its data directory aside and \
+         add it again; otherwise restore a backup to a new directory, or see \"Recover from \
+         corrupt data\" in docs/OPERATIONS.md",
         directory.display()
     );
     StoreError::Unreadable(message.into())

@@ -112,9 +112,9 @@ pub(in crate::store) fn corrupt(path: &Path, at: usize, cause: impl Display) -> 
 /// Returns the error for a log that has lost data, with the ways to recover.
 pub(in crate::store) fn refusal(problem: impl Display) -> StoreError {
     let message = format!(
-        "{problem}, and the log was left unchanged: if other members of the cluster are \
-         available, remove this member, empty its data directory and add it again; otherwise \
-         restore a backup, or see \"Recover from a corrupt log\" in docs/OPERATIONS.md"
+        "{problem}, and the log was left unchanged: if other members of the cluster are available, \
+         remove this member, move its data directory aside and add it again; otherwise restore a \
+         backup to a new directory, or see \"Recover from a corrupt log\" in docs/OPERATIONS.md"
     );
     StoreError::Unreadable(message.into())
 }

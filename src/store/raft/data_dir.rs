@@ -40,7 +40,7 @@ impl DataDir {
         // A directory that has a log is opened without a member ID, so it cannot be initialized
         // here.
         if *id == 0 {
-            let message = "the data directory is only partly initialized: empty it";
+            let message = "the data directory is only partly initialized: move it aside";
             return Err(unreadable(message).into());
         }
         if let Some((log, votes)) = wal.group(GROUP)?
@@ -196,7 +196,7 @@ pub(super) fn unreadable(message: &str) -> StoreError {
 
 fn log_lost() -> StoreError {
     unreadable(
-        "the Raft log is missing or starts after the applied index: remove the member, empty \
-         its data directory and add it again",
+        "the Raft log is missing or starts after the applied index: remove the member, move its \
+         data directory aside and add it again",
     )
 }

@@ -46,8 +46,9 @@ impl From<Failure> for StoreError {
 }
 
 /// The error message for a data directory in which force-new-cluster was interrupted.
-pub(super) const HALF_FORCED: &str = "`kvtool force-new-cluster` was not completed here: run it again; or, if the other members \
-                           are back, remove this one, empty its data directory and add it again";
+pub(super) const HALF_FORCED: &str = "`kvtool force-new-cluster` was not completed here: run it \
+    again; or, if the other members are back, remove this one, move its data directory aside and \
+    add it again";
 
 /// Returns the error message for a member that has started before but lost its data.
 pub fn already_started(id: u64) -> String {

@@ -85,8 +85,9 @@ impl Management {
         let replaced = self.replaced.lock().clone();
         let replaced = replaced.iter().map(|store| {
             format!(
-                "{} may have writes that the cluster lacks: read them with `kvtool dump --data-dir`, \
-                 and then delete that directory",
+                "{} may have writes that the cluster lacks: read them with `kvtool dump \
+                 --data-dir`, and then move that directory, which may be their only copy, out of \
+                 the data directory",
                 store.display()
             )
         });

@@ -4,6 +4,7 @@
 //! until it finds the evidence again, and after a change of leader it might never find it.
 
 use super::fork::Fork;
+use crate::advice::force_stopped;
 use crate::store::StoreError;
 use crate::store::local::sync_directory;
 use std::fs::{self, File};
@@ -20,12 +21,17 @@ pub(super) const ALREADY_STARTED: &str = "ALREADY_STARTED";
 /// The start of the error message of a member whose history has forked.
 pub(crate) const HAS_FORKED: &str = "this member's history has forked from the cluster's";
 
-const FORK_ADVICE: &str = "This happens when another member was started from an older copy of its \
-    data directory. This member may hold acknowledged writes that the others lack, so keep a copy of \
-    its directory. To continue with the cluster's history, run `kvtool member remove` and `kvtool \
-    member add` for this member, start it with an empty data directory, and run `etcdctl alarm \
-    disarm`. To continue with this member's history, stop all members and run `kvtool \
-    force-new-cluster` here";
+fn fork_advice() -> String {
+    format!(
+        "This happens when another member was started from an older copy of its data directory. \
+         This member may hold acknowledged writes that the others lack, so keep a copy of its \
+         directory. To continue with the cluster's history, run `kvtool member remove` and `kvtool \
+         member add` for this member, start it with an empty data directory, and run `etcdctl \
+         alarm disarm <connection flags>`. To continue with this member's history, stop all \
+         members and {}",
+        force_stopped()
+    )
+}
 
 /// Ends the advice to replace a member, which needs a quorum.
 pub(super) const AFTER_RESTORE: &str = "If you have just restored a snapshot, a member was probably \
@@ -34,7 +40,7 @@ pub(super) const AFTER_RESTORE: &str = "If you have just restored a snapshot, a 
 
 /// Returns the error message for a member that has found a fork.
 pub(super) fn forked(fork: Fork) -> String {
-    format!("{HAS_FORKED}: {fork}. {FORK_ADVICE}. {AFTER_RESTORE}")
+    format!("{HAS_FORKED}: {fork}. {}. {AFTER_RESTORE}", fork_advice())
 }
 
 /// Durably writes the marker `name`, with the reason for people to read. A failure is only logged,
@@ -53,13 +59,17 @@ pub(crate) fn write(directory: &Path, name: &str, reason: &str) {
 /// Fails if the member has forked or was rolled back.
 pub(super) fn check(directory: &Path) -> Result<(), StoreError> {
     let message = if directory.join(FORKED).exists() {
-        format!("{HAS_FORKED}, as the file {FORKED} records. {FORK_ADVICE}")
+        format!(
+            "{HAS_FORKED}, as the file {FORKED} records. {}",
+            fork_advice()
+        )
     } else if directory.join(ROLLED_BACK).exists() {
         format!(
-            "this member's log has lost entries that it had acknowledged, as the file {ROLLED_BACK} \
-             records: run `kvtool member remove` and `kvtool member add` for this member and start \
-             it with an empty data directory; or, if the other members are lost, run `kvtool \
-             force-new-cluster` here"
+            "this member's log has lost entries that it had acknowledged, as the file \
+             {ROLLED_BACK} records: run `kvtool member remove` and `kvtool member add` for this \
+             member, move its data directory aside and start it with an empty one; or, if the \
+             other members are lost, {}",
+            force_stopped()
         )
     } else {
         return Ok(());

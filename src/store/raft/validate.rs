@@ -5,6 +5,7 @@
 
 use super::marker::AFTER_RESTORE;
 use super::proposals::PROPOSAL_ID_BYTES;
+use crate::advice::force_stopped;
 use raft::eraftpb::{Entry, Message, MessageType};
 
 /// The reason a peer's message was rejected.
@@ -18,17 +19,18 @@ pub enum Refusal {
     Senseless,
     /// A follower has committed entries that this leader does not have.
     #[error(
-        "a member has committed entries that its leader does not have: other members that \
-         stored them lost their disks, and the cluster continued without the entries. To keep \
-         them, stop all other members and run `kvtool force-new-cluster` on that member; \
-         otherwise remove it from the cluster, empty its data directory and add it again. {}",
+        "a member has committed entries that its leader does not have: other members that stored \
+         them lost their disks, and the cluster continued without the entries. To continue with \
+         that member, stop all members and {}; otherwise remove it from the cluster, move its data \
+         directory aside and add it again. {}",
+        force_stopped(),
         AFTER_RESTORE
     )]
     Ahead,
     /// This member has lost entries that it acknowledged to the leader.
     #[error(
         "this member's log has lost entries that it had acknowledged: remove the member from the \
-         cluster, empty its data directory and add it again. {}",
+         cluster, move its data directory aside and add it again. {}",
         AFTER_RESTORE
     )]
     LogLost,

@@ -141,7 +141,8 @@ impl Wal {
         let number = |bytes: Option<&[u8]>| Some(u64::from_be_bytes(bytes?.try_into().ok()?));
         let corrupt = || {
             StoreError::Unreadable(
-                "the Raft log is corrupt: remove the member and add it again".into(),
+                "the Raft log is corrupt: remove the member, move its data directory aside and add \
+                 it again".into(),
             )
         };
         let index = number(cut.get(..8)).ok_or_else(corrupt)?;

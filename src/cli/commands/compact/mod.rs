@@ -250,7 +250,8 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
         let voters = members.iter().filter(|it| !it.is_learner).count();
         if let left @ 1.. = voters.saturating_sub(defragmented.len()) {
             progress::note(format_args!(
-                "{left} of {voters} members were not defragmented: `kvtool defrag` covers them all"
+                "{left} of {voters} members were not defragmented: `kvtool defrag <connection \
+                 flags>` covers them all"
             ));
         }
     }
@@ -259,7 +260,10 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
         && let Ok(alarms) = alarm::list(&client).await
         && alarms.iter().any(|it| it.alarm() == AlarmType::Nospace)
     {
-        progress::warn("writes fail until the NOSPACE alarm is cleared: run `kvtool defrag`");
+        progress::warn(
+            "writes fail until the NOSPACE alarm is cleared: run `kvtool defrag <connection \
+             flags>`",
+        );
     }
     let report = Report {
         endpoint: client.url().to_owned(),

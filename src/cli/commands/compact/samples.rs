@@ -57,7 +57,7 @@ impl Samples {
         };
         let samples: Self = serde_json::from_slice(&text).with_context(|| {
             format!(
-                "{} is not a state file of kvtool compact: use another file, or remove it",
+                "{} is not a state file of kvtool compact: use another file, or move it aside",
                 file.display()
             )
         })?;

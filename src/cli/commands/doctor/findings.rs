@@ -2,10 +2,14 @@
 
 use super::Report;
 use super::members::{DOWN, LEADERLESS, Latency, Member};
+use super::space::Space;
+use crate::advice::save_snapshot;
 use crate::output::{bytes, time};
 use serde::Serialize;
 
 const QUOTA_PERCENT_MAX: u64 = 80;
+/// Below this share of the quota, a NOSPACE alarm is left over, as it is after the quota was doubled.
+const ROOM_PERCENT_MAX: u64 = 60;
 /// Free space and history are worth a finding from this size, or from a quarter of the quota.
 const WASTE_BYTES_MIN: u64 = 128 << 20;
 const KEY_HISTORY_BYTES_MIN: u64 = 32 << 20;
@@ -22,9 +26,10 @@ type Remedy<'a> = (&'static str, &'a str);
 
 const STATUS: &str = "kvtool status --cluster";
 const TOP: &str = "kvtool top";
+const INSPECT: &str = "kvtool inspect-keyspace --versions --depth 3";
 const RESTORE_QUORUM: Remedy<'_> = (
     "Start or reconnect the members. If they are lost, save a survivor's data.",
-    "kvtool snapshot save survivor.db",
+    save_snapshot!(),
 );
 const STOP_ONE_SIDE: Remedy<'_> = (
     "Save a snapshot of each side, and then stop the one that you do not keep.",
@@ -55,8 +60,16 @@ const FIND_LOAD: Remedy<'_> = (
     TOP,
 );
 const COMPARE: Remedy<'_> = (
-    "Find the member whose data differs, and replace it.",
+    "Find the member whose data differs. Copy its data directory before you replace it.",
     "kvtool check",
+);
+const FIND_WRITER: Remedy<'_> = (
+    "Find out what writes or deletes so much. A compaction cannot be undone, so save a snapshot first.",
+    INSPECT,
+);
+const REPAIR_FIRST: Remedy<'_> = (
+    "Resolve the findings above before you free any space, and then check again.",
+    "kvtool doctor",
 );
 const RENEW: Remedy<'_> = (
     "Renew it, on kubeadm with `kubeadm certs renew`, and check again.",
@@ -244,48 +257,60 @@ fn space(report: &Report) -> Option<Finding> {
         }
         _ => return None,
     };
-    let compact =
-        space.map(|it| format!("kvtool compact --revision {} && kvtool defrag", it.revision));
-    // A quarter of the data is enough to get well below the quota without deleting anything.
-    let remedy = if kind != "history" && free > size / 3 {
+    let compact = space.map(|Space { revision, .. }| {
+        let save = save_snapshot!();
+        format!("{save} && kvtool compact --revision {revision} && kvtool defrag")
+    });
+    let mut shares = format!(
+        "History takes {}, and live data {}.",
+        bytes(history),
+        bytes(live)
+    );
+    if let Some(key) = hot_key {
+        shares += &format!(" Most of it is old versions of {}.", key.name);
+    }
+    // A quarter of the data is enough to get well below the quota without deleting any key.
+    let compact = compact.filter(|_| history + free > live / 3);
+    let remedy = if kind == "history" {
+        // The history may be the only copy of deleted keys, and nothing shows a lack of space.
+        evidence += &shares;
+        FIND_WRITER
+    } else if free > size / 3 || (compact.is_some() && history < free / 4) {
         evidence += &format!("Free pages take {} of {}.", bytes(free), bytes(size));
         (
             "Return them to the file system, which also clears NOSPACE.",
             "kvtool defrag",
         )
-    } else if let Some(compact) = compact.as_deref().filter(|_| history + free > live / 3) {
-        evidence += &format!(
-            "History takes {}, and live data {}.",
-            bytes(history),
-            bytes(live)
-        );
-        if let Some(key) = hot_key {
-            evidence += &format!(" Most of it is old versions of {}.", key.name);
-        }
-        (
-            "Discard the history. Then slow its writer down, or compact more often.",
-            compact,
-        )
-    } else if percent.is_some_and(|it| it < QUOTA_PERCENT_MAX / 2) {
+    } else if percent.is_some_and(|percent| percent < ROOM_PERCENT_MAX) {
         evidence += "The database is well below its quota now.";
         (
-            "Check that the disks have room, and clear the alarm.",
+            "If the disks have room and no switch to a standby is in progress, clear the alarm.",
             "kvtool alarm disarm",
+        )
+    } else if let Some(compact) = compact.as_deref() {
+        evidence += &shares;
+        (
+            "Save a snapshot, and discard the history, which cannot be undone. Then slow its writer down.",
+            compact,
         )
     } else {
         evidence += &format!("{} are in use.", bytes(size - free));
         (
-            "Delete what you do not need, or raise --quota-backend-bytes.",
-            "kvtool inspect-keyspace --versions --depth 3",
+            "Raise --quota-backend-bytes, or save a snapshot and delete what you do not need.",
+            INSPECT,
         )
     };
+    // A compaction could reach the wrong side, and `alarm disarm` would clear CORRUPT too.
+    let is_in_doubt = report.alarms.contains("CORRUPT")
+        || quorum(&report.members).is_some()
+        || two_leaders(&report.members).is_some();
+    let remedy = if is_in_doubt { REPAIR_FIRST } else { remedy };
     Some(finding(kind, evidence, remedy))
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::Database;
-    use super::super::space::Space;
     use super::*;
 
     fn kinds(change: fn(&mut Member)) -> Vec<&'static str> {
@@ -330,36 +355,68 @@ mod tests {
         assert_eq!(found, ["member-cut-off"]);
     }
 
+    /// Returns a report with these sizes of live data, history and free pages, and a quota of 2 GiB.
+    fn filled(mebibytes: [u64; 3], alarms: &[&str]) -> Report {
+        let [live_bytes, history_bytes, free_bytes] = mebibytes.map(|size| size << 20);
+        Report {
+            alarms: alarms.iter().map(ToString::to_string).collect(),
+            database: Some(Database {
+                size_bytes: live_bytes + history_bytes + free_bytes,
+                free_bytes,
+                quota_bytes: Some(2 << 30),
+            }),
+            space: Some(Space {
+                live_bytes,
+                history_bytes,
+                ..Space::default()
+            }),
+            ..Report::default()
+        }
+    }
+
+    fn next(report: &Report) -> String {
+        space(report).map_or("none".into(), |found| {
+            format!("{}: {}", found.kind, found.command)
+        })
+    }
+
     #[test]
     fn remedy_fits_what_fills_the_database() {
+        let compact = concat!("quota: ", save_snapshot!(), " && kvtool compact");
         for (mebibytes, expected) in [
             ([1, 20, 60], "none"),
             ([500, 500, 400], "none"),
             ([100, 10, 400], "fragmentation: kvtool defrag"),
-            ([100, 400, 300], "history: kvtool compact"),
+            ([100, 400, 300], "history: kvtool inspect-keyspace"),
             ([1700, 100, 10], "quota: kvtool inspect-keyspace"),
-            ([1000, 800, 10], "quota: kvtool compact"),
-            ([1200, 500, 300], "quota: kvtool compact"),
+            ([1000, 800, 10], compact),
+            ([1200, 500, 300], compact),
             ([1000, 10, 800], "quota: kvtool defrag"),
+            ([1300, 10, 550], "quota: kvtool defrag"),
         ] {
-            let [live_bytes, history_bytes, free_bytes] = mebibytes.map(|it: u64| it << 20);
-            let (size_bytes, quota_bytes) =
-                (live_bytes + history_bytes + free_bytes, Some(2 << 30));
-            let found = space(&Report {
-                database: Some(Database {
-                    size_bytes,
-                    free_bytes,
-                    quota_bytes,
-                }),
-                space: Some(Space {
-                    live_bytes,
-                    history_bytes,
-                    ..Space::default()
-                }),
-                ..Report::default()
-            });
-            let found = found.map_or("none".into(), |it| format!("{}: {}", it.kind, it.command));
+            let found = next(&filled(mebibytes, &[]));
             assert!(found.starts_with(expected), "{mebibytes:?}: {found}");
+        }
+    }
+
+    #[test]
+    fn leftover_alarm_costs_no_history() {
+        let report = filled([24, 1000, 0], &["NOSPACE"]);
+        assert_eq!(next(&report), "nospace: kvtool alarm disarm");
+    }
+
+    #[test]
+    fn no_change_is_proposed_while_the_data_is_in_doubt() {
+        let report = filled([24, 0, 0], &["NOSPACE", "CORRUPT"]);
+        assert_eq!(next(&report), "nospace: kvtool doctor");
+        for role in ["leader", LEADERLESS] {
+            let mut report = filled([24, 2000, 0], &[]);
+            report.members.extend([1, 2].map(|id| Member {
+                id: Some(id),
+                role,
+                ..Member::default()
+            }));
+            assert_eq!(next(&report), "quota: kvtool doctor");
         }
     }
 }

@@ -129,6 +129,14 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         database.size_bytes = database.size_bytes.max(size_bytes);
         database.free_bytes = database.size_bytes.saturating_sub(used);
     }
+    // The metrics have the server's quota, by which a full tenant would seem to have room.
+    if report.alarms.contains("NOSPACE")
+        && let Some((client, database)) = client.as_ref().zip(report.database.as_mut())
+        && let Ok(Some(_)) = client.selection().await
+        && let Ok((status, _)) = client.status().await
+    {
+        database.quota_bytes = u64::try_from(status.db_size_quota).ok();
+    }
     report.findings = findings::judge(&report);
     // A pasted command must not compact whichever server has the default endpoint. A file does not
     // say where its cluster is, so its commands get a placeholder that a shell rejects.

@@ -326,7 +326,9 @@ async fn upload(
     bar.finish_and_clear();
     let exists = |it: &Status| it.message() == Error::InstanceExists.to_string();
     let undone = match response.as_ref().is_err_and(exists) {
-        true => format!("{name} has data, which only --replace discards"),
+        true => {
+            format!("{name} has data, which only --replace discards: save a snapshot of it first")
+        }
         false => format!("{name} was not changed"),
     };
     let restored = unwrap_response(response, &undone)?;

@@ -50,7 +50,8 @@ pub fn with_remedy(error: anyhow::Error) -> anyhow::Error {
     };
     let remedy = match (cause.root(), cause.mismatch()) {
         (SourceError::HistoryGone(_), _) => {
-            "rerun with --anew, and with --follow to stay ahead of the next compaction"
+            "rerun with --anew, which discards this copy and its history, or with a new target, \
+             and with --follow to stay ahead of the next compaction"
         }
         (SourceError::Fenced(_), _) => {
             "to complete this copy anyway, run the command without --follow"

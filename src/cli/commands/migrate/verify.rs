@@ -35,7 +35,7 @@ pub async fn compare(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Optio
         },
     };
     let message = format!(
-        "the copy differs from its server ({difference}): start again with an empty target"
+        "the copy differs from its server ({difference}): start again with a new, empty target"
     );
     Err(corrupt(&message).into())
 }

@@ -101,7 +101,7 @@ fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
     for restore in &state.restores {
         notes += &format!(
             "\nunfinished: {restore}\nIf that restore was interrupted, run it again, or keep the \
-             partly restored keys with `kvtool shard cancel`.\n"
+             partly restored keys with `kvtool shard cancel <connection flags>`.\n"
         );
     }
     for problem in state.problems.values() {

@@ -4,14 +4,18 @@ use super::recovery::{
     Archived, Refusal, Sign, forks, is_in_quorum, is_newer, lacks, newest, sign_of_life,
 };
 use super::survey::{Peer, Survey, names};
+use crate::advice::{copy_directory, raise_revision, save_snapshot};
+use crate::output::encoding::shell_word;
 use crate::server::settings::membership::Server;
 use crate::store::raft::{liveness::CONTACT_TIME, quorum};
 use crate::upstream::tenants::some_of;
 use serde::{Deserialize, Serialize};
 
 /// The clients of a server that has stopped may have seen higher revisions than its cluster has.
-pub(crate) const BUMP_ADVICE: &str = "run `kvtool compact --bump-revision 1000000000` on the \
-    cluster, with --all-tenants if it has tenants";
+pub(crate) const BUMP_ADVICE: &str = concat!(
+    raise_revision!(),
+    " (add --all-tenants to both if it has tenants)"
+);
 
 /// A history that the operator could keep.
 #[derive(Debug, Serialize, Deserialize)]
@@ -22,12 +26,44 @@ pub(crate) struct Choice {
     pub(crate) loses: String,
 }
 
+fn directory(peer: Peer<'_>) -> String {
+    format!("'{}'", peer.report.data_dir.replace('\'', r"'\''"))
+}
+
+fn force(peer: Peer<'_>, flags: &str) -> String {
+    let directory = directory(peer);
+    format!("kvtool force-new-cluster --online --data-dir {directory}{flags}")
+}
+
+/// Proposes a recovery that moves the data of `peer` to `replaced`, and so needs no snapshot.
 fn command(peer: Peer<'_>, flags: &str) -> String {
-    let (directory, name) = (
-        peer.report.data_dir.replace('\'', r"'\''"),
-        &peer.server.name,
-    );
-    format!("`kvtool force-new-cluster --online --data-dir '{directory}'{flags}` on {name}")
+    format!("`{}` on {}", force(peer, flags), peer.server.name)
+}
+
+/// Proposes a recovery that can compact the data of `peer`. `loss` ends the list of what it discards.
+fn discarding(peer: Peer<'_>, flags: &str, loss: &str) -> String {
+    // A member serves clients, and reports a revision, only if it has had a quorum since its start.
+    let serves = peer.report.revision.is_some() && !peer.is_out();
+    let member = peer.server.member_in(&peer.cluster);
+    let (save, note) = match member.and_then(|member| member.client_urls.first()) {
+        Some(url) if serves => (
+            format!("{} --endpoints={}", save_snapshot!(), shell_word(url)),
+            ". The snapshot may need TLS flags or --all-tenants; if none can be saved, copy the \
+             data directory instead",
+        ),
+        _ => (copy_directory(&directory(peer)), ""),
+    };
+    format!(
+        "`{save} && {}` on {}. This discards the old revisions, and any writes that are only \
+         {loss}{note}",
+        force(peer, flags),
+        peer.server.name
+    )
+}
+
+/// Proposes `--keep own`, which goes on without regard to the other servers and the archive.
+fn keep_own(peer: Peer<'_>) -> String {
+    discarding(peer, " --keep own", "on other servers or in the archive")
 }
 
 /// Says why the server has no leader, and what the operator can do. Returns `None` if the server
@@ -41,10 +77,10 @@ pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
         format!(
             "the data in {} is not from the cluster that runs on {others}, and may have writes \
              that this cluster lacks. To join it and keep the data in `replaced`, {BUMP_ADVICE}, \
-             and then {}. To continue with this data instead, run {}",
+             and then run {}. To continue with this data instead, run {}",
             own.report.data_dir,
             command(own, " --keep cluster"),
-            command(own, " --keep own"),
+            keep_own(own),
         )
     })
 }
@@ -94,14 +130,15 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
     };
     match names(forks(survey, best)) {
         None => format!(
-            "{text}. {advice} {}, which has the newest log of the servers that respond. The command \
-             restores the archive of --restore-from if that is newer, and bumps the revision",
-            command(best, "")
+            "{text}. {advice} {}. That server has the newest log of those that respond. The \
+             command restores the archive of --restore-from if that is newer, and bumps the \
+             revision",
+            discarding(best, "", "on the missing members")
         ),
         Some(forks) => format!(
-            "{text}. {advice} {}, which gives up writes that {forks} has. With --dry-run, the \
-             command compares the servers",
-            command(best, " --keep own")
+            "{text}. {advice} {}. The command gives up writes that {forks} has, so first compare \
+             the servers and the archive with --dry-run",
+            keep_own(best)
         ),
     }
 }
@@ -111,7 +148,6 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> S
     use Refusal::*;
     let state =
         diagnose(survey).unwrap_or("the cluster has a quorum, or is electing a leader".into());
-    let [own, archive] = [" --keep own", " --keep archive"].map(|it| command(survey.own, it));
     match refusal {
         HasQuorum | NothingToJoin | NotNewest | SurvivorsForked => state,
         Alive(_) => format!("{state}. Add --even-if-alive only if no other member can be serving"),
@@ -120,12 +156,19 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> S
              {BUMP_ADVICE}, and repeat this command"
         ),
         ArchiveForked => format!(
-            "the archive and this server may each have writes that the other lacks: run {archive}, \
-             or {own}"
+            "the archive and this server may each have writes that the other lacks. To continue \
+             with the archive and keep this server's data in `replaced`, run {}. To continue with \
+             this server's data, run {}",
+            command(survey.own, " --keep archive"),
+            keep_own(survey.own)
         ),
+        // The cause may be transient, so there is no command to paste.
         ArchiveUnreadable(cause) => format!(
-            "the archive may be newer than this server, but cannot be read ({cause}): repair it, \
-             or run {own}"
+            "the archive may be newer than this server, but one of them cannot be read ({cause}): \
+             remove the cause, and repeat this command. `kvtool backup list URL` shows what the \
+             archive has. Only if the archive is lost for good, save a snapshot of this server and \
+             add --keep own, which discards the old revisions and every write that this server \
+             lacks"
         ),
         NoBackup => "--restore-from has no backup of this cluster".into(),
     }

@@ -54,7 +54,8 @@ pub(in crate::server) fn choose(
         Some(names) => Step::RestoreOnly(format!(
             "no server has the cluster's data, but the directory `replaced` on {names} shows that \
              a cluster has existed: bring a data directory back or restore a backup; to start an \
-             empty cluster, delete the directories `replaced*` in the data directory of {names}"
+             empty cluster, move the directories `replaced*`, which may be the last copy, out of \
+             the data directory of {names}"
         )),
     }
 }
@@ -65,8 +66,9 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
     let members = names(survey.others().filter(|it| it.waiting().is_none()));
     if let Some(members) = members.as_ref().filter(|_| own.report.has_data) {
         return Some(format!(
-            "this server has restored data, but a cluster runs on {members}: empty this data \
-             directory to join that cluster, or empty theirs to serve this data"
+            "this server has restored data, but a cluster runs on {members}: to join that cluster, \
+             stop this server and move its data directory aside; to serve this data in place of \
+             all that the cluster has, do that with those servers"
         ));
     }
     // A server without --cluster-size reports no hash.
@@ -93,7 +95,8 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
         let others = names(survey.others().filter(|it| it.report.has_data))?;
         Some(format!(
             "waiting for the restored data on {others}: exactly one of the first --cluster-size \
-             servers may have restored data, so empty the other data directories"
+             servers may have restored data, so stop the others and move their data directories \
+             aside"
         ))
     })
 }

@@ -189,9 +189,10 @@ fn why_not_a_voter(peer: Peer<'_>, is_learner: bool) -> (String, bool) {
         );
     }
     let (reason, is_joining) = match peer.waiting() {
-        Some(_) if peer.report.has_data => {
-            ("it has restored data: empty its data directory", false)
-        }
+        Some(_) if peer.report.has_data => (
+            "it has restored data: stop it and move its data directory aside",
+            false,
+        ),
         _ if is_learner => ("it is catching up", true),
         Some(_) => (
             "the leader has not added it yet: see the leader's log",
@@ -199,7 +200,7 @@ fn why_not_a_voter(peer: Peer<'_>, is_learner: bool) -> (String, bool) {
         ),
         None => (
             "no member has its peer URL: if its address has changed, run `kvtool member update`, \
-             and otherwise empty its data directory",
+             and otherwise stop it and move its data directory aside",
             false,
         ),
     };

@@ -72,7 +72,8 @@ impl World {
             match plan {
                 Ok(plan) => self.carry_out(number, plan, keep),
                 Err(refusal) if number == named && !is_careless => {
-                    self.advice = None;
+                    let gives_up_archive = refusal.contains("add --keep own");
+                    self.advice = gives_up_archive.then_some((named, Keep::Own));
                     self.read_advice(&refusal, false);
                     let Some((number, keep)) = self.advice else {
                         return;
