@@ -227,8 +227,13 @@ fn run(matches: &ArgMatches) -> Result<()> {
             CliCommand::Status(args) => interruptible(status::run(args)).await,
             CliCommand::Top(args) => interruptible(top::run(*args)).await,
             CliCommand::Dump(args) => interruptible(dump::run(*args)).await,
-            CliCommand::Load(args) => interruptible(load::run(*args)).await,
-            CliCommand::Undelete(args) => interruptible(load::undelete::run(*args)).await,
+            CliCommand::Load(args) => {
+                interruptible(load::run(*args, habits::connection_flags(matches))).await
+            }
+            CliCommand::Undelete(args) => {
+                let flags = habits::connection_flags(matches);
+                interruptible(load::undelete::run(*args, flags, matches)).await
+            }
             CliCommand::Get(args) => interruptible(get::run(*args)).await,
             CliCommand::Put(args) => interruptible(put::run(*args)).await,
             CliCommand::Del(args) => interruptible(del::run(*args)).await,

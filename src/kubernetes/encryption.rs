@@ -1,14 +1,19 @@
-//! Decrypts values that kube-apiserver has encrypted at rest with a local key.
+//! Reads kube-apiserver's encryption configuration, and decrypts and encrypts with its local keys.
 
-use super::{Decoded, ENCRYPTED};
+use super::{Decoded, ENCRYPTED, is_encrypted, protobuf};
 use crate::yaml::{self, Document, Node};
 use aws_lc_rs::aead::{self, Aad, LessSafeKey, Nonce, UnboundKey};
-use aws_lc_rs::cipher::{self, DecryptionContext, PaddedBlockDecryptingKey, UnboundCipherKey};
+use aws_lc_rs::cipher::{
+    self, DecryptionContext, PaddedBlockDecryptingKey, PaddedBlockEncryptingKey, UnboundCipherKey,
+};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use crypto_secretbox::XSalsa20Poly1305;
 use crypto_secretbox::aead::{Aead, KeyInit};
 use std::path::Path;
+
+/// The number of the field in which a value of KMS v2 names the key of the KMS.
+const KMS_KEY_ID: u64 = 2;
 
 /// The reason why an encryption configuration is unusable. The message contains no key.
 #[derive(Debug, thiserror::Error)]
@@ -27,29 +32,46 @@ pub(crate) enum Error {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Provider {
+enum Cipher {
     AesCbc,
     AesGcm,
     Secretbox,
 }
 
-const PROVIDERS: [(&str, Provider); 3] = [
-    ("aescbc", Provider::AesCbc),
-    ("aesgcm", Provider::AesGcm),
-    ("secretbox", Provider::Secretbox),
+const CIPHERS: [(&str, Cipher); 3] = [
+    ("aescbc", Cipher::AesCbc),
+    ("aesgcm", Cipher::AesGcm),
+    ("secretbox", Cipher::Secretbox),
 ];
 
 #[derive(Clone)]
-struct Key {
+pub(crate) struct Key {
     /// What precedes the ciphertext in a stored value.
     prefix: Vec<u8>,
-    provider: Provider,
+    cipher: Cipher,
     secret: Vec<u8>,
 }
 
-/// The local keys of an `EncryptionConfiguration`.
+/// One way to store a value. Each key of a provider in the file counts separately.
 #[derive(Clone)]
-pub(crate) struct Keys(Vec<Key>);
+pub(crate) enum Provider {
+    Identity,
+    /// A KMS plugin, with the prefix of its values.
+    Kms(Vec<u8>),
+    Local(Key),
+}
+
+/// An entry of the list `resources`.
+#[derive(Clone)]
+struct Rule {
+    /// The resources, each as `PLURAL` or `PLURAL.GROUP`, in which either part may be `*`.
+    resources: Vec<String>,
+    providers: Vec<Provider>,
+}
+
+/// The providers of an `EncryptionConfiguration`.
+#[derive(Clone)]
+pub(crate) struct Keys(Vec<Rule>);
 
 impl Keys {
     pub(crate) fn read(path: &Path) -> Result<Self, Error> {
@@ -58,71 +80,198 @@ impl Keys {
             yaml::Error::Syntax(_) | yaml::Error::Content(_) => Error::Syntax,
             error => Error::File(error),
         })?;
-        let mut keys = Vec::new();
-        for entry in items(&document.root, "resources").flat_map(|it| items(it, "providers")) {
-            for (name, provider) in PROVIDERS {
-                for key in field(entry, name)
-                    .into_iter()
-                    .flat_map(|it| items(it, "keys"))
-                {
-                    keys.push(Key::new(name, provider, key)?);
-                }
+        let rules = items(&document.root, "resources").map(Rule::new);
+        rules.collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Returns the providers of all resources.
+    pub(crate) fn all(&self) -> Vec<Provider> {
+        self.0
+            .iter()
+            .flat_map(|rule| rule.providers.clone())
+            .collect()
+    }
+
+    /// Returns the providers of a resource. kube-apiserver writes with the first one.
+    pub(crate) fn providers(&self, plural: &str, group: &str) -> Vec<Provider> {
+        for pattern in [(plural, group), ("*", group), ("*", "*")] {
+            let matches = |name: &String| name.split_once('.').unwrap_or((name, "")) == pattern;
+            let rules = self
+                .0
+                .iter()
+                .filter(|rule| rule.resources.iter().any(matches));
+            let providers = Vec::from_iter(rules.flat_map(|rule| rule.providers.clone()));
+            if !providers.is_empty() {
+                return providers;
             }
         }
-        match keys.is_empty() {
-            true => Err(Error::NoKeys),
-            false => Ok(Self(keys)),
-        }
+        vec![Provider::Identity]
     }
 
     /// Returns the plaintext of the value that is stored under `key`, if one of the keys fits.
     pub(crate) fn decrypt(&self, key: &[u8], value: &[u8]) -> Option<Vec<u8>> {
-        // Several keys may have the same name. CBC does not detect a wrong one, so the result must
-        // also look like an object.
-        let is_object = |plain: &Vec<u8>| {
-            let decoded = super::decode(plain);
-            matches!(decoded, Some(Decoded::Object { .. } | Decoded::Envelope(_)))
-        };
-        let decrypt = |it: &Key| it.decrypt(key, value.strip_prefix(&it.prefix[..])?);
-        self.0.iter().filter_map(decrypt).find(is_object)
+        let providers = self.0.iter().flat_map(|rule| &rule.providers);
+        let mut results = providers.filter_map(|provider| provider.decrypt(key, value));
+        results.find(|plain| is_object(plain))
+    }
+}
+
+/// Several keys may have the same name. CBC does not always detect a wrong one, so a plaintext must
+/// also look like an object.
+fn is_object(plain: &[u8]) -> bool {
+    matches!(
+        super::decode(plain),
+        Some(Decoded::Object { .. } | Decoded::Envelope(_))
+    )
+}
+
+/// Returns the position of the provider with which kube-apiserver would read a value. Like
+/// kube-apiserver, this stops at the first provider that reports no error.
+pub(crate) fn reader(providers: &[Provider], key: &[u8], value: &[u8]) -> Option<usize> {
+    for (position, provider) in providers.iter().enumerate() {
+        if matches!(provider, Provider::Kms(prefix) if value.starts_with(prefix)) {
+            return Some(position);
+        }
+        if let Some(plain) = provider.decrypt(key, value) {
+            return (!is_encrypted(value) || is_object(&plain)).then_some(position);
+        }
+    }
+    None
+}
+
+/// Names the provider and the key of a stored value, without revealing any of its contents.
+pub(crate) fn label(value: &[u8]) -> String {
+    let Some(rest) = value.strip_prefix(ENCRYPTED) else {
+        return "identity (no encryption)".to_owned();
+    };
+    let mut parts = rest.splitn(4, |byte| *byte == b':');
+    let name = Vec::from_iter(parts.by_ref().take(3)).join(&b':');
+    let envelope = parts.next().filter(|_| name.starts_with(b"kms:v2:"));
+    match envelope.and_then(|envelope| protobuf::text_field(envelope, KMS_KEY_ID)) {
+        Some(id) => format!("{} (key ID {id:?})", name.escape_ascii()),
+        None => name.escape_ascii().to_string(),
+    }
+}
+
+/// Returns whether the encryption of a value authenticates the key under which it is stored.
+pub(crate) fn is_bound_to_key(value: &[u8]) -> bool {
+    let rest = value.strip_prefix(ENCRYPTED).unwrap_or_default();
+    rest.starts_with(b"aesgcm:") || rest.starts_with(b"kms:")
+}
+
+impl Rule {
+    fn new(node: &Node) -> Result<Self, Error> {
+        let mut providers = Vec::new();
+        for entry in items(node, "providers") {
+            if let Some(Node::Map(_)) = field(entry, "identity") {
+                providers.push(Provider::Identity);
+            }
+            if let Some(kms @ Node::Map(_)) = field(entry, "kms") {
+                let version = field(kms, "apiVersion").and_then(text).unwrap_or("v1");
+                let name = field(kms, "name").and_then(text).unwrap_or_default();
+                let prefix = format!("kms:{version}:{name}:");
+                providers.push(Provider::Kms([ENCRYPTED, prefix.as_bytes()].concat()));
+            }
+            for (name, cipher) in CIPHERS {
+                let keys = field(entry, name).map(|provider| items(provider, "keys"));
+                for key in keys.unwrap_or_default() {
+                    providers.push(Provider::Local(Key::new(name, cipher, key)?));
+                }
+            }
+        }
+        let resources = items(node, "resources").filter_map(text);
+        Ok(Self {
+            resources: resources.map(str::to_owned).collect(),
+            providers,
+        })
+    }
+}
+
+impl Provider {
+    /// Returns `None` if the value needs another provider or a KMS.
+    pub(crate) fn decrypt(&self, key: &[u8], value: &[u8]) -> Option<Vec<u8>> {
+        match self {
+            Self::Identity => (!is_encrypted(value)).then(|| value.to_vec()),
+            Self::Kms(_) => None,
+            Self::Local(local) => local.decrypt(key, value.strip_prefix(&local.prefix[..])?),
+        }
+    }
+
+    /// Returns the value to store under `key`, or `None` if that takes a KMS.
+    pub(crate) fn encrypt(&self, key: &[u8], plain: &[u8]) -> Option<Vec<u8>> {
+        match self {
+            Self::Identity => Some(plain.to_vec()),
+            Self::Kms(_) => None,
+            Self::Local(local) => local.encrypt(key, plain.to_vec()),
+        }
     }
 }
 
 impl Key {
-    fn new(provider_name: &'static str, provider: Provider, node: &Node) -> Result<Self, Error> {
-        let text = |name| match field(node, name) {
-            Some(Node::Text(text)) => text.trim(),
-            _ => "",
-        };
+    fn new(provider_name: &'static str, cipher: Cipher, node: &Node) -> Result<Self, Error> {
+        let text = |name| field(node, name).and_then(text).unwrap_or_default();
         let (name, secret) = (text("name"), STANDARD.decode(text("secret")));
-        let (lengths, expected): (&[usize], _) = match provider {
-            Provider::Secretbox => (&[32], "32"),
+        let (lengths, expected): (&[usize], _) = match cipher {
+            Cipher::Secretbox => (&[32], "32"),
             _ => (&[16, 24, 32], "16, 24 or 32"),
         };
         let secret = secret.ok().filter(|it| lengths.contains(&it.len()));
         Ok(Self {
             prefix: [ENCRYPTED, format!("{provider_name}:v1:{name}:").as_bytes()].concat(),
-            provider,
+            cipher,
             secret: secret.ok_or_else(|| Error::Secret(provider_name, name.into(), expected))?,
         })
     }
 
-    /// Decrypts what follows the prefix, which starts with a nonce or an initialization vector.
-    fn decrypt(&self, key: &[u8], data: &[u8]) -> Option<Vec<u8>> {
-        let (cbc, gcm) = match self.secret.len() {
+    fn algorithms(&self) -> (&'static cipher::Algorithm, &'static aead::Algorithm) {
+        match self.secret.len() {
             16 => (&cipher::AES_128, &aead::AES_128_GCM),
             24 => (&cipher::AES_192, &aead::AES_192_GCM),
             _ => (&cipher::AES_256, &aead::AES_256_GCM),
+        }
+    }
+
+    /// Returns the prefix, a random nonce or initialization vector, and the ciphertext.
+    fn encrypt(&self, key: &[u8], mut text: Vec<u8>) -> Option<Vec<u8>> {
+        let (cbc, gcm) = self.algorithms();
+        let nonce = match self.cipher {
+            Cipher::AesCbc => {
+                let secret = UnboundCipherKey::new(cbc, &self.secret).ok()?;
+                let secret = PaddedBlockEncryptingKey::cbc_pkcs7(secret).ok()?;
+                let context = secret.encrypt(&mut text).ok()?;
+                <&[u8]>::try_from(&context).ok()?.to_vec()
+            }
+            Cipher::AesGcm => {
+                let secret = LessSafeKey::new(UnboundKey::new(gcm, &self.secret).ok()?);
+                let nonce: [u8; 12] = rand::random();
+                let unique = Nonce::assume_unique_for_key(nonce);
+                secret
+                    .seal_in_place_append_tag(unique, Aad::from(key), &mut text)
+                    .ok()?;
+                nonce.to_vec()
+            }
+            Cipher::Secretbox => {
+                let secret = XSalsa20Poly1305::new_from_slice(&self.secret).ok()?;
+                let nonce: [u8; 24] = rand::random();
+                text = secret.encrypt(&nonce.into(), &text[..]).ok()?;
+                nonce.to_vec()
+            }
         };
-        match self.provider {
-            Provider::AesCbc => {
+        Some([self.prefix.clone(), nonce, text].concat())
+    }
+
+    /// Decrypts what follows the prefix, which starts with a nonce or an initialization vector.
+    fn decrypt(&self, key: &[u8], data: &[u8]) -> Option<Vec<u8>> {
+        let (cbc, gcm) = self.algorithms();
+        match self.cipher {
+            Cipher::AesCbc => {
                 let (vector, text) = data.split_first_chunk::<16>()?;
                 let secret = UnboundCipherKey::new(cbc, &self.secret).ok()?;
                 let secret = PaddedBlockDecryptingKey::cbc_pkcs7(secret).ok()?;
                 let context = DecryptionContext::Iv128(vector.into());
                 Some(secret.decrypt(&mut text.to_vec(), context).ok()?.to_vec())
             }
-            Provider::AesGcm => {
+            Cipher::AesGcm => {
                 let (nonce, text) = data.split_first_chunk()?;
                 let secret = LessSafeKey::new(UnboundKey::new(gcm, &self.secret).ok()?);
                 let (nonce, mut text) = (Nonce::assume_unique_for_key(*nonce), text.to_vec());
@@ -130,12 +279,19 @@ impl Key {
                 let plain = secret.open_in_place(nonce, Aad::from(key), &mut text);
                 Some(plain.ok()?.to_vec())
             }
-            Provider::Secretbox => {
+            Cipher::Secretbox => {
                 let (nonce, text) = data.split_first_chunk::<24>()?;
                 let secret = XSalsa20Poly1305::new_from_slice(&self.secret).ok()?;
                 secret.decrypt(nonce.into(), text).ok()
             }
         }
+    }
+}
+
+fn text(node: &Node) -> Option<&str> {
+    match node {
+        Node::Text(text) => Some(text.trim()),
+        _ => None,
     }
 }
 

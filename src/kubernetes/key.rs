@@ -13,24 +13,51 @@ pub(super) const RENAMED: [(&str, &str); 5] = [
     ("services/specs/", "services"),
 ];
 
-/// Returns the resource of a key and its namespace, if it has one. `prefix` is kube-apiserver's
-/// `--etcd-prefix`. Returns `None` if the key is not that of an object.
-pub(crate) fn resource<'k>(key: &'k [u8], prefix: &str) -> Option<(String, Option<&'k str>)> {
+/// The parts of an object's key.
+pub(crate) struct Parts<'k> {
+    pub(crate) prefix: &'k str,
+    /// Everything between the prefix and the namespace or name.
+    pub(crate) directory: &'k str,
+    /// The API group, which the keys of most built-in kinds omit.
+    pub(crate) group: Option<&'k str>,
+    pub(crate) plural: &'k str,
+    pub(crate) namespace: Option<&'k str>,
+    pub(crate) name: &'k str,
+}
+
+/// Splits a key, or returns `None` if it is not that of an object. `prefix` is kube-apiserver's
+/// `--etcd-prefix`.
+pub(crate) fn parts<'k>(key: &'k [u8], prefix: &str) -> Option<Parts<'k>> {
     let key = std::str::from_utf8(key).ok()?;
-    let path = key.strip_prefix(prefix.trim_end_matches('/'))?;
-    let path = path.strip_prefix('/')?;
+    let prefix = prefix.trim_end_matches('/');
+    let path = key.strip_prefix(prefix)?.strip_prefix('/')?;
     let mut renamed = RENAMED.iter();
     let renamed = renamed.find_map(|(stored, name)| Some((*name, path.strip_prefix(stored)?)));
     let (first, rest) = renamed.or_else(|| path.split_once('/'))?;
     // Only the name of a group contains a dot.
-    let (resource, rest) = match rest.split_once('/') {
-        Some((resource, rest)) if first.contains('.') => (format!("{resource}.{first}"), rest),
-        _ => (first.to_owned(), rest),
+    let (group, plural, rest) = match rest.split_once('/') {
+        Some((plural, rest)) if first.contains('.') => (Some(first), plural, rest),
+        _ => (None, first, rest),
     };
-    Some((
-        resource,
-        rest.split_once('/').map(|(namespace, _)| namespace),
-    ))
+    let (namespace, name) = rest.split_once('/').unzip();
+    Some(Parts {
+        prefix: &key[..prefix.len()],
+        directory: &path[..path.len() - rest.len() - 1],
+        group,
+        plural,
+        namespace,
+        name: name.unwrap_or(rest),
+    })
+}
+
+/// Returns the resource of an object's key, and its namespace if it has one.
+pub(crate) fn resource<'k>(key: &'k [u8], prefix: &str) -> Option<(String, Option<&'k str>)> {
+    let parts = parts(key, prefix)?;
+    let resource = match parts.group {
+        Some(group) => format!("{}.{group}", parts.plural),
+        None => parts.plural.to_owned(),
+    };
+    Some((resource, parts.namespace))
 }
 
 /// Returns whether a key is that of a namespace or of an object in it.

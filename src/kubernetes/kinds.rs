@@ -1,7 +1,8 @@
-//! Finds the directory in which kube-apiserver stores the objects of a kind.
+//! Finds the directory in which kube-apiserver stores the objects of a kind, and its versions.
 
+use super::form::Form;
 use super::key::RENAMED;
-use super::schema;
+use super::{Decoded, decode, schema};
 use serde_json::Value;
 
 /// The directory of the definitions of custom resources.
@@ -20,10 +21,11 @@ const SHORT_NAMES: &str = "cj=cronjob cm=configmap crd=customresourcedefinition 
     sts=statefulset svc=service";
 
 /// A built-in kind or a custom resource.
+#[derive(Clone)]
 pub(crate) struct Kind {
     /// Its singular, plural and short names, in lower case.
     names: Vec<String>,
-    group: String,
+    pub(crate) group: String,
     /// The part of a key between `--etcd-prefix` and the namespace or name.
     pub(crate) directory: String,
 }
@@ -74,5 +76,60 @@ impl Kind {
     pub(crate) fn is_called(&self, text: &str) -> bool {
         let (name, group) = text.split_once('.').unwrap_or((text, &self.group));
         group == self.group && self.names.iter().any(|it| it.eq_ignore_ascii_case(name))
+    }
+}
+
+/// Returns whether this is a version of a built-in kind that is neither alpha nor beta.
+pub(crate) fn is_stable(api_version: &str, kind: &str) -> bool {
+    let is_known = schema::message(&format!("{api_version}.{kind}")).is_some()
+        || EXTENSIONS.contains(&(api_version, kind));
+    is_known && !api_version.contains("alpha") && !api_version.contains("beta")
+}
+
+/// What a CustomResourceDefinition requires of stored objects. Versions include the group.
+pub(crate) struct Definition {
+    pub(crate) directory: String,
+    kind: String,
+    is_namespaced: bool,
+    pub(crate) versions: Vec<String>,
+    /// The version in which objects are written now.
+    pub(crate) storage_version: Option<String>,
+    /// The versions that kube-apiserver does not allow to be removed.
+    pub(crate) stored_versions: Vec<String>,
+    pub(crate) has_webhook: bool,
+}
+
+impl Definition {
+    /// Returns `None` if the value is not a definition.
+    pub(crate) fn of(value: &[u8]) -> Option<Self> {
+        let Decoded::Object { object, .. } = decode(value)? else {
+            return None;
+        };
+        let Kind {
+            group, directory, ..
+        } = Kind::custom(&object)?;
+        let spec = &object["spec"];
+        let with_group = |name: &Value| Some(format!("{group}/{}", name.as_str()?));
+        let name = |version: &Value| with_group(&version["name"]);
+        let versions = spec["versions"].as_array()?;
+        let storage = versions.iter().find(|version| version["storage"] == true);
+        let stored = object["status"]["storedVersions"].as_array();
+        Some(Self {
+            directory,
+            kind: spec["names"]["kind"].as_str()?.to_owned(),
+            is_namespaced: spec["scope"] != "Cluster",
+            versions: versions.iter().filter_map(name).collect(),
+            storage_version: storage.and_then(name),
+            stored_versions: stored
+                .into_iter()
+                .flatten()
+                .filter_map(with_group)
+                .collect(),
+            has_webhook: spec["conversion"]["strategy"] == "Webhook",
+        })
+    }
+
+    pub(crate) fn has_kind_and_scope_of(&self, form: &Form) -> bool {
+        form.kind == self.kind && form.namespace.is_empty() != self.is_namespaced
     }
 }

@@ -5,6 +5,7 @@
 //! - `cbor`: custom resources that are stored as CBOR instead of JSON.
 //! - `compression`: the frame around a compressed value.
 //! - `served`: what kube-apiserver changes when it reads an object.
+//! - `form`: the version and the encoding in which an object is stored.
 //! - `key`: the resource and namespace in a key.
 //! - `kinds`: the names of a kind, and the directory of its keys.
 //! - `encryption`: values that are encrypted at rest.
@@ -13,6 +14,7 @@
 mod cbor;
 mod compression;
 pub(crate) mod encryption;
+pub(crate) mod form;
 pub(crate) mod key;
 pub(crate) mod kinds;
 mod protobuf;

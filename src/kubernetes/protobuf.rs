@@ -123,6 +123,11 @@ fn open_envelope(encoded: &[u8]) -> Option<(String, String, &[u8])> {
     Some((text(&names.get(1))?, text(&names.get(2))?, body))
 }
 
+/// Returns a string field of any message.
+pub(super) fn text_field(message: &[u8], number: u64) -> Option<String> {
+    text(&Fields::parse(message)?.get(number))
+}
+
 #[derive(Default)]
 struct Decoder {
     depth: usize,

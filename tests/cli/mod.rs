@@ -21,6 +21,7 @@ mod load;
 mod namespaces;
 mod pages;
 mod process;
+mod readability;
 mod secrets;
 mod sources;
 mod survey;

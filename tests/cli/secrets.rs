@@ -119,7 +119,7 @@ async fn no_copy_of_a_secret_is_printed() {
 }
 
 /// Encrypts a value as kube-apiserver does, with a key that is named `k`.
-fn encrypted(provider: &str, secret: &[u8], key: &str, mut text: Vec<u8>) -> Vec<u8> {
+pub(super) fn encrypted(provider: &str, secret: &[u8], key: &str, mut text: Vec<u8>) -> Vec<u8> {
     let nonce = match provider {
         "aescbc" => {
             let secret = cipher::UnboundCipherKey::new(&cipher::AES_256, secret).unwrap();

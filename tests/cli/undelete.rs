@@ -4,13 +4,38 @@ use super::{Keyspace, path_in, piped, programs};
 use crate::support::server::Program;
 use crate::support::wait::eventually;
 use serde_json::{Value, json};
+use std::process::Command;
 
 fn object(kind: &str, mut fields: Value) -> String {
-    (fields["apiVersion"], fields["kind"]) = ("v1".into(), kind.into());
+    fields["kind"] = kind.into();
+    fields["apiVersion"] = json!(match kind {
+        "Ingress" => "networking.k8s.io/v1",
+        _ => "v1",
+    });
     fields.to_string()
 }
 
-async fn cluster(program: &Program) -> Keyspace {
+/// Runs a proposed command in a shell that has none of kvtool's variables.
+pub(super) fn paste(keyspace: &Keyspace, commands: &str) {
+    assert!(commands.contains(&keyspace.server.endpoint()), "{commands}");
+    let script = format!("kvtool() {{ \"$0\" \"$@\"; }}\n{commands}");
+    let mut shell = Command::new("bash");
+    shell.args([
+        "-o",
+        "pipefail",
+        "-c",
+        &script,
+        env!("CARGO_BIN_EXE_kvtool"),
+    ]);
+    let output = shell
+        .env_clear()
+        .current_dir(&keyspace.data)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{commands}: {output:?}");
+}
+
+pub(super) async fn cluster(program: &Program) -> Keyspace {
     let mut keyspace = Keyspace::new(program).await;
     for name in ["kube-system", "shop"] {
         let key = format!("/registry/namespaces/{name}");
@@ -165,4 +190,91 @@ async fn an_object_that_a_controller_removes_is_not_reported_as_restored() {
             "{error}"
         );
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_encrypted_object_is_not_restored_blindly() {
+    const KEY: &str = "/registry/secrets/shop/a";
+    let mut keyspace = cluster(&Program::Kvtool).await;
+    let revision = keyspace.put(KEY, "k8s:enc:aescbc:v1:old:intact").await;
+    keyspace.put(KEY, "k8s:enc:aescbc:v1:old:terminating").await;
+    keyspace.delete(KEY).await;
+    let (code, _, error) = keyspace.fail(&["undelete", KEY]);
+    assert!(
+        code == 4 && error.contains(&format!("before it with --rev {revision}")),
+        "{error}"
+    );
+    let undelete = ["undelete", KEY, "--rev", &revision.to_string()];
+    let (_, said) = keyspace.warned(&undelete);
+    assert!(keyspace.run(&["get", KEY]).contains("intact"));
+    paste(&keyspace, said.split_once("to them:\n").unwrap().1);
+
+    keyspace
+        .put("/registry/secrets/shop/b", "k8s:enc:aescbc:v1:new:")
+        .await;
+    let (code, _, error) = keyspace.fail(&undelete);
+    assert!(code == 4 && error.contains("cannot read"), "{error}");
+    assert_eq!(keyspace.run(&["get", KEY]), "");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_claim_returns_before_its_volume_unless_that_is_rebound() {
+    const CLAIM: &str = "/registry/persistentvolumeclaims/shop/c";
+    const VOLUME: &str = "/registry/persistentvolumes/v";
+    let mut keyspace = cluster(&Program::Kvtool).await;
+    let claim = json!({"metadata": {"uid": "old"}, "spec": {"volumeName": "v"}});
+    keyspace
+        .put(CLAIM, object("PersistentVolumeClaim", claim))
+        .await;
+    keyspace.delete(CLAIM).await;
+    let volume = |uid| {
+        let claim = json!({"namespace": "shop", "name": "c", "uid": uid});
+        object("PersistentVolume", json!({"spec": {"claimRef": claim}}))
+    };
+    keyspace.put(VOLUME, volume("new")).await;
+    assert!(
+        keyspace
+            .fail(&["undelete", CLAIM])
+            .2
+            .contains("belongs to another claim")
+    );
+    keyspace.put(VOLUME, volume("old")).await;
+    keyspace.run(&["undelete", CLAIM, "--dry-run"]);
+    keyspace.delete(VOLUME).await;
+    for (key, remedy) in [
+        (VOLUME, "that claim first"),
+        (CLAIM, "this claim with --force"),
+    ] {
+        assert!(keyspace.fail(&["undelete", key]).2.contains(remedy));
+    }
+    keyspace.warned(&["undelete", CLAIM, "--force"]);
+    keyspace.run(&["undelete", VOLUME, "--dry-run"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_does_not_return_with_an_object_is_named() {
+    const MICE: &str = "/registry/apiextensions.k8s.io/customresourcedefinitions/mice.a.io";
+    const MOUSE: &str = "/registry/a.io/mice/m";
+    const SERVICE: &str = "/registry/services/specs/shop/web";
+    const SHOP: &str = "/registry/namespaces/shop";
+    let mut keyspace = cluster(&Program::Kvtool).await;
+    keyspace
+        .put(MICE, object("CustomResourceDefinition", json!({})))
+        .await;
+    keyspace.put(MOUSE, object("Mouse", json!({}))).await;
+    let service = json!({"spec": {"healthCheckNodePort": 30001}});
+    keyspace.put(SERVICE, object("Service", service)).await;
+    let snapshot = path_in(&keyspace.data, "the backup.db");
+    keyspace.run(&["snapshot", "save", &snapshot]);
+    for key in [SHOP, SERVICE, MICE, MOUSE] {
+        keyspace.delete(key).await;
+    }
+    let (_, said) = keyspace.warned(&["undelete", SERVICE, "--dry-run", "--force"]);
+    assert!(said.contains("reserve the node ports"), "{said}");
+    let (_, warning) = keyspace.warned(&["undelete", MICE, "--snapshot", &snapshot]);
+    let (_, _, error) = keyspace.fail(&["undelete", SHOP]);
+    for said in [warning, error] {
+        paste(&keyspace, said.split('`').nth(1).unwrap());
+    }
+    keyspace.run(&["diff", &snapshot]);
 }

@@ -7,6 +7,7 @@ use crate::support::skip;
 use crate::support::wait::eventually;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::process::Command;
 
 /// Runs a shell command in which `$0` is kvtool, and returns its output.
@@ -88,6 +89,22 @@ async fn a_deleted_namespace_comes_back_under_a_running_apiserver() {
     }
 }
 
+/// Writes an encryption configuration with one provider for each resource, and returns its path.
+fn configure(directory: &Path, encrypted: [(&str, &str); 3]) -> String {
+    let resources = encrypted.map(|(resource, provider)| {
+        let keys = json!({"keys": [{"name": "k", "secret": "A".repeat(43) + "="}]});
+        json!({"resources": [resource], "providers": [{provider: keys}]})
+    });
+    let config = json!({
+        "apiVersion": "apiserver.config.k8s.io/v1",
+        "kind": "EncryptionConfiguration",
+        "resources": resources,
+    });
+    let keys = directory.join("keys.json").display().to_string();
+    std::fs::write(&keys, config.to_string()).unwrap();
+    keys
+}
+
 /// Returns the UIDs of the objects in the namespace `shop` that a restore must preserve.
 async fn uids(api: &Apiserver) -> BTreeSet<String> {
     let mut uids = BTreeSet::new();
@@ -120,17 +137,7 @@ async fn running_controllers_keep_every_restored_object() {
         ("replicasets.apps", "aesgcm"),
         ("persistentvolumeclaims", "secretbox"),
     ];
-    let resources = encrypted.map(|(resource, provider)| {
-        let keys = json!({"keys": [{"name": "k", "secret": "A".repeat(43) + "="}]});
-        json!({"resources": [resource], "providers": [{provider: keys}]})
-    });
-    let config = json!({
-        "apiVersion": "apiserver.config.k8s.io/v1",
-        "kind": "EncryptionConfiguration",
-        "resources": resources,
-    });
-    let keys = directory.path().join("keys.json").display().to_string();
-    std::fs::write(&keys, config.to_string()).unwrap();
+    let keys = configure(directory.path(), encrypted);
     let (files, flag) = (
         directory.path().join("apiserver"),
         format!("--encryption-provider-config={keys}"),
@@ -207,4 +214,48 @@ async fn running_controllers_keep_every_restored_object() {
     shell(&etcd, "$0 undelete deployment/later -n shop");
     eventually("its pods", async || uids(&api).await.len() == 23).await;
     assert_eq!(api.get(&later).await.expect(200)["metadata"]["uid"], uid);
+}
+
+#[tokio::test]
+async fn the_apiserver_reads_what_kvtool_has_encrypted() {
+    let Some(program) = apiserver::find() else {
+        return skip(
+            "encryption of restored objects",
+            "there is no kube-apiserver",
+        );
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let etcd = Server::start(&Program::Kvtool, &directory.path().join("data"), &[]);
+    let encrypted = [
+        ("secrets", "Secret", "aescbc"),
+        ("configmaps", "ConfigMap", "aesgcm"),
+        ("serviceaccounts", "ServiceAccount", "secretbox"),
+    ];
+    let keys = configure(
+        directory.path(),
+        encrypted.map(|(resource, _, provider)| (resource, provider)),
+    );
+    let flag = format!("--encryption-provider-config={keys}");
+    let files = directory.path().join("apiserver");
+    let (api, _) = Apiserver::start(&program, &files, &etcd.endpoint(), &[&flag]).await;
+    // The backup is from a time when nothing was encrypted.
+    let records = encrypted.map(|(resource, kind, _)| {
+        let metadata = json!({"name": "lost", "namespace": "kube-system"});
+        let value = json!({"apiVersion": "v1", "kind": kind, "metadata": metadata}).to_string();
+        json!({"key": format!("/registry/{resource}/kube-system/lost"), "value": value}).to_string()
+    });
+    let system = "/api/v1/namespaces/kube-system";
+    eventually(system, async || api.get(system).await.status == 200).await;
+    shell(
+        &etcd,
+        &format!(
+            "$0 load --encryption-config '{keys}' <<<'{}'",
+            records.join("\n")
+        ),
+    );
+    for (resource, ..) in encrypted {
+        api.get(&format!("{system}/{resource}/lost"))
+            .await
+            .expect(200);
+    }
 }

@@ -1,11 +1,12 @@
 //! The flag `--encryption-config`, which several commands share.
 
 use crate::error::UsageError;
-use crate::kubernetes::encryption::Keys;
+use crate::kubernetes::encryption::{Error, Keys, Provider};
 use crate::kubernetes::is_encrypted;
 use crate::mvcc::check::quoted;
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
+use bytes::Bytes;
 use clap::{Args, ValueHint};
 use std::path::PathBuf;
 
@@ -21,10 +22,27 @@ pub(super) struct DecryptionArgs {
 }
 
 impl DecryptionArgs {
+    /// Reads a file that has a key with which to decrypt.
     pub(super) fn open(&self) -> Result<Decryption, UsageError> {
+        self.open_with(|provider| matches!(provider, Provider::Local(_)))
+    }
+
+    /// Also accepts a file without local keys, which still shows what kube-apiserver reads.
+    pub(super) fn open_for_writing(&self) -> Result<Decryption, UsageError> {
+        self.open_with(|_| true)
+    }
+
+    fn open_with(&self, is_useful: fn(&Provider) -> bool) -> Result<Decryption, UsageError> {
         let read = |path: &PathBuf| {
-            let failed = |error| format!("--encryption-config {}: {error}", path.display());
-            Keys::read(path).map_err(|error| UsageError::new(failed(error)))
+            let error = match Keys::read(path) {
+                Ok(keys) if keys.all().iter().any(is_useful) => return Ok(keys),
+                Ok(_) => Error::NoKeys,
+                Err(error) => error,
+            };
+            Err(UsageError::new(format!(
+                "--encryption-config {}: {error}",
+                path.display()
+            )))
         };
         Ok(Decryption {
             keys: self.encryption_config.as_ref().map(read).transpose()?,
@@ -44,6 +62,21 @@ pub(super) struct Decryption {
 }
 
 impl Decryption {
+    pub(super) fn keys(&self) -> Option<&Keys> {
+        self.keys.as_ref()
+    }
+
+    /// Returns a value without its encryption, which may have been made for `old_key`.
+    pub(super) fn plaintext(&self, kv: &KeyValue, old_key: Option<&[u8]>) -> Option<Bytes> {
+        if !is_encrypted(&kv.value) {
+            return Some(kv.value.clone());
+        }
+        let decrypt = |key: &[u8]| self.keys()?.decrypt(key, &kv.value);
+        decrypt(&kv.key)
+            .or_else(|| decrypt(old_key?))
+            .map(Bytes::from)
+    }
+
     /// Replaces an encrypted value with its plaintext, if possible.
     pub(super) fn apply(&mut self, kv: &mut KeyValue) {
         let Some(keys) = self.keys.as_ref().filter(|_| is_encrypted(&kv.value)) else {

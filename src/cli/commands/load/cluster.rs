@@ -1,18 +1,22 @@
 //! Looks up the Kubernetes objects on the server to which a load writes.
 
-use super::objects::{Object, Reference};
+use super::objects::{Allocation, Object, Reference};
 use super::writer::Writer;
 use crate::cli::commands::decryption::Decryption;
 use crate::client::scan::{KeyRange, Scan, ScanRequest};
+use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::kubernetes::kinds::{DEFINITIONS, Kind};
 use crate::kubernetes::{self, Decoded};
 use crate::pb::mvccpb::KeyValue;
 use anyhow::Result;
 use bytes::Bytes;
 use std::collections::{BTreeSet, HashMap};
+use tonic::{Code, Status};
 
 /// A definition can take a megabyte.
 const OBJECTS_PER_PAGE: usize = 32;
+/// The number of slashes in the longest `--etcd-prefix` that is recognized.
+const PREFIX_DEPTH_MAX: usize = 4;
 
 pub(super) struct Cluster<'a> {
     pub(super) writer: &'a Writer,
@@ -22,6 +26,8 @@ pub(super) struct Cluster<'a> {
     built_in: Vec<Kind>,
     /// The custom resources, which are read when the first one is needed.
     custom: Option<Vec<Kind>>,
+    /// Whether a kube-apiserver has used each of the prefixes that have been checked.
+    prefixes: HashMap<String, bool>,
 }
 
 impl<'a> Cluster<'a> {
@@ -32,7 +38,59 @@ impl<'a> Cluster<'a> {
             prefix: prefix.trim_end_matches('/').to_owned(),
             built_in: Kind::built_in().collect(),
             custom: None,
+            prefixes: HashMap::new(),
         }
+    }
+
+    /// Returns whether a kube-apiserver has used a prefix. If the user lacks the right to find that
+    /// out, it is assumed for the default prefix.
+    pub(super) async fn runs_at(&mut self, prefix: &str) -> Result<bool> {
+        if !self.prefixes.contains_key(prefix) {
+            // Every kube-apiserver creates this namespace.
+            let key = format!("{prefix}/namespaces/kube-system").into();
+            let runs = match unless_denied(self.writer.read(&key).await)? {
+                Some(found) => found.is_some_and(|kv| kubernetes::decode(&kv.value).is_some()),
+                None => prefix == DEFAULT_PREFIX,
+            };
+            self.prefixes.insert(prefix.to_owned(), runs);
+        }
+        Ok(self.prefixes[prefix])
+    }
+
+    /// Returns the prefix of the kube-apiserver to which a key belongs, if there is one.
+    pub(super) async fn prefix_of<'k>(&mut self, key: &'k [u8]) -> Result<Option<&'k str>> {
+        let key = str::from_utf8(key).unwrap_or_default();
+        // At least a resource and a name follow the prefix.
+        for (end, _) in key.rmatch_indices('/').skip(1) {
+            let prefix = &key[..end];
+            let is_plausible = prefix.matches('/').count() <= PREFIX_DEPTH_MAX;
+            if key.starts_with('/') && is_plausible && self.runs_at(prefix).await? {
+                return Ok(Some(prefix));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Switches to the prefix to which a key belongs. Without one, the given prefix is trusted.
+    pub(super) async fn locate(&mut self, key: &[u8]) -> Result<()> {
+        if let Some(prefix) = self.prefix_of(key).await? {
+            self.prefix = prefix.to_owned();
+        }
+        self.prefixes.insert(self.prefix.clone(), true);
+        Ok(())
+    }
+
+    /// Returns the built-in kind of a directory, with the group in which it is stored today.
+    pub(super) fn kind_in(&self, directory: &str) -> Option<&Kind> {
+        let kinds = self
+            .built_in
+            .iter()
+            .filter(|kind| kind.directory == directory);
+        kinds.min_by_key(|&kind| (kind.group == "extensions", &kind.group))
+    }
+
+    pub(super) async fn read_if_permitted(&self, key: &Bytes) -> Result<Option<KeyValue>> {
+        Ok(unless_denied(self.writer.read(key).await)?.flatten())
     }
 
     /// Returns the directory of each kind that has this name. Built-in kinds take precedence.
@@ -58,7 +116,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// Returns the [allocations](Object::allocations) of all Services, each with its Service's key.
-    pub(super) async fn allocations(&mut self) -> Result<HashMap<String, Bytes>> {
+    pub(super) async fn allocations(&mut self) -> Result<HashMap<Allocation, Bytes>> {
         let mut taken = HashMap::new();
         let add = |kv: KeyValue| {
             for allocation in Object::of(&kv.value).unwrap_or_default().allocations {
@@ -69,20 +127,33 @@ impl<'a> Cluster<'a> {
         Ok(taken)
     }
 
-    async fn visit(&mut self, directory: &str, mut visit: impl FnMut(KeyValue)) -> Result<()> {
+    /// Visits the objects of a directory that can be decrypted.
+    async fn visit(&self, directory: &str, mut visit: impl FnMut(KeyValue)) -> Result<()> {
+        let decrypt = |kv: KeyValue| {
+            if let Some(value) = self.decryption.plaintext(&kv, None) {
+                visit(KeyValue { value, ..kv });
+            }
+        };
+        self.scan(&self.key(directory, "", ""), 0, decrypt).await
+    }
+
+    /// Visits the first `limit` keys with a prefix as they are stored, or all if `limit` is 0.
+    pub(super) async fn scan(
+        &self,
+        prefix: &[u8],
+        limit: u64,
+        mut visit: impl FnMut(KeyValue),
+    ) -> Result<()> {
         let request = ScanRequest {
-            range: KeyRange::prefix(&self.key(directory, "", "")),
+            range: KeyRange::prefix(prefix),
             revision: 0,
             keys_only: false,
-            limit: 0,
+            limit,
             page_keys: OBJECTS_PER_PAGE,
         };
-        let mut scan = Scan::open(&self.writer.dialer, request).await?;
+        let mut scan = Scan::over(&self.writer.dialer, self.writer.client(), request).await?;
         while let Some(batch) = scan.next().await? {
-            for mut kv in batch {
-                self.decryption.apply(&mut kv);
-                visit(kv);
-            }
+            batch.into_iter().for_each(&mut visit);
         }
         Ok(())
     }
@@ -99,12 +170,26 @@ impl<'a> Cluster<'a> {
         Ok(directories.iter().flat_map(keys).collect())
     }
 
+    pub(super) async fn object(&self, key: &Bytes) -> Result<Option<Object>> {
+        Ok(self.writer.read(key).await?.map(|kv| {
+            let plain = self.decryption.plaintext(&kv, None);
+            Object::of(&plain.unwrap_or(kv.value)).unwrap_or_default()
+        }))
+    }
+
     /// Returns whether a key has an object that is not being deleted. An empty UID matches any.
     pub(super) async fn has(&self, key: &Bytes, uid: &str) -> Result<bool> {
-        Ok(self.writer.read(key).await?.is_some_and(|mut kv| {
-            self.decryption.clone().apply(&mut kv);
-            let found = Object::of(&kv.value).unwrap_or_default();
+        Ok(self.object(key).await?.is_some_and(|found| {
             !found.is_terminating && (uid.is_empty() || found.is_opaque || found.uid == uid)
         }))
+    }
+}
+
+/// Returns `None` instead of an error if the user lacks the right to read.
+pub(super) fn unless_denied<T>(result: Result<T>) -> Result<Option<T>> {
+    let is_denial = |status: &Status| status.code() == Code::PermissionDenied;
+    match result {
+        Err(error) if error.downcast_ref().is_some_and(is_denial) => Ok(None),
+        result => result.map(Some),
     }
 }

@@ -40,9 +40,13 @@ pub(super) fn refuse_or_warn(likely: Vec<String>, is_forced: bool) -> Result<()>
 }
 
 /// Describes a set of objects by their number and the first key, unless the set is empty.
-fn describe<'a>(mut objects: impl Iterator<Item = (&'a Bytes, &'a Object)>) -> Option<String> {
-    let key = quoted(objects.next()?.0);
-    Some(match objects.count() {
+fn describe<'a>(objects: impl Iterator<Item = (&'a Bytes, &'a Object)>) -> Option<String> {
+    describe_keys(objects.map(|(key, _)| key))
+}
+
+pub(super) fn describe_keys<'a>(mut keys: impl Iterator<Item = &'a Bytes>) -> Option<String> {
+    let key = quoted(keys.next()?);
+    Some(match keys.count() {
         0 => key,
         others => format!("{key} and {others} more objects"),
     })

@@ -58,11 +58,7 @@ pub(super) struct Rules {
 
 /// Returns the Kubernetes objects of a dump. Its other records are sent in batches, including all
 /// of those before an error. This blocks.
-pub(super) fn read(
-    input: Input,
-    mut rules: Rules,
-    out: &mpsc::Sender<Vec<Entry>>,
-) -> Result<Objects> {
+pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -> Result<Objects> {
     let mut objects = Objects::new(&rules.path);
     let (mut batch, mut bytes) = (Vec::new(), 0);
     let (mut is_empty, mut is_rewritten) = (true, false);
@@ -70,12 +66,15 @@ pub(super) fn read(
     let (mut held, mut held_bytes) = (Vec::new(), 0);
     let parsed = dump::read(input, |mut record| {
         is_empty = false;
+        let mut old_key = None;
         if let Some(key) = rules
             .rewrites
             .iter()
             .find_map(|it| it.apply(&record.kv.key))
         {
-            (record.kv.key, is_rewritten) = (key.into(), true);
+            let replaced = std::mem::replace(&mut record.kv.key, key.into());
+            old_key = (replaced != record.kv.key).then_some(replaced);
+            is_rewritten = true;
         }
         if record.kv.key.is_empty() {
             return Err(invalid(record.line, "the key is empty"));
@@ -83,7 +82,7 @@ pub(super) fn read(
         if !rules.has_leases {
             (record.kv.lease, record.lease_ttl) = (0, None);
         }
-        let Some(record) = objects.hold(record, &mut rules.decryption)? else {
+        let Some(record) = objects.hold(record, old_key, &rules.decryption)? else {
             return Ok(());
         };
         // A transaction names each key three times.
@@ -111,7 +110,6 @@ pub(super) fn read(
     held.extend((!batch.is_empty()).then_some(batch));
     held.into_iter().try_for_each(|it| out.blocking_send(it))?;
     parsed?;
-    rules.decryption.finish();
     if is_empty {
         progress::warn("the dump has no records, so nothing is loaded");
     } else if !is_rewritten && !rules.rewrites.is_empty() {

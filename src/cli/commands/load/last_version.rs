@@ -18,13 +18,32 @@ use bytes::Bytes;
 const SEARCHED_MAX: i64 = 2_000_000;
 const BATCH_MAX: i64 = 128;
 
-/// Returns the newest version up to `revision` that `is_intact`, and the last revision that has it.
+/// A version of an object.
+pub(super) struct Version {
+    pub(super) kv: KeyValue,
+    /// The last revision that has it.
+    pub(super) revision: i64,
+    /// Whether the deletion follows it within the searched revisions.
+    pub(super) precedes_deletion: bool,
+}
+
+impl Version {
+    fn new(kv: KeyValue, revision: i64, newest: i64) -> Self {
+        Self {
+            kv,
+            revision,
+            precedes_deletion: revision < newest,
+        }
+    }
+}
+
+/// Returns the newest version up to `revision` that `is_intact`.
 pub(super) async fn find(
     source: &Source,
     key: &Bytes,
     revision: Option<i64>,
     mut is_intact: impl FnMut(&KeyValue) -> bool,
-) -> Result<Option<(KeyValue, i64)>> {
+) -> Result<Option<Version>> {
     let Source::Server(server) = source else {
         let range = KeyRange::between(key, &successor(key));
         let mut records = (source.history(Query::new(range, revision, Values::Whole))).await?;
@@ -38,13 +57,14 @@ pub(super) async fn find(
                 }
             }
         }
-        return Ok(found);
+        return Ok(found.map(|(kv, until)| Version::new(kv, until, records.head.revision)));
     };
     let (mut client, is_kine) = (server.connect().await?, source.is_kine().await?);
     let mut revision = match revision {
         Some(revision) => revision,
         None => header(&mut client, key.clone()).await?.revision,
     };
+    let newest = revision;
     // kine has no transactions with several reads.
     let (oldest, mut batch) = (revision - SEARCHED_MAX, if is_kine { 1 } else { BATCH_MAX });
     let spinner = progress::status();
@@ -57,7 +77,7 @@ pub(super) async fn find(
         }
         spinner.set_message(format!("searching revision {revision}"));
         match step(&mut client, key, revision, batch.min(revision)).await {
-            Ok((Some(kv), at)) if is_intact(&kv) => return Ok(Some((kv, at))),
+            Ok((Some(kv), at)) if is_intact(&kv) => return Ok(Some(Version::new(kv, at, newest))),
             Ok((found, at)) => revision = found.map_or(at, |kv| kv.mod_revision) - 1,
             Err(status) => match Error::relayed(status.code(), status.message()) {
                 Error::Compacted | Error::TooManyOps if batch > 1 => batch /= 2,

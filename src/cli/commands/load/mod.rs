@@ -2,15 +2,19 @@
 //!
 //! - `input`: turns the dump into batches, and `rewrite` renames their keys.
 //! - `objects`: orders Kubernetes objects, and `hazards` finds what the order cannot prevent.
+//! - `readability`: converts or refuses what kube-apiserver could not read.
 //! - `survival`: says which objects will not stay, for which `cluster` looks up others.
 //! - `undelete`: loads the one object that `last_version` finds.
 //! - `writer`: writes one batch.
+//! - `advice`: builds the commands that messages propose.
 
+mod advice;
 mod cluster;
 mod hazards;
 mod input;
 mod last_version;
 mod objects;
+mod readability;
 mod rewrite;
 mod survival;
 pub(crate) mod undelete;
@@ -21,6 +25,7 @@ use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::input::{Input, STDIN};
+use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress, table};
 use anyhow::{Context, Result};
@@ -38,7 +43,6 @@ use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::sync::mpsc;
-use tokio_stream::wrappers::ReceiverStream;
 use writer::{Counts, Existing, Writer};
 
 /// The number of transactions in flight.
@@ -60,6 +64,9 @@ const KEY_CHARS_MAX: usize = 1000;
 /// their dependents, and namespaces last, so that running controllers leave the objects alone. The
 /// command warns about objects that will not stay, and exits with 4 if others are gone three seconds
 /// after the load.
+///
+/// An object that kube-apiserver could not read is converted, which may need --encryption-config,
+/// or stops the load with exit code 4. In doubt, the command prints how to undo the write.
 ///
 /// A key that already has the same value and lease is left alone, so the same command finishes an
 /// interrupted load. By default, a key that differs stops the load with exit code 4. Keys written
@@ -106,6 +113,7 @@ pub struct LoadArgs {
     ///
     /// Without this flag, the load stops with exit code 4 before the first object if the order of
     /// the writes cannot protect the objects. Stop kube-controller-manager before you use it.
+    /// The flag also allows objects that are probably, but not certainly, unreadable.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -121,10 +129,10 @@ pub struct LoadArgs {
     client: ClientArgs,
 }
 
-pub(crate) async fn run(args: LoadArgs) -> Result<()> {
+pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let (name, input, length) = open(args.file.as_deref())?;
-    let decryption = args.decryption.open()?;
+    let decryption = args.decryption.open_for_writing()?;
     let existing = match (args.overwrite, args.skip_existing) {
         (true, _) => Existing::Overwrite,
         (_, true) => Existing::Skip,
@@ -148,16 +156,26 @@ pub(crate) async fn run(args: LoadArgs) -> Result<()> {
         },
         decryption: decryption.clone(),
     };
-    let (sender, batches) = mpsc::channel(1);
+    let (sender, batches) = mpsc::channel::<Vec<Entry>>(1);
     let input = bar.wrap_read(input);
     let reading = crate::task::spawn_blocking(move || {
         let input = Input::new(input).map_err(|error| UsageError::new(error.to_string()))?;
         input::read(input, rules, &sender)
     });
     let loading = async {
-        write_all(&writer, ReceiverStream::new(batches).map(Ok)).await?;
-        let objects = reading.await??;
+        let mut cluster = Cluster::new(&writer, decryption.clone(), DEFAULT_PREFIX);
+        let checked = stream::unfold(
+            (batches, &mut cluster),
+            |(mut batches, cluster)| async move {
+                let batch = batches.recv().await?;
+                let outcome = readability::check_others(&batch, cluster).await;
+                Some((outcome.map(|()| batch), (batches, cluster)))
+            },
+        );
+        write_all(&writer, checked).await?;
+        let mut objects = reading.await??;
         bar.finish_and_clear();
+        let report = readability::check(&mut objects, &mut cluster, args.force).await?;
         hazards::check(&objects, &writer, decryption.clone(), args.force).await?;
         let prefix = objects.prefix();
         let mut cluster = Cluster::new(&writer, decryption, prefix.unwrap_or_default());
@@ -165,6 +183,7 @@ pub(crate) async fn run(args: LoadArgs) -> Result<()> {
         let system = cluster.key("namespaces", "", "kube-system");
         if prefix.is_none() || !cluster.has(&system, "").await.unwrap_or_default() {
             hazards::warn_about_missing_owners(&objects);
+            report.print(&cluster, &connection);
             return write_objects(&writer, &objects, args.dry_run).await;
         }
         let doomed = survival::predict(&objects, &mut cluster).await?;
@@ -172,6 +191,8 @@ pub(crate) async fn run(args: LoadArgs) -> Result<()> {
         if let more @ 1.. = doomed.len().saturating_sub(WARNINGS_MAX) {
             progress::warn(format_args!("{more} more objects will not stay or work"));
         }
+        survival::warn_about_node_ports(&objects, &cluster).await?;
+        report.print(&cluster, &connection);
         write_objects(&writer, &objects, args.dry_run).await?;
         if args.dry_run || writer.written() == 0 {
             return Ok(());

@@ -20,6 +20,9 @@ const DEPTH_MAX: usize = 16;
 /// The annotation of a token. Kubernetes deletes a token whose service account is missing.
 const ACCOUNT_UID: &str = "kubernetes.io/service-account.uid";
 const ACCOUNT_NAME: &str = "kubernetes.io/service-account.name";
+/// The kinds in the references between a PersistentVolume and its claim.
+pub(super) const VOLUME: &str = "pv";
+pub(super) const CLAIM: &str = "pvc";
 
 /// Names another object. The UID is empty if any object of that name will do.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
@@ -61,13 +64,31 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn allocations(spec: &Value) -> Vec<String> {
+/// What only one Service can have.
+#[derive(PartialEq, Eq, Hash)]
+pub(super) enum Allocation {
+    Address(IpAddr),
+    NodePort(u64),
+}
+
+impl fmt::Display for Allocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Address(address) => write!(f, "the address {address}"),
+            Self::NodePort(port) => write!(f, "the node port {port}"),
+        }
+    }
+}
+
+fn allocations(spec: &Value) -> Vec<Allocation> {
     let list = |name: &str| spec[name].as_array().into_iter().flatten();
-    let addresses = list("clusterIPs").filter_map(|it| text(it).parse::<IpAddr>().ok());
-    let ports = list("ports").filter_map(|it| it["nodePort"].as_u64().filter(|port| *port > 0));
-    let addresses = addresses.map(|it| format!("the address {it}"));
+    let addresses = list("clusterIPs").filter_map(|address| text(address).parse().ok());
+    let ports = list("ports").map(|port| &port["nodePort"]);
+    let ports = ports.chain([&spec["healthCheckNodePort"]]);
+    let ports = ports.filter_map(Value::as_u64).filter(|port| *port > 0);
     addresses
-        .chain(ports.map(|it| format!("the node port {it}")))
+        .map(Allocation::Address)
+        .chain(ports.map(Allocation::NodePort))
         .collect()
 }
 
@@ -82,10 +103,14 @@ pub(super) struct Object {
     /// An object to which it is bound, and what happens to it without that one.
     pub(super) needs: Option<(Reference, &'static str)>,
     /// The addresses and node ports of a Service, which no other Service may have.
-    pub(super) allocations: Vec<String>,
+    pub(super) allocations: Vec<Allocation>,
+    /// The claim for which a PersistentVolume is reserved.
+    pub(super) claim: Option<Reference>,
     /// Whether it is a finished Job with a time to live.
     pub(super) has_finished: bool,
     pub(super) has_lease: bool,
+    /// The key in the dump, if `--rewrite-prefix` has changed it.
+    pub(super) old_key: Option<Bytes>,
     /// Whether its deletion has begun.
     pub(super) is_terminating: bool,
 }
@@ -112,13 +137,15 @@ impl Object {
             let account = to("serviceaccount", &notes[ACCOUNT_NAME]);
             owners.push(account.with(namespace, &notes[ACCOUNT_UID]));
         }
-        let (claim, policy) = (&spec["claimRef"], &spec["persistentVolumeReclaimPolicy"]);
+        let claim = spec
+            .get("claimRef")
+            .map(|claim| to(CLAIM, &claim["name"]).with(&claim["namespace"], &claim["uid"]));
         let needs = match text(&object["kind"]) {
             "Pod" => Some((to("node", &spec["nodeName"]), "will be deleted")),
-            "PersistentVolumeClaim" => Some((to("pv", &spec["volumeName"]), "will have no data")),
-            "PersistentVolume" if policy != "Retain" && claim["uid"].is_string() => {
-                let claim = to("pvc", &claim["name"]).with(&claim["namespace"], &claim["uid"]);
-                Some((claim, "will be deleted with its data"))
+            "PersistentVolumeClaim" => Some((to(VOLUME, &spec["volumeName"]), "will have no data")),
+            "PersistentVolume" if spec["persistentVolumeReclaimPolicy"] != "Retain" => {
+                let bound = claim.clone().filter(|claim| !claim.uid.is_empty());
+                bound.map(|claim| (claim, "will be deleted with its data"))
             }
             _ => None,
         };
@@ -129,6 +156,7 @@ impl Object {
             uid: text(&metadata["uid"]).to_owned(),
             namespace: text(namespace).to_owned(),
             owners,
+            claim,
             allocations: match text(&object["kind"]) {
                 "Service" => allocations(spec),
                 _ => Vec::new(),
@@ -137,6 +165,7 @@ impl Object {
             has_finished: spec["ttlSecondsAfterFinished"].is_number()
                 && conditions.is_some_and(|all| all.iter().any(is_final)),
             has_lease: false,
+            old_key: None,
             is_terminating: metadata["deletionTimestamp"].is_string(),
         })
     }
@@ -167,19 +196,33 @@ impl Objects {
     pub(super) fn hold(
         &mut self,
         record: Record,
-        decryption: &mut Decryption,
+        old_key: Option<Bytes>,
+        decryption: &Decryption,
     ) -> Result<Option<Record>> {
         let mut plain = record.kv.clone();
-        decryption.apply(&mut plain);
+        if let Some(value) = decryption.plaintext(&plain, old_key.as_deref()) {
+            plain.value = value;
+        }
         // If the dump repeats a key, its last record must win.
         let is_held = self.spool.index.contains_key(&plain.key);
         match Object::of(&plain.value).or_else(|| is_held.then(Object::default)) {
             Some(mut object) => {
                 object.has_lease = plain.lease != 0;
+                object.old_key = old_key;
                 self.spool.insert(record, object).map(|()| None)
             }
             None => Ok(Some(record)),
         }
+    }
+
+    /// Replaces the record of an object with one that has the same contents.
+    pub(super) fn replace(&mut self, record: Record) -> Result<()> {
+        let note = self
+            .spool
+            .index
+            .remove(&record.kv.key)
+            .map(|kept| kept.note);
+        self.spool.insert(record, note.unwrap_or_default())
     }
 
     /// Returns the objects with their keys, in key order.

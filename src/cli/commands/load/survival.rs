@@ -1,7 +1,7 @@
 //! Predicts which restored objects Kubernetes will not keep, and checks the others afterwards.
 
 use super::cluster::Cluster;
-use super::objects::{Object, Objects, Reference};
+use super::objects::{Allocation, CLAIM, Object, Objects, Reference, VOLUME};
 use super::writer::Existing;
 use crate::cli::commands::refusal;
 use crate::kubernetes::key;
@@ -53,7 +53,71 @@ pub(super) async fn predict(
             reasons.insert(key.clone(), format!("{} {reason}", quoted(key)));
         }
     }
+    for (key, object) in objects.iter() {
+        if let Some(reason) = lost_volume(key, object, objects, cluster).await? {
+            reasons.insert(key.clone(), format!("{} {reason}", quoted(key)));
+        }
+    }
     Ok(reasons)
+}
+
+/// Returns a reason if the object is a claim whose volume will belong to another claim.
+async fn lost_volume(
+    key: &Bytes,
+    object: &Object,
+    objects: &Objects,
+    cluster: &Cluster<'_>,
+) -> Result<Option<String>> {
+    let Some((volume, _)) = object
+        .needs
+        .as_ref()
+        .filter(|(needed, _)| needed.kind == VOLUME)
+    else {
+        return Ok(None);
+    };
+    let volume_key = cluster.key("persistentvolumes", "", &volume.name);
+    let stored = cluster.object(&volume_key).await?;
+    let dumped = objects.spool.index.get(&volume_key).map(|kept| &kept.note);
+    let remaining = match cluster.writer.existing {
+        Existing::Overwrite => dumped.or(stored.as_ref()),
+        _ => stored.as_ref().or(dumped),
+    };
+    let other = remaining
+        .and_then(|volume| volume.claim.as_ref())
+        .filter(|claim| {
+            cluster.key("persistentvolumeclaims", &claim.namespace, &claim.name) != key
+                || !claim.uid.is_empty() && claim.uid != object.uid
+        });
+    Ok(other.map(|other| {
+        format!(
+            "will be lost, because {volume} now belongs to another claim, {other} in the \
+             namespace {:?}: use that claim, or create a new one with kubectl",
+            other.namespace
+        )
+    }))
+}
+
+/// Warns about the node ports that the objects add, since a write to etcd does not reserve them.
+pub(super) async fn warn_about_node_ports(objects: &Objects, cluster: &Cluster<'_>) -> Result<()> {
+    let is_port = |allocation: &&Allocation| matches!(allocation, Allocation::NodePort(_));
+    let overwrites = cluster.writer.existing == Existing::Overwrite;
+    let mut services = Vec::new();
+    for (key, object) in objects.iter() {
+        for port in object.allocations.iter().filter(is_port) {
+            let stored = cluster.object(key).await?;
+            if stored.is_none_or(|stored| overwrites && !stored.allocations.contains(port)) {
+                services.push(key);
+                break;
+            }
+        }
+    }
+    if let Some(services) = super::hazards::describe_keys(services.into_iter()) {
+        progress::warn(format_args!(
+            "kube-apiserver takes up to three minutes to reserve the node ports of {services}: \
+             until then, create no Service of the type NodePort or LoadBalancer"
+        ));
+    }
+    Ok(())
 }
 
 async fn reason(
@@ -74,8 +138,17 @@ async fn reason(
     let namespace = namespace.map(|name| (Reference::to("namespace", name), "will not work"));
     for (needed, result) in namespace.iter().chain(&object.needs) {
         if !exists(needed).await? {
+            // A lost claim recovers when its volume returns, but an unclaimed volume is deleted.
+            let remedy = match needed.kind.as_str() {
+                VOLUME => {
+                    "if its storage still exists, restore this claim with --force, and then \
+                     the volume"
+                }
+                CLAIM => "restore that claim first, with --force, and then this volume without it",
+                _ => "restore that too",
+            };
             return Ok(Some(format!(
-                "{result}, because {needed} is gone or being deleted: restore that too"
+                "{result}, because {needed} is gone or being deleted: {remedy}"
             )));
         }
     }

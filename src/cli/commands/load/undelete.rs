@@ -3,20 +3,22 @@
 use super::cluster::Cluster;
 use super::objects::{Object, Objects};
 use super::writer::{Existing, Writer};
-use super::{hazards, last_version, survival};
+use super::{advice, hazards, last_version, readability, survival};
 use crate::cli::commands::decryption::DecryptionArgs;
 use crate::cli::commands::refusal;
 use crate::client::Dialer;
 use crate::error::UsageError;
-use crate::kubernetes::key::{DEFAULT_PREFIX, namespace_object};
+use crate::kubernetes::key::{self, DEFAULT_PREFIX};
+use crate::kubernetes::kinds::DEFINITIONS;
 use crate::mvcc::check::quoted;
+use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::dump::Record;
 use crate::source::{HashCheck, Source, SourceArgs};
 use anyhow::{Result, bail};
 use bytes::Bytes;
-use clap::Args;
+use clap::{ArgMatches, Args};
 use serde_json::json;
 use std::path::Path;
 
@@ -26,8 +28,12 @@ use std::path::Path;
 /// and writes it to the server at --endpoints. The object keeps its UID, and controllers create its
 /// dependents again. An existing object is never replaced.
 ///
-/// The exit code is 4 if the object is not found, if Kubernetes would not keep it, or if a controller
-/// has removed it three seconds later.
+/// If the cluster encrypts its objects, give kube-apiserver's current file as --encryption-config.
+/// The object is then encrypted again if it needs that. If the command cannot tell whether
+/// kube-apiserver can read the object, it prints how to undo the write.
+///
+/// The exit code is 4 if the object is not found, if Kubernetes would not read or keep it, or if a
+/// controller has removed it three seconds later.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -51,6 +57,8 @@ pub(crate) struct UndeleteArgs {
     #[arg(long)]
     dry_run: bool,
     /// Write the object even if Kubernetes may not keep it
+    ///
+    /// This also allows an object that is probably, but not certainly, unreadable.
     #[arg(long)]
     force: bool,
     /// The --etcd-prefix of kube-apiserver
@@ -64,9 +72,13 @@ pub(crate) struct UndeleteArgs {
     source: SourceArgs,
 }
 
-pub(crate) async fn run(mut args: UndeleteArgs) -> Result<()> {
+pub(crate) async fn run(
+    mut args: UndeleteArgs,
+    connection: Vec<String>,
+    matches: &ArgMatches,
+) -> Result<()> {
     let (location, client) = args.source.location_and_target()?;
-    let mut decryption = args.decryption.open()?;
+    let mut decryption = args.decryption.open_for_writing()?;
     let writer = Writer::connect(Dialer::new(&client)?, Existing::Refuse, args.dry_run).await?;
     let mut cluster = Cluster::new(&writer, decryption.clone(), &args.etcd_prefix);
     let key = key_of(&args, &mut cluster).await?;
@@ -74,10 +86,11 @@ pub(crate) async fn run(mut args: UndeleteArgs) -> Result<()> {
     // Nothing is written yet, so a cluster without a quorum is not waited for.
     if writer.read_once(&key).await?.is_some() {
         bail!(refusal(&match cluster.has(&key, "").await? {
-            true => format!("{shown} exists: `kvtool diff` compares it with an earlier version"),
+            true => format!("{shown} exists, and is never replaced: check the name and -n"),
             false => format!("{shown} is still being deleted: wait until it is gone"),
         }));
     }
+    cluster.locate(&key).await?;
     let location = location.at_revision(args.rev);
     let source = Source::open(&location, HashCheck::Verify).await?;
     let is_intact = |kv: &KeyValue| {
@@ -85,22 +98,53 @@ pub(crate) async fn run(mut args: UndeleteArgs) -> Result<()> {
         decryption.apply(&mut plain);
         !Object::of(&plain.value).is_some_and(|it| it.is_terminating)
     };
-    let Some((mut kv, revision)) = last_version::find(&source, &key, args.rev, is_intact).await?
-    else {
+    let Some(version) = last_version::find(&source, &key, args.rev, is_intact).await? else {
         bail!(refusal(&format!(
             "the history of {location} has no version of {shown} from before its deletion: check \
              the name and -n, or give an older --snapshot, or --backup with --at"
         )));
     };
+    let last_version::Version {
+        mut kv,
+        revision,
+        precedes_deletion,
+    } = version;
     let mut risks = Vec::new();
     if std::mem::take(&mut kv.lease) != 0 {
         risks.push(format!("{shown} had a lease, and would now never expire"));
     }
-    if namespace_object(&key).is_some_and(|(prefix, _)| prefix == cluster.prefix) {
-        risks.push(format!(
-            "the namespace would be empty: to restore its objects too, pipe `kvtool dump \
-             --namespace NAME --rev {revision}` of the same source into `kvtool load`"
-        ));
+    let source_flags = match source {
+        Source::Server(_) => connection.clone(),
+        _ => advice::source_flags(matches),
+    };
+    let reload = |selection: String| {
+        let dump = format!("{selection} --rev={revision} -o json");
+        let file = args.decryption.encryption_config.as_deref();
+        let keys = file.map(|file| {
+            format!(
+                "--encryption-config={}",
+                shell_word(&file.to_string_lossy())
+            )
+        });
+        let load = advice::command("load", &connection, &keys.unwrap_or_default());
+        format!("{} | {load}", advice::command("dump", &source_flags, &dump))
+    };
+    let mut reload_objects = None;
+    match key::parts(&key, &cluster.prefix) {
+        Some(parts) if parts.directory == "namespaces" => {
+            let name = shell_word(parts.name);
+            let prefix = shell_word(parts.prefix);
+            let command = reload(format!("--namespace={name} --etcd-prefix={prefix}"));
+            risks.push(format!(
+                "the namespace would be empty: to restore it with its objects, run `{command}`"
+            ));
+        }
+        Some(parts) if parts.directory == DEFINITIONS => {
+            let (plural, group) = parts.name.split_once('.').unwrap_or_default();
+            let prefix = shell_word(&format!("{}/{group}/{plural}/", parts.prefix));
+            reload_objects = Some(reload(format!("--prefix={prefix}")));
+        }
+        _ => {}
     }
     let (line, lease_ttl) = (1, None);
     let record = Record {
@@ -109,15 +153,41 @@ pub(crate) async fn run(mut args: UndeleteArgs) -> Result<()> {
         lease_ttl,
     };
     let mut objects = Objects::new(Path::new(""));
-    objects.hold(record.clone(), &mut decryption)?;
-    if objects.iter().any(|(_, it)| it.is_opaque) {
-        progress::warn(
-            "the object is unreadable, so its owners are unknown: see --encryption-config",
-        );
+    if let Some(other) = objects.hold(record.clone(), None, &decryption)? {
+        readability::check_others(&[other.into()], &mut cluster).await?;
+    }
+    let readability = readability::check(&mut objects, &mut cluster, args.force).await?;
+    if objects.iter().any(|(_, object)| object.is_opaque) {
+        // A deletion that waits for a finalizer begins with an update.
+        if precedes_deletion && record.kv.mod_revision != record.kv.create_revision {
+            risks.push(format!(
+                "{shown} cannot be decrypted or decoded, and its last change may have begun its \
+                 deletion: add --encryption-config, or choose this version with --rev {revision} \
+                 or the one before it with --rev {}",
+                record.kv.mod_revision - 1
+            ));
+        } else {
+            progress::warn(
+                "the object cannot be decrypted or decoded, so check with kubectl that its owners \
+                 exist and that it has no deletionTimestamp",
+            );
+        }
     }
     let doomed = survival::predict(&objects, &mut cluster).await?;
     risks.extend(doomed.into_values());
     hazards::refuse_or_warn(risks, args.force)?;
+    survival::warn_about_node_ports(&objects, &cluster).await?;
+    if let Some(command) = reload_objects {
+        progress::warn(format_args!(
+            "the definition returns without its objects: to restore them afterwards, run \
+             `{command}`"
+        ));
+    }
+    readability.print(&cluster, &connection);
+    let record = match objects.spool.index.get(&key) {
+        Some(converted) => objects.spool.record(converted)?,
+        None => record,
+    };
     if let Err(error) = writer.write(vec![record.into()]).await {
         // The line of a dump would mean nothing here.
         return Err(error.downcast::<tonic::Status>()?.into());

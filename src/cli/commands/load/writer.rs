@@ -7,7 +7,7 @@
 use super::input::Entry;
 use crate::cli::commands::refusal;
 use crate::client::kine::{self, Kine};
-use crate::client::{Client, ConnectError, Dialer};
+use crate::client::{Client, ConnectError, Dialer, header};
 use crate::error::Error;
 use crate::mvcc::check::quoted;
 use crate::output::encoding::Name;
@@ -75,7 +75,7 @@ pub(super) struct Writer {
     pub(super) dialer: Dialer,
     client: RefCell<Client>,
     pub(super) existing: Existing,
-    is_dry_run: bool,
+    pub(super) is_dry_run: bool,
     /// Whether the server is kine, for which each batch must have one key.
     pub(super) is_kine: bool,
     counts: RefCell<Counts>,
@@ -219,7 +219,12 @@ impl Writer {
         })
     }
 
-    fn client(&self) -> Client {
+    /// Returns the server's current revision. The user must have the right to read the key.
+    pub(super) async fn revision(&self, key: &Bytes) -> Result<i64> {
+        Ok(header(&mut self.client(), key.clone()).await?.revision)
+    }
+
+    pub(super) fn client(&self) -> Client {
         self.client.borrow().clone()
     }
 

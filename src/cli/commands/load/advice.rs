@@ -1,0 +1,88 @@
+//! Builds the commands that `load` and `undelete` propose, so that they reach the same servers.
+
+use crate::client::endpoint::ClientArgs;
+use crate::output::encoding::shell_word;
+use crate::source::SourceArgs;
+use bytes::Bytes;
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Args, Command};
+use std::time::UNIX_EPOCH;
+
+/// A key that is about to be written, and the revision of the value that it will lose.
+pub(super) type Change = (Bytes, Option<i64>);
+
+/// Returns a command line. The flags and the rest must be quoted already.
+pub(super) fn command(name: &str, flags: &[String], rest: &str) -> String {
+    let flags = flags.iter().map(String::as_str);
+    let words = ["kvtool", name].into_iter().chain(flags).chain([rest]);
+    Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ")
+}
+
+/// Returns the commands that take a snapshot, except of kine, and then reverse the changes.
+pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> String {
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+    let snapshot = command(
+        "snapshot save",
+        connection,
+        &format!("before-undo-{now}.db"),
+    );
+    let mut lines = Vec::from_iter((!is_kine).then_some(snapshot));
+    for (key, replaced) in changes {
+        let key = key_word(key);
+        lines.push(match replaced {
+            None => command("del", connection, &format!("-- {key}")),
+            Some(revision) => format!(
+                "{} | {}",
+                command(
+                    "dump",
+                    connection,
+                    &format!("--rev={revision} -o json -- {key}")
+                ),
+                command("load", connection, "--overwrite --force")
+            ),
+        });
+    }
+    format!("  {}", lines.join(" &&\n  "))
+}
+
+/// Quotes a key so that the shell passes on exactly its bytes.
+fn key_word(key: &[u8]) -> String {
+    match str::from_utf8(key) {
+        Ok(text) if !text.contains(|c: char| c == '\\' || c.is_control()) => shell_word(text),
+        _ => format!("$'{}'", key.escape_ascii()),
+    }
+}
+
+/// Returns the flags with which `dump --rev` reads the same snapshot, store or archive.
+pub(super) fn source_flags(matches: &ArgMatches) -> Vec<String> {
+    let matches = matches.subcommand().map_or(matches, |(_, inner)| inner);
+    let client = ClientArgs::augment_args(Command::new("client"));
+    let source = SourceArgs::augment_args(Command::new("source"));
+    let mut flags = Vec::new();
+    for flag in source.get_arguments() {
+        let id = flag.get_id().as_str();
+        let is_same = |other: &Arg| other.get_id() == id;
+        let is_unset = matches!(
+            matches.value_source(id),
+            None | Some(ValueSource::DefaultValue)
+        );
+        if is_unset || id == "at" || client.get_arguments().any(is_same) {
+            continue;
+        }
+        let long = flag.get_long().unwrap_or(id);
+        if !flag.get_action().takes_values() {
+            flags.push(format!("--{long}"));
+            continue;
+        }
+        for value in matches.get_raw(id).into_iter().flatten() {
+            flags.push(format!("--{long}={}", shell_word(&value.to_string_lossy())));
+        }
+    }
+    // Of these sources, only an archive has tenants.
+    if let Ok(Some(_)) = matches.try_get_raw("backup")
+        && let Some(tenant) = matches.get_one::<String>("tenant")
+    {
+        flags.push(format!("--tenant={}", shell_word(tenant)));
+    }
+    flags
+}

@@ -1,0 +1,135 @@
+//! Checks that kube-apiserver can decode an object, and finds it under its key.
+
+use super::Problem::{self, Certain, Likely, Possible};
+use super::resource::{Resource, Schema};
+use crate::cli::commands::load::cluster::{Cluster, unless_denied};
+use crate::cli::commands::load::objects::Objects;
+use crate::cli::commands::load::writer::Existing;
+use crate::kubernetes::form::{Encoding, Form};
+use crate::kubernetes::key::Parts;
+use crate::kubernetes::kinds::{self, Definition};
+use crate::mvcc::check::quoted;
+use crate::pb::mvccpb::KeyValue;
+use anyhow::Result;
+
+const RECREATE: &str = "dump it with --decode kubernetes, adapt it, and create it with kubectl";
+
+/// Checks a decrypted object, which has no form if it is malformed.
+pub(super) fn check(
+    form: Option<&Form>,
+    parts: &Parts<'_>,
+    resource: &Resource,
+) -> Option<Problem> {
+    let Some(form) = form else {
+        return Some(Likely(
+            "the value is malformed: use another backup".to_owned(),
+        ));
+    };
+    let namespace = parts.namespace.unwrap_or_default();
+    match &resource.schema {
+        Schema::Unknown => check_version(form, resource),
+        _ if !form.name.is_empty() && (form.name != parts.name || form.namespace != namespace) => {
+            Some(Certain(format!(
+                "its key has another name or namespace than its metadata: {RECREATE}"
+            )))
+        }
+        Schema::BuiltIn(kind) if !kind.is_called(&form.kind) => Some(Certain(format!(
+            "its kind {:?} does not belong under this key: load it under its original key",
+            form.kind
+        ))),
+        Schema::BuiltIn(_) => check_version(form, resource).or_else(|| check_json(form, resource)),
+        Schema::Custom(Some(definition)) => check_custom(form, definition),
+        Schema::Custom(None) => Some(Possible(
+            "its CustomResourceDefinition is missing or unreadable, and must list the version in \
+             which the object is stored"
+                .to_owned(),
+        )),
+    }
+}
+
+/// Kubernetes removes alpha and beta versions, and an older release lacks the newer versions.
+fn check_version(form: &Form, resource: &Resource) -> Option<Problem> {
+    let own = &form.api_version;
+    let is_stable = |form: &Form| kinds::is_stable(&form.api_version, &form.kind);
+    let confirms = |other: &Form| other.api_version == *own || is_stable(other) && is_stable(form);
+    match resource.forms.first() {
+        Some(other) if !resource.forms.iter().any(confirms) => Some(Likely(format!(
+            "it is stored as {own:?}, but the server's objects of its kind as {:?}: {RECREATE}, \
+             or add --force if this release of Kubernetes knows that version",
+            other.api_version
+        ))),
+        None if !is_stable(form) => Some(Possible(format!(
+            "it is stored as {own:?}, which this release of Kubernetes may not know"
+        ))),
+        _ => None,
+    }
+}
+
+/// JSON among protobuf may have been edited, and a field of the wrong type makes it unreadable.
+fn check_json(form: &Form, resource: &Resource) -> Option<Problem> {
+    let is_protobuf = |form: &Form| form.encoding == Encoding::Protobuf;
+    (!is_protobuf(form) && resource.forms.iter().any(is_protobuf)).then(|| {
+        Possible("it is not stored as protobuf, and the types of its fields are unchecked".into())
+    })
+}
+
+fn check_custom(form: &Form, definition: &Definition) -> Option<Problem> {
+    let own = &form.api_version;
+    Some(if !definition.has_kind_and_scope_of(form) {
+        Certain(format!(
+            "its CustomResourceDefinition has another kind or scope: {RECREATE}"
+        ))
+    } else if !definition.versions.contains(own) {
+        Certain(format!(
+            "its CustomResourceDefinition lacks the version {own:?}: add that version again, or \
+             {RECREATE}"
+        ))
+    } else if definition.storage_version.as_ref() == Some(own) {
+        return None;
+    } else if definition.has_webhook {
+        Possible(format!("the conversion webhook must still support {own:?}"))
+    } else if !definition.stored_versions.contains(own) {
+        Possible(format!(
+            "its CustomResourceDefinition lacks {own:?} in status.storedVersions, so an upgrade \
+             may remove that version: change the object with kubectl to store it anew"
+        ))
+    } else {
+        return None;
+    })
+}
+
+/// Checks that a definition covers the server's objects that the load leaves in place.
+pub(super) async fn check_definition(
+    definition: &Definition,
+    parts: &Parts<'_>,
+    objects: &Objects,
+    cluster: &Cluster<'_>,
+) -> Result<Option<Problem>> {
+    let overwrites = cluster.writer.existing == Existing::Overwrite;
+    let mut stranded = None;
+    let mut is_complete = true;
+    let check = |kv: KeyValue| {
+        if stranded.is_some() || overwrites && objects.spool.index.contains_key(&kv.key) {
+            return;
+        }
+        let plain = cluster.decryption.plaintext(&kv, None);
+        let form = plain.as_deref().and_then(Form::of);
+        is_complete &= form.is_some();
+        if let Some(Certain(_)) = form.and_then(|form| check_custom(&form, definition)) {
+            stranded = Some(quoted(&kv.key));
+        }
+    };
+    let key_prefix = format!("{}/{}/", parts.prefix, definition.directory);
+    let scanned = unless_denied(cluster.scan(key_prefix.as_bytes(), 0, check).await)?;
+    Ok(match stranded {
+        Some(key) => Some(Certain(format!(
+            "it lacks the version, kind or scope of {key} on the server: leave this definition \
+             out, or use a newer one"
+        ))),
+        None if is_complete && scanned.is_some() => None,
+        None => Some(Possible(
+            "it must list the versions of its objects on the server, which kvtool cannot read"
+                .to_owned(),
+        )),
+    })
+}

@@ -1,0 +1,173 @@
+//! Checks that kube-apiserver can decrypt a value, and encrypts it again where that helps.
+//!
+//! `--encryption-config` may be as old as the backup. A provider in it is therefore certain only if
+//! it reads an object that is on the server now.
+
+use super::Problem::{Certain, Likely, Possible};
+use super::resource::Resource;
+use super::{Candidate, Problem};
+use crate::cli::commands::decryption::Decryption;
+use crate::kubernetes::encryption::{Keys, Provider, is_bound_to_key, label, reader};
+use crate::kubernetes::is_encrypted;
+use crate::mvcc::check::quoted;
+use crate::pb::mvccpb::KeyValue;
+use anyhow::{Context, Result};
+
+const GIVE_FILE: &str = "give kube-apiserver's current file as --encryption-config";
+const MOVED: &str = "its encryption is valid only under its original key: load it without \
+    --rewrite-prefix, or give its aesgcm key in --encryption-config";
+
+/// Makes the value carry the candidate's plaintext, if possible in a way that is known to be read.
+pub(super) fn check(candidate: &mut Candidate, resource: &Resource) -> Result<()> {
+    if let Some(plain) = &candidate.plain
+        && !is_encrypted(&candidate.kv.value)
+    {
+        candidate.kv.value = plain.clone();
+    }
+    let problem = match &resource.providers {
+        Some(providers) => with_providers(candidate, providers, resource)?,
+        None => without_providers(candidate, resource),
+    };
+    candidate.problems.extend(problem);
+    if is_misplaced(candidate) {
+        // A value that returns to its original key would be valid again.
+        candidate.problems.push(Likely(MOVED.to_owned()));
+    }
+    Ok(())
+}
+
+/// Checks a value under a prefix that no kube-apiserver has used yet. It keeps its provider.
+pub(super) fn check_alone(
+    candidate: &mut Candidate,
+    old_key: Option<&[u8]>,
+    keys: Option<&Keys>,
+) -> Result<()> {
+    let value = candidate.kv.value.clone();
+    if is_misplaced(candidate) {
+        candidate.problems.push(Possible(MOVED.to_owned()));
+    } else if let Some(providers) = keys.map(Keys::all).filter(|_| is_encrypted(&value))
+        && reader(&providers, &candidate.kv.key, &value).is_none()
+    {
+        match old_key.and_then(|key| reader(&providers, key, &value)) {
+            Some(position) => convert(candidate, &providers[position])?,
+            None => candidate.problems.push(Likely(lacks_provider(&value))),
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether a stored value has the candidate's plaintext, under the same provider.
+pub(super) fn is_equivalent(stored: &KeyValue, new: &Candidate, decryption: &Decryption) -> bool {
+    let providers = decryption.keys().map(Keys::all).unwrap_or_default();
+    let provider = |kv: &KeyValue| reader(&providers, &kv.key, &kv.value);
+    provider(stored) == provider(&new.kv) && decryption.plaintext(stored, None) == new.plain
+}
+
+fn is_misplaced(candidate: &Candidate) -> bool {
+    candidate.is_moved && candidate.plain.is_none() && is_bound_to_key(&candidate.kv.value)
+}
+
+fn without_providers(candidate: &Candidate, resource: &Resource) -> Option<Problem> {
+    let own = label(&candidate.kv.value);
+    match resource.labels.first() {
+        Some(other) if !resource.labels.contains(&own) => Some(Likely(format!(
+            "it is stored with {own}, but the server's objects of its kind with {other}: \
+             {GIVE_FILE}"
+        ))),
+        _ if candidate.plain.is_none() => Some(Possible(format!(
+            "it is stored with {own}, whose secret may have changed: to check that, {GIVE_FILE}"
+        ))),
+        _ if resource.may_be_encrypted => Some(Possible(format!(
+            "it is not encrypted, and no object of its kind shows that the cluster allows that: \
+             if the cluster uses encryption, {GIVE_FILE}"
+        ))),
+        _ => None,
+    }
+}
+
+fn with_providers(
+    candidate: &mut Candidate,
+    providers: &[Provider],
+    resource: &Resource,
+) -> Result<Option<Problem>> {
+    if let Some(key) = &resource.unreadable {
+        candidate.problems.push(Likely(format!(
+            "--encryption-config does not fit {} on the server: {GIVE_FILE}, or repair that object \
+             first if kubectl cannot get it",
+            quoted(key)
+        )));
+    }
+    let current = reader(providers, &candidate.kv.key, &candidate.kv.value);
+    let Some(position) = choose(candidate, current, providers, resource) else {
+        return Ok(Some(Certain(lacks_provider(&candidate.kv.value))));
+    };
+    convert(candidate, &providers[position])?;
+    let own = label(&candidate.kv.value);
+    let is_empty = resource.labels.is_empty();
+    Ok(Some(match &providers[position] {
+        Provider::Kms(_) if is_empty || resource.labels.contains(&own) => Possible(format!(
+            "it is stored with {own}, which kvtool cannot decrypt"
+        )),
+        Provider::Kms(_) => Likely(format!(
+            "no object of its kind on the server is stored with {own}: make sure that the KMS \
+             still has that key, and add --force"
+        )),
+        _ if resource.in_use.contains(&position) || resource.unreadable.is_some() => {
+            return Ok(None);
+        }
+        Provider::Identity if is_empty && providers.len() == 1 => return Ok(None),
+        _ if position == 0 && !is_empty => Likely(format!(
+            "--encryption-config writes with {own}, but no object of its kind on the server is \
+             stored that way: {GIVE_FILE}, or rewrite those objects with kubectl first"
+        )),
+        _ => Possible(format!(
+            "no object of its kind on the server confirms that kube-apiserver has the provider \
+             {own} of --encryption-config"
+        )),
+    }))
+}
+
+/// Returns the position of the provider with which the value is to be stored.
+fn choose(
+    candidate: &Candidate,
+    current: Option<usize>,
+    providers: &[Provider],
+    resource: &Resource,
+) -> Option<usize> {
+    let is_in_use = current.is_some_and(|position| resource.in_use.contains(&position));
+    if is_in_use || candidate.plain.is_none() {
+        return current;
+    }
+    let can_write = |position: &usize| match providers[*position] {
+        Provider::Local(_) => true,
+        // A value loses its encryption only if the file and the server agree on that.
+        Provider::Identity => *position == 0 && resource.unreadable.is_none(),
+        Provider::Kms(_) => false,
+    };
+    let confirmed = resource.in_use.iter().copied().find(can_write);
+    let is_first_best = resource.labels.is_empty() && matches!(providers, [Provider::Local(_), ..]);
+    confirmed.or(is_first_best.then_some(0)).or(current)
+}
+
+/// Stores the plaintext with the provider, unless it is unknown or is stored that way already.
+fn convert(candidate: &mut Candidate, provider: &Provider) -> Result<()> {
+    let Candidate { kv, plain, .. } = candidate;
+    if let Some(plain) = plain.as_deref()
+        && provider.decrypt(&kv.key, &kv.value).as_deref() != Some(plain)
+    {
+        let value = provider.encrypt(&kv.key, plain);
+        kv.value = value
+            .with_context(|| format!("cannot encrypt {}", quoted(&kv.key)))?
+            .into();
+    }
+    Ok(())
+}
+
+fn lacks_provider(value: &[u8]) -> String {
+    format!(
+        "it is stored with {}, and no provider of its resource in --encryption-config reads it: \
+         append the provider from the time of the backup to kube-apiserver's file, restart every \
+         kube-apiserver, and try again with that file",
+        label(value)
+    )
+}

@@ -1,0 +1,236 @@
+//! Keeps values that kube-apiserver cannot read out of its keys (ADR 49). One such value fails
+//! every list of its resource, and kubectl cannot delete it.
+//!
+//! - `resource`: collects what the server and `--encryption-config` show about a resource.
+//! - `encryption`: checks and converts the encryption of a value.
+//! - `decoding`: checks the kind, the version and the name of an object.
+
+mod decoding;
+mod encryption;
+mod resource;
+
+use super::advice::{self, Change};
+use super::cluster::Cluster;
+use super::input::Entry;
+use super::objects::Objects;
+use super::writer::Existing;
+use crate::cli::commands::refusal;
+use crate::kubernetes::form::{self, Form};
+use crate::kubernetes::key::{self, DEFAULT_PREFIX, Parts};
+use crate::kubernetes::kinds::{DEFINITIONS, Definition};
+use crate::mvcc::check::quoted;
+use crate::output::progress;
+use crate::pb::mvccpb::KeyValue;
+use anyhow::{Result, bail};
+use bytes::Bytes;
+use resource::Resource;
+use std::collections::BTreeMap;
+
+/// The number of different problems that an error names.
+const REFUSALS_MAX: usize = 5;
+
+/// A reason why kube-apiserver may fail to read an object. The text includes the remedy.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Problem {
+    /// The object is never written.
+    Certain(String),
+    /// The object is written only with `--force`.
+    Likely(String),
+    /// The object is written with a warning.
+    Possible(String),
+}
+
+/// An object that is being checked.
+struct Candidate {
+    /// The key, and the value that is to be written.
+    kv: KeyValue,
+    /// The decrypted value, unless no key fits.
+    plain: Option<Bytes>,
+    /// Whether `--rewrite-prefix` has changed the key.
+    is_moved: bool,
+    problems: Vec<Problem>,
+}
+
+/// What the user must know before the objects are written.
+#[derive(Default)]
+pub(super) struct Report {
+    problems: BTreeMap<Problem, Vec<Bytes>>,
+    converted: Vec<Bytes>,
+    doubtful: Vec<Change>,
+}
+
+/// Converts the objects that need it, and fails if kube-apiserver would not read the others.
+pub(super) async fn check(
+    objects: &mut Objects,
+    cluster: &mut Cluster<'_>,
+    is_forced: bool,
+) -> Result<Report> {
+    let mut report = Report::default();
+    // The keys are sorted, so only the latest resource is needed again.
+    let mut latest = None;
+    for key in Vec::from_iter(objects.spool.index.keys().cloned()) {
+        let kept = &objects.spool.index[&key];
+        let mut record = objects.spool.record(kept)?;
+        if record.lease_ttl == Some(0) {
+            continue;
+        }
+        let old_key = kept.note.old_key.as_deref();
+        let mut candidate = Candidate {
+            plain: cluster.decryption.plaintext(&record.kv, old_key),
+            kv: record.kv.clone(),
+            is_moved: old_key.is_some(),
+            problems: Vec::new(),
+        };
+        let prefix = cluster.prefix_of(&key).await?;
+        match prefix.and_then(|prefix| key::parts(&key, prefix)) {
+            Some(parts) => examine(&mut candidate, &parts, &mut latest, objects, cluster).await?,
+            None => encryption::check_alone(&mut candidate, old_key, cluster.decryption.keys())?,
+        }
+        let is_converted = candidate.kv.value != record.kv.value;
+        if !is_converted && candidate.problems.is_empty() {
+            continue;
+        }
+        let stored = cluster.writer.read(&key).await?;
+        if let Some(stored) = &stored {
+            // A conversion uses a new nonce, but a repeated load must find its result unchanged.
+            if is_converted && encryption::is_equivalent(stored, &candidate, &cluster.decryption) {
+                candidate.kv.value = stored.value.clone();
+            }
+            if stored.value == candidate.kv.value {
+                record.kv = candidate.kv;
+                objects.replace(record)?;
+                continue;
+            }
+            if cluster.writer.existing != Existing::Overwrite {
+                continue;
+            }
+        }
+        if is_converted {
+            record.kv = candidate.kv;
+            objects.replace(record)?;
+            report.converted.push(key.clone());
+        }
+        if !candidate.problems.is_empty() {
+            // The revision of the last change may have been compacted long ago.
+            let revision = match stored {
+                Some(_) => Some(cluster.writer.revision(&key).await?),
+                None => None,
+            };
+            report.doubtful.push((key.clone(), revision));
+        }
+        for problem in candidate.problems {
+            report
+                .problems
+                .entry(problem)
+                .or_default()
+                .push(key.clone());
+        }
+    }
+    report.refuse(is_forced)?;
+    Ok(report)
+}
+
+/// Checks and converts an object whose key belongs to a kube-apiserver.
+async fn examine(
+    candidate: &mut Candidate,
+    parts: &Parts<'_>,
+    latest: &mut Option<Resource>,
+    objects: &Objects,
+    cluster: &Cluster<'_>,
+) -> Result<()> {
+    let form = candidate.plain.as_deref().and_then(Form::of);
+    let resource = match latest.take() {
+        Some(resource) if candidate.kv.key.starts_with(&resource.key_prefix) => resource,
+        _ => Resource::read(parts, form.as_ref(), objects, cluster).await?,
+    };
+    let resource = latest.insert(resource);
+    if let Some(plain) = candidate.plain.clone() {
+        candidate
+            .problems
+            .extend(decoding::check(form.as_ref(), parts, resource));
+        if parts.directory == DEFINITIONS
+            && let Some(definition) = Definition::of(&plain)
+        {
+            let problem = decoding::check_definition(&definition, parts, objects, cluster).await?;
+            candidate.problems.extend(problem);
+        }
+        if form.is_some_and(|form| !resource.has_encoding_of(&form)) {
+            candidate.plain = Some(form::portable(&plain).map_or(plain, Bytes::from));
+        }
+    }
+    encryption::check(candidate, resource)
+}
+
+/// Fails if one of these values, which are not objects, would be written among Kubernetes' objects.
+/// Only known prefixes are checked, so that loading other keys takes no further requests.
+pub(super) async fn check_others(entries: &[Entry], cluster: &mut Cluster<'_>) -> Result<()> {
+    for Entry { key, value, .. } in entries {
+        let known = [cluster.prefix.as_str(), DEFAULT_PREFIX];
+        let Some(parts) = known.into_iter().find_map(|prefix| key::parts(key, prefix)) else {
+            continue;
+        };
+        let is_built_in = cluster.kind_in(parts.directory).is_some();
+        let definition = resource::definition_key(&parts).filter(|_| !is_built_in);
+        if (!is_built_in && definition.is_none()) || !cluster.runs_at(parts.prefix).await? {
+            continue;
+        }
+        if let Some(definition) = definition
+            && cluster.read_if_permitted(&definition).await?.is_none()
+        {
+            continue;
+        }
+        let overwrites = cluster.writer.existing == Existing::Overwrite;
+        let stored = cluster.writer.read(key).await?;
+        if stored.is_none_or(|stored| overwrites && stored.value != value) {
+            bail!(refusal(&format!(
+                "kube-apiserver cannot read {}: the value is not a Kubernetes object, so correct \
+                 its key or leave it out",
+                quoted(key)
+            )));
+        }
+    }
+    Ok(())
+}
+
+impl Problem {
+    fn describe(&self, keys: &[Bytes]) -> String {
+        let (verdict, reason) = match self {
+            Self::Certain(reason) => ("kube-apiserver cannot read", reason),
+            Self::Likely(reason) => ("kube-apiserver probably cannot read", reason),
+            Self::Possible(reason) => ("cannot tell whether kube-apiserver can read", reason),
+        };
+        let keys = super::hazards::describe_keys(keys.iter()).unwrap_or_default();
+        format!("{verdict} {keys}: {reason}")
+    }
+}
+
+impl Report {
+    fn refuse(&self, is_forced: bool) -> Result<()> {
+        let fatal = self.problems.iter().filter(|(problem, _)| match problem {
+            Problem::Certain(_) => true,
+            Problem::Likely(_) => !is_forced,
+            Problem::Possible(_) => false,
+        });
+        let reasons = fatal.map(|(problem, keys)| problem.describe(keys));
+        super::hazards::refuse_or_warn(reasons.take(REFUSALS_MAX).collect(), false)
+    }
+
+    /// Prints the report. This precedes the writes, so that it also covers an interrupted load.
+    pub(super) fn print(&self, cluster: &Cluster<'_>, connection: &[String]) {
+        if let Some(keys) = super::hazards::describe_keys(self.converted.iter()) {
+            progress::note(format_args!(
+                "converting {keys} to an encryption and an encoding that fit the cluster"
+            ));
+        }
+        for (problem, keys) in &self.problems {
+            progress::warn(problem.describe(keys));
+        }
+        if !self.doubtful.is_empty() && !cluster.writer.is_dry_run {
+            progress::note(format_args!(
+                "check at once that kubectl can get these objects. If it cannot, the following \
+                 commands undo their writes, and discard any later changes to them:\n{}",
+                advice::undo(&self.doubtful, connection, cluster.writer.is_kine)
+            ));
+        }
+    }
+}
