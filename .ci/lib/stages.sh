@@ -35,6 +35,7 @@ stage all     publish            10 "Publishes a release to a registry on loopba
 stage long    tests-tools        90 "Runs the tests that need tools or have a long form" tests
 stage long    tests-serial       25 "Runs the tests that need all cores, one at a time" tests
 stage all     tests-disk         15 "Runs the tests that need a disk" tests
+stage all     tests-pairs        15 "Runs a sample of the pairs of standing faults" tests
 stage all     tests-raft3        15 "Runs tests on three members" tests
 stage all     tests-fdb          30 "Runs tests on FoundationDB" tests
 stage all     tests-fdb-idle      5 "Runs tests on an idle FoundationDB" tests
@@ -43,7 +44,7 @@ stage long    tests-older        30 "Runs the tests that need those programs" li
 mapfile -t test_stages < <(printf '%s\n' "${stages[@]}" | grep '^tests')
 stage all     accounting          1 "Checks that every test ran or is reported" "${test_stages[@]}"
 stage all     throughput         15 "Checks the minimum throughput" build
-stage release soak              240 "Runs the fault tests with fresh seeds" build
+stage release soak              600 "Runs the fault tests with fresh seeds" build
 stage release build-optimized    90 "Builds an optimized kvtool"
 stage release node              180 "Runs kvtool under systemd, Docker and a kubelet" build-optimized
 stage release build-kubernetes  120 "Builds Kubernetes and its tests, unless they are cached"
@@ -164,6 +165,8 @@ stage_tests_serial() { rerun raft 'needs all cores' '' RUST_TEST_THREADS=1 "${lo
 
 # Power loss is tested only in the long form.
 stage_tests_disk() { rerun raft 'needs disk' '' KVTOOL_TEST_LONG=1 KVTOOL_POWER_ROUNDS=2 "${longer[@]}"; }
+
+stage_tests_pairs() { rerun raft 'needs standing faults' '' KVTOOL_FAULT_PAIRS=sample "${memory[@]}"; }
 
 stage_tests_raft3() {
     rerun raft3 'needs store raft3' '' "${memory[@]}" KVTOOL_DIFF_OPS="${KVTOOL_DIFF_OPS:-1000}"

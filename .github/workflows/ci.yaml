@@ -43,7 +43,7 @@ jobs:
           install server/usr/sbin/fdbserver /usr/local/bin
       - run: .ci/run --long
       - if: github.event_name == 'schedule'
-        run: .ci/soak
+        run: KVTOOL_SOAK_PARTS=$((GITHUB_RUN_NUMBER % 8 + 1)) .ci/soak
 
   oldest-rust:
     if: github.event_name != 'schedule'

@@ -20,13 +20,7 @@ pub(super) fn paste(keyspace: &Keyspace, commands: &str) {
     assert!(commands.contains(&keyspace.server.endpoint()), "{commands}");
     let script = format!("kvtool() {{ \"$0\" \"$@\"; }}\n{commands}");
     let mut shell = Command::new("bash");
-    shell.args([
-        "-o",
-        "pipefail",
-        "-c",
-        &script,
-        env!("CARGO_BIN_EXE_kvtool"),
-    ]);
+    shell.args(["-o", "pipefail", "-c", &script, crate::support::KVTOOL]);
     let output = shell
         .env_clear()
         .current_dir(&keyspace.data)

@@ -1,8 +1,8 @@
 //! A recovery does not overrule members that are alive, and changes nothing if it refuses.
 
 use super::site::{Site, kvtool};
-use crate::support::advice;
 use crate::support;
+use crate::support::advice;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
 use crate::support::mount::Mount;

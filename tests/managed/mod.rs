@@ -12,8 +12,8 @@ mod liveness;
 mod recovery;
 mod site;
 
-use crate::support::advice;
 use crate::support;
+use crate::support::advice;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Tls;
 use crate::support::raft_cluster::{Host, RaftCluster};

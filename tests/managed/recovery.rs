@@ -2,8 +2,8 @@
 
 use super::liveness::assert_done;
 use super::site::{Site, copy, kvtool};
-use crate::support::advice;
 use crate::support;
+use crate::support::advice;
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::wait::eventually;

@@ -51,6 +51,11 @@ impl Network {
         }
     }
 
+    /// Returns the name of the hub's namespace. Its link to member `N` is called `member-N`.
+    pub fn hub(&self) -> String {
+        self.0.namespace("hub")
+    }
+
     /// Partitions a member from its peers, or reconnects it.
     pub fn cut(&self, number: usize, is_cut: bool) {
         self.0.cut("hub", &format!("member-{number}"), is_cut);

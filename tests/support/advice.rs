@@ -12,8 +12,8 @@ pub fn proposed<'a>(text: &'a str, part: &str) -> &'a str {
 /// Returns a shell that runs `line` in `directory`, with the kvtool of this build.
 pub fn shell(line: &str, directory: &Path) -> Command {
     let script = format!("kvtool() {{ \"$0\" \"$@\"; }}; {line}");
-    let mut shell = Command::new("sh");
-    shell.args(["-c", &script, env!("CARGO_BIN_EXE_kvtool")]);
+    let mut shell = super::clean("sh");
+    shell.args(["-c", &script, super::KVTOOL]);
     shell.current_dir(directory).stdin(Stdio::null());
     shell
 }
@@ -40,7 +40,7 @@ pub fn history(saved: &Path) -> String {
     } else {
         "--snapshot"
     };
-    let mut dump = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    let mut dump = super::kvtool();
     let output = dump
         .args(["dump", "--history", source])
         .arg(saved)

@@ -54,7 +54,7 @@ pub struct Writer {
     written: u64,
     /// The counter's revision and value as last seen.
     counter: (i64, u64),
-    recorder: Recorder,
+    pub recorder: Recorder,
 }
 
 impl Writer {
@@ -94,7 +94,7 @@ impl Writer {
     }
 
     /// Sends one request. Returns false if its outcome is unknown.
-    async fn step(&mut self, client: &mut Client, progress: &Progress) -> bool {
+    pub async fn step(&mut self, client: &mut Client, progress: &Progress) -> bool {
         let going = match self.random.below(40) {
             0 => self.grant(client).await,
             1 => self.compact(client, progress).await,

@@ -67,9 +67,14 @@ impl Networks {
         })
     }
 
+    /// Returns the name of a host's namespace.
+    pub fn namespace(&self, host: &str) -> String {
+        format!("{}-{host}", self.name)
+    }
+
     /// Returns the command prefix that runs a program in a host's namespace.
     pub fn launcher(&self, host: &str) -> Vec<String> {
-        let network = format!("{}-{host}", self.name);
+        let network = self.namespace(host);
         ["ip", "netns", "exec", &network].map(str::to_owned).into()
     }
 
@@ -83,7 +88,7 @@ impl Networks {
     pub fn cut(&self, host: &str, link: &str, is_cut: bool) {
         let state = if is_cut { "down" } else { "up" };
         let set = Command::new("ip")
-            .args(["-n", &format!("{}-{host}", self.name)])
+            .args(["-n", &self.namespace(host)])
             .args(["link", "set", link, state])
             .status();
         assert!(set.is_ok_and(|status| status.success()), "{link} {state}");

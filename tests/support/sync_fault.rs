@@ -1,4 +1,4 @@
-//! Delays or fails the syncs of a server with strace.
+//! Delays or fails the syncs of a server with strace, or stalls its reads.
 #![allow(clippy::unwrap_used)]
 
 use std::process::{Child, Command, Stdio};
@@ -20,10 +20,19 @@ impl SyncFault {
 
     /// Takes a `fault` in strace's syntax. Returns `None` if strace cannot attach.
     pub async fn inject(pid: u32, fault: &str) -> Option<Self> {
-        let inject = format!("inject=fsync,fdatasync:{fault}");
+        Self::inject_into(pid, "fsync,fdatasync", fault).await
+    }
+
+    /// Lets every read of a table or of the log hang, as if the page cache had none of them.
+    pub async fn stall_reads(pid: u32) -> Option<Self> {
+        Self::inject_into(pid, "pread64", "delay_enter=1800s").await
+    }
+
+    async fn inject_into(pid: u32, calls: &str, fault: &str) -> Option<Self> {
+        let inject = format!("inject={calls}:{fault}");
         let mut command = Command::new("strace");
         command.args(["-f", "-qq", "-o", "/dev/null", "-p", &pid.to_string()]);
-        command.args(["-e", "trace=fsync,fdatasync", "-e", &inject]);
+        command.args(["-e", &format!("trace={calls}"), "-e", &inject]);
         let mut tracer = Self(command.stderr(Stdio::null()).spawn().ok()?);
         let is_traced = |task: std::fs::DirEntry| {
             let status = std::fs::read_to_string(task.path().join("status"));

@@ -26,7 +26,7 @@ const PAUSE: Duration = Duration::from_millis(150);
 /// A client that uses one short lease after another.
 pub struct LeaseHolder {
     random: Random,
-    recorder: Recorder,
+    pub recorder: Recorder,
     /// The next lease id. Ids are never reused.
     next: i64,
 }
@@ -53,7 +53,7 @@ impl LeaseHolder {
     }
 
     /// Grants one lease, uses it and leaves it to expire.
-    async fn use_lease(&mut self, client: &mut Client) {
+    pub async fn use_lease(&mut self, client: &mut Client) {
         let id = self.next;
         self.next += 1;
         let ttl = self.random.between(TTL_SECONDS.0, TTL_SECONDS.1);
