@@ -213,7 +213,7 @@ async fn backup_that_is_restored_for_a_missing_member_directory_replaces_nothing
     fs::remove_dir_all(site.path(member)).unwrap();
     fs::remove_file(site.path("m0/HAD_MEMBER")).unwrap();
     site.restore(etcdutl, &backup, 0);
-    assert!(refusal(site.command(0)).contains("empty m0/member but keep the directory"));
+    assert!(refusal(site.command(0)).contains("m0/member away but keep the directory"));
     succeed(
         site.tool("rm")
             .args(["-r", "m0/member/snap", "m0/member/wal"]),

@@ -107,8 +107,8 @@ pub(crate) async fn resolve_data_dir(
                 replace::had_member(&store),
                 "{0} holds a restored backup, and a script may have restored it only because that \
                  directory was missing; kvtool's data in {1} may be newer. To keep kvtool's data, \
-                 empty {0} but keep the directory. To serve the backup, move everything else in \
-                 {2} away",
+                 move the files in {0} away but keep the directory. To serve the backup, move \
+                 everything else in {2} away",
                 given.join(MEMBER).display(),
                 store.display(),
                 given.display()
@@ -215,7 +215,7 @@ async fn take_over(
     if directory.symlink_metadata().is_err() && has_never_started(&database)? {
         bail!(
             "it has no WAL and an empty database, so it has never bootstrapped or joined a \
-             cluster: delete {} to start without it, or set --wal-dir if its WAL is elsewhere",
+             cluster: move {} away to start without it, or set --wal-dir if its WAL is elsewhere",
             given.join(MEMBER).display()
         );
     }
@@ -346,7 +346,8 @@ fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<
         && !members.contains(&id)
     {
         bail!(
-            "{}; or start with --force-new-cluster to serve its data as a new cluster",
+            "{}; or start with --force-new-cluster to serve its data, without any later \
+             writes, as a new cluster",
             removed(id)
         );
     }
@@ -355,7 +356,7 @@ fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<
             "it is one of {} members: stop all of them, find the database with the highest \
              revision (`kvtool snapshot status`), and restore every member from it with \
              `kvtool snapshot restore --initial-cluster`; or, if the others are lost, start \
-             this one with --force-new-cluster",
+             this one with --force-new-cluster, which discards any writes that only they have",
             members.len()
         );
     }

@@ -29,7 +29,8 @@ kvtool uses this data directory, and keeps its data next to the directory `membe
 
 This file keeps etcd from starting here with an empty keyspace, and shows scripts that the directory
 is in use. To return to etcd with the current data, restore a snapshot with etcdutl. To return to the
-data from before a takeover, replace the directory `member` with `member.before-kvtool`.
+data from before a takeover, which lacks all later writes, run this in the data directory:
+`rm member/snap && mv -T member.before-kvtool member`.
 ";
 /// The empty file in a store that shows that `member` has existed beside it.
 const HAD_MEMBER: &str = "HAD_MEMBER";
@@ -136,7 +137,7 @@ fn try_retire_etcd(given: &Path) -> io::Result<()> {
             removed = %member.display(),
             kept = %own.display(),
             "etcd's member directory was removed, but the keyspace is not in it and is still \
-             served; to start without the keyspace, empty the whole data directory"
+             served; to start without the keyspace, move the whole data directory aside"
         );
     } else {
         return Ok(());

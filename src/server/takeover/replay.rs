@@ -25,9 +25,10 @@ const ADD_LEARNER: i32 = 3;
 const ENTRY_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// What to do about entries that only etcd can apply.
-pub(super) const APPLY_WITH_ETCD: &str = "Start that etcd again (with the other members, if any, \
-    or with --force-new-cluster if they are lost), and stop it with SIGTERM while no client is \
-    writing. With etcd 3.4, first put or delete any key; a delete also works under a NOSPACE alarm";
+pub(super) const APPLY_WITH_ETCD: &str = "Start that etcd again with the other members, if any, \
+    and stop it with SIGTERM while no client is writing. If they are lost, copy its data directory \
+    and use --force-new-cluster, which discards any writes that only they have. With etcd 3.4, \
+    delete a key that does not exist before you stop it; that also works under a NOSPACE alarm";
 
 /// The field that only a request of the v2 API has. etcd stores its member's attributes that way
 /// before 3.6.

@@ -100,7 +100,8 @@ pub(super) fn check_no_replay(
         !ends_with_hash(bytes) && !lacks_own_log,
         "its database is a backup, and the WAL in {} would apply {} other entries to it. To serve \
          the backup, move the data directory away, and write a new one with `etcdutl snapshot \
-         restore`. If those entries are wanted, start and stop etcd to apply them",
+         restore`. If those entries are wanted, copy the data directory, and then start and stop \
+         etcd to apply them",
         directory.display(),
         log.last - log.applied
     );

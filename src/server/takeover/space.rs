@@ -54,8 +54,10 @@ pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatV
         })?;
     }
     bytes += current.values().sum::<usize>();
-    check(bytes as u64)
-        .context("the keys are copied with their history; `etcdctl compaction` reduces its size")
+    check(bytes as u64).context(
+        "the keys are copied with their history; to discard that, save a snapshot of etcd and \
+         then compact it",
+    )
 }
 
 /// Fails if the data already fills the quota, so that the first write would be rejected.

@@ -44,7 +44,7 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
     let proxy = path.with_file_name("../../proxy");
     ensure!(
         !proxy.is_dir(),
-        "the data directory has both `member` and `proxy`, which etcd refuses: remove `proxy`"
+        "the data directory has both `member` and `proxy`, which etcd refuses: move `proxy` away"
     );
     let files = numbered_files(&directory, "wal")?;
     let shown = directory.display();

@@ -72,7 +72,8 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
     let range = args.range.request()?;
     if args.range.start.is_empty() && !args.force && !args.dry_run {
         bail!(UsageError::new(
-            "KEY is empty, so the delete would start at the very first key: confirm with --force"
+            "KEY is empty, so the delete would start at the very first key: if that is meant, save \
+             a snapshot and confirm with --force"
         ));
     }
     let (mut printer, dialer) = (Printer::new(&args.print)?, Dialer::new(&args.client)?);

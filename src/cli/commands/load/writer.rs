@@ -213,8 +213,8 @@ impl Writer {
         let conflict = self.conflict.borrow().clone();
         conflict.map(|(line, key)| {
             refusal(&format!(
-                "line {line}: key {key} exists with another value or lease: use --overwrite or \
-                 --skip-existing"
+                "line {line}: key {key} exists with another value or lease: use --skip-existing, or \
+                 save a snapshot and discard that value with --overwrite"
             ))
         })
     }
