@@ -348,10 +348,14 @@ async fn old_wal_in_wal_dir_is_never_applied_to_a_backup() {
 
     // The snapshot is copied over the database, or a restore has lost its own WAL.
     fs::copy(&backup, site.path("m0/member/snap/db")).unwrap();
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let refused = || {
         let mut command = with_flag();
         // A server that does not refuse the data must fail for another reason.
-        command.arg("--listen-metrics-urls").arg(&site.urls[0].0);
+        command.arg(format!(
+            "--listen-metrics-urls=http://{}",
+            taken.local_addr().unwrap()
+        ));
         refusal(command)
     };
     assert!(refused().contains("its database is a backup"));

@@ -62,6 +62,7 @@ async fn running_server_keeps_its_term_through_a_restore() {
     };
     let connection = Connection::open(&options).await.expect("connects");
     let (mut server, mut client) = start(&cluster, "a").await;
+    header(&client).await;
     let backup = save(connection.database()).await;
     while header(&client).await.raft_term < 5 {
         server.terminate();

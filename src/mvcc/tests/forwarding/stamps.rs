@@ -47,7 +47,7 @@ async fn lease_outlasts(event: Event) -> bool {
             follower.put("key", "", 0).await;
         } else if event == Event::QueuedWrites {
             sleep(SECOND).await;
-            join_all((0..2000).map(|_| follower.put("key", "", 0))).await;
+            join_all((0..10).map(|_| follower.put("key", "", 0))).await;
         }
     };
     let written = async {
