@@ -89,7 +89,7 @@ stage_tools() {
 
 stage_deny() { cargo deny check bans licenses sources; }
 stage_lints() { .ci/lint-other; }
-stage_clients() { tests/clients/build; }
+stage_clients() { tests/api/clients/build; }
 stage_layers() { python3 .ci/layers.py; }
 stage_manual() { .ci/check-manual; }
 stage_cargo_routes() { .ci/check-cargo; }

@@ -112,7 +112,7 @@ fetch_cosign() {
 fetch_registry() { from_debian docker-registry docker-registry; }
 
 fetch_java_client() {
-    mvn --quiet --batch-mode dependency:copy-dependencies --file tests/clients/java/pom.xml \
+    mvn --quiet --batch-mode dependency:copy-dependencies --file tests/api/clients/java/pom.xml \
         -DoutputDirectory="$tools/java"
 }
 

@@ -1,7 +1,7 @@
 //! A real API server starts on an etcd that was restored from a continuous backup.
 
 use super::*;
-use crate::backup::{Archive, start_from};
+use crate::recovery::backup::{Archive, start_from};
 use crate::support::wait::eventually;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,7 +1,7 @@
 //! A real API server keeps running while its store goes back to an earlier state.
 
 use super::*;
-use crate::revisions::{Site, WAYS};
+use crate::recovery::revisions::{Site, WAYS};
 use crate::support::keyspace::put;
 use crate::support::long;
 

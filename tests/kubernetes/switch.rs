@@ -2,8 +2,8 @@
 
 use super::apiserver::{self, Apiserver};
 use super::{MAPS, map};
-use crate::standby::site::{Fault, Site, Victim, connect, faults};
-use crate::standby::{grant, put};
+use crate::recovery::standby::site::{Fault, Site, Victim, connect, faults};
+use crate::recovery::standby::{grant, put};
 use crate::support::client::Client;
 use crate::support::keyspace::everything;
 use crate::support::wait::TIMEOUT;

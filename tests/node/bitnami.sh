@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2016
-# Follows docs/guides/bitnami.md while a client writes. tests/charts has the stand-ins for Bitnami's chart
+# Follows docs/guides/bitnami.md while a client writes. tests/kubernetes/charts has the stand-ins for Bitnami's chart
 # and for an application's.
 : "${work:?}"
 

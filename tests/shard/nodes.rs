@@ -171,7 +171,7 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
             "-ojson",
         ];
         let args = [&args[..], &load[..]].concat();
-        let (done, output) = crate::snapshots::run(support::KVTOOL, &args);
+        let (done, output) = crate::recovery::snapshots::run(support::KVTOOL, &args);
         assert!(done && output.contains("\"error_count\": 0"), "{output}");
     }
     assert_eq!(

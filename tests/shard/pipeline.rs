@@ -118,7 +118,7 @@ fn invalid_settings_are_named_before_anything_starts() {
         ("--shard-pipeline=a", "set --shard-group"),
     ] {
         let args = ["serve", "--print-config", flag];
-        let (done, output) = crate::snapshots::run(support::KVTOOL, &args);
+        let (done, output) = crate::recovery::snapshots::run(support::KVTOOL, &args);
         assert!(!done && output.contains(problem), "{output}");
     }
 }

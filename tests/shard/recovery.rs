@@ -55,7 +55,7 @@ impl Setup {
 fn dump(server: &Server, selection: &[&str]) -> String {
     let url = server.endpoint();
     let args = [&["dump", "--endpoints", &url], selection].concat();
-    let (done, output) = crate::snapshots::run(support::KVTOOL, &args);
+    let (done, output) = crate::recovery::snapshots::run(support::KVTOOL, &args);
     assert!(done, "{output}");
     output
 }

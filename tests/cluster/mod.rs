@@ -1,0 +1,14 @@
+//! Several servers, their membership and their faults.
+
+pub mod fdb_faults;
+pub mod fork;
+pub mod forward;
+pub mod leader_priority;
+pub mod managed;
+pub mod members;
+pub mod memory_group;
+pub mod raft;
+pub mod raft_faults;
+pub mod slow_disk;
+pub mod slow_link;
+pub mod upgrade;

@@ -1,0 +1,10 @@
+//! Snapshots, backups, migrations and standbys.
+
+#[cfg(feature = "backup")]
+pub mod backup;
+pub mod compressed_snapshots;
+pub mod migrate;
+#[cfg(feature = "backup")]
+pub mod revisions;
+pub mod snapshots;
+pub mod standby;

@@ -1,0 +1,13 @@
+//! One server's startup, settings, security and monitoring.
+
+pub mod audit;
+pub mod certificate_chains;
+pub mod certificate_forms;
+pub mod dropin;
+pub mod embedded;
+pub mod instance_ports;
+pub mod metrics;
+pub mod private;
+pub mod serve;
+pub mod tenants;
+pub mod tls;

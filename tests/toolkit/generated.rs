@@ -1,0 +1,136 @@
+//! Checks that the committed completions, man pages and reference match the command line.
+//!
+//! `KVTOOL_REGENERATE=1 cargo test generated::` regenerates them.
+#![allow(clippy::unwrap_used)]
+
+use crate::support;
+use clap::{Arg, Command, CommandFactory};
+use std::{collections::BTreeSet, fs, path::Path};
+
+const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+
+#[test]
+fn completions_and_man_pages_are_up_to_date() {
+    let regenerate = std::env::var_os("KVTOOL_REGENERATE").is_some();
+    let mut files = kvtool::cli::commands::completions::files().unwrap();
+    files.push(("docs/COMMANDS.md".to_owned(), reference().into()));
+    let mut known = BTreeSet::new();
+    for (name, content) in files {
+        let path = Path::new(ROOT).join(&name);
+        if regenerate {
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(&path, &content).unwrap();
+        }
+        assert!(
+            fs::read(&path).is_ok_and(|committed| committed == content),
+            "{name} is out of date: run KVTOOL_REGENERATE=1 cargo test generated:: and \
+             commit the result"
+        );
+        known.insert(name);
+    }
+    for directory in ["completions", "man"] {
+        for entry in fs::read_dir(Path::new(ROOT).join(directory)).unwrap() {
+            let name = format!("{directory}/{}", entry.unwrap().file_name().display());
+            if regenerate && !known.contains(&name) {
+                fs::remove_file(Path::new(ROOT).join(&name)).unwrap();
+                continue;
+            }
+            assert!(
+                known.contains(&name),
+                "{name} belongs to no subcommand: remove it"
+            );
+        }
+    }
+}
+
+/// Renders the manual's reference of the commands.
+fn reference() -> String {
+    let tree = kvtool::cli::Cli::command();
+    let mut page = "# Commands\n\n<!-- tests/toolkit/generated.rs generates this page. -->\n\n\
+        `kvtool COMMAND --help` and the man pages say more about each flag.\n\n\
+        | Command | Purpose |\n|---|---|\n"
+        .to_owned();
+    for command in tree.get_subcommands() {
+        let (name, about) = (command.get_name(), command.get_about().unwrap());
+        page += &format!("| [`{name}`](#kvtool-{name}) | {} |\n", escaped(about));
+    }
+    // Only the program knows the flags that it adds to every command.
+    let mut help = support::kvtool();
+    let help = help.env_clear().args(["get", "-h"]).output().unwrap();
+    let help = String::from_utf8(help.stdout).unwrap();
+    let shared = help.split("\n\n").find(|it| it.starts_with("Connection:"));
+    let (shared, codes) = (shared.unwrap(), tree.get_after_help().unwrap());
+    page += &format!("\n## Connection flags and exit codes\n\n```text\n{shared}\n\n{codes}\n```\n");
+    add_sections("kvtool", &tree, &mut page);
+    page
+}
+
+fn add_sections(path: &str, parent: &Command, page: &mut String) {
+    for command in parent.get_subcommands().filter(|it| !it.is_hide_set()) {
+        let path = format!("{path} {}", command.get_name());
+        let about = escaped(command.get_long_about().or(command.get_about()).unwrap());
+        *page += &format!(
+            "\n{} {path}\n\n{about}\n",
+            "#".repeat(path.split(' ').count())
+        );
+        if let Some(notes) = command.get_after_long_help().or(command.get_after_help()) {
+            *page += &format!("\n```text\n{notes}\n```\n");
+        }
+        let flags = command.get_arguments().filter(|it| !it.is_hide_set());
+        let (shared, own): (Vec<_>, _) =
+            flags.partition(|it| it.get_help_heading() == Some("Connection"));
+        if !own.is_empty() {
+            *page += "\n| Argument | Meaning |\n|---|---|\n";
+            page.extend(own.into_iter().map(row));
+        }
+        if !shared.is_empty() {
+            *page += "\nIt also takes the [connection flags](#connection-flags-and-exit-codes).\n";
+        }
+        add_sections(&path, command, page);
+    }
+}
+
+fn row(flag: &Arg) -> String {
+    let mut words = Vec::from_iter(flag.get_short().map(|it| format!("-{it},")));
+    words.extend(flag.get_long().map(|it| format!("--{it}")));
+    let mut meaning = flag.get_help().map(ToString::to_string).unwrap_or_default();
+    if flag.get_action().takes_values() && !flag.is_require_equals_set() {
+        words.extend(
+            flag.get_value_names()
+                .into_iter()
+                .flatten()
+                .map(ToString::to_string),
+        );
+        let values = flag.get_possible_values();
+        let values = Vec::from_iter(
+            values
+                .iter()
+                .filter(|it| !it.is_hide_set())
+                .map(|it| it.get_name()),
+        );
+        if !values.is_empty() {
+            meaning += &format!(" ({})", values.join(", "));
+        }
+        if let [default] = flag.get_default_values()
+            && !flag.is_hide_default_value_set()
+        {
+            meaning += &format!(" [default: {}]", default.display());
+        }
+    }
+    format!(
+        "| `{}` | {} |\n",
+        words.join(" ").replace('|', "\\|"),
+        escaped(meaning)
+    )
+}
+
+/// Keeps Markdown from interpreting a help text, apart from its code spans.
+fn escaped(text: impl ToString) -> String {
+    let (mut result, mut is_code) = (String::new(), false);
+    for c in text.to_string().chars() {
+        is_code ^= c == '`';
+        result.extend((!is_code && "\\|*<".contains(c)).then_some('\\'));
+        result.push(c);
+    }
+    result
+}
