@@ -403,6 +403,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
             [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Select all keys that begin with KEY')
             [CompletionResult]::new('--from-key', '--from-key', [CompletionResultType]::ParameterName, 'Select KEY and all keys after it')
+            [CompletionResult]::new('--range', '--range', [CompletionResultType]::ParameterName, 'Delete up to RANGE_END without a warning and a pause')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Count the keys, and delete nothing')
             [CompletionResult]::new('--prev-kv', '--prev-kv', [CompletionResultType]::ParameterName, 'Also print the deleted keys and values')
             [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Allow an empty KEY, or over 100000 keys without --rate')

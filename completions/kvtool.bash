@@ -5331,7 +5331,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__del)
-            opts="-w -o -h -V --prefix --from-key --dry-run --rate --prev-kv --force --decode --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from-key --range --dry-run --rate --prev-kv --force --decode --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

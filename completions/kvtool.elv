@@ -393,6 +393,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --tenant 'Use this instance of a server that has tenants'
             cand --prefix 'Select all keys that begin with KEY'
             cand --from-key 'Select KEY and all keys after it'
+            cand --range 'Delete up to RANGE_END without a warning and a pause'
             cand --dry-run 'Count the keys, and delete nothing'
             cand --prev-kv 'Also print the deleted keys and values'
             cand --force 'Allow an empty KEY, or over 100000 keys without --rate'

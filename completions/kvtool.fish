@@ -416,6 +416,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l password-file -d '
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l prefix -d 'Select all keys that begin with KEY'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l from-key -d 'Select KEY and all keys after it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l range -d 'Delete up to RANGE_END without a warning and a pause'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l dry-run -d 'Count the keys, and delete nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l prev-kv -d 'Also print the deleted keys and values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l force -d 'Allow an empty KEY, or over 100000 keys without --rate'
