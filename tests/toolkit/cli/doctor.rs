@@ -2,7 +2,6 @@
 //! other commands must work or name the cause.
 
 use super::{Keyspace, failed, kvtool, path_in, piped, programs, succeeded};
-use crate::support;
 use crate::support::advice;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
