@@ -27,6 +27,8 @@ const LISTED_KEYS: i64 = 100_000;
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the user can cancel the delete of a range without `--range`, as in etcdctl.
 const WARNING_PAUSE: Duration = Duration::from_secs(2);
+/// How much of each key that warning shows.
+const SHOWN_CHARS_MAX: usize = 1000;
 
 /// Delete a key or a range of keys
 ///
@@ -82,8 +84,8 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         progress::warn(format_args!(
             "all keys from '{}' up to '{}' will be deleted: press Ctrl-C within {} seconds to \
              cancel, or add --range to skip this pause",
-            printable(&range.key, usize::MAX),
-            printable(&range.range_end, usize::MAX),
+            printable(&range.key, SHOWN_CHARS_MAX),
+            printable(&range.range_end, SHOWN_CHARS_MAX),
             WARNING_PAUSE.as_secs()
         ));
         sleep(WARNING_PAUSE).await;
