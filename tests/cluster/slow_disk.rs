@@ -375,7 +375,7 @@ pub async fn leave_behind(
     token: &str,
     last: impl AsyncFnOnce(),
 ) -> bool {
-    let Some(_stall) = SyncFault::stall(cluster.server(member).pid()).await else {
+    let Some(stall) = SyncFault::stall(cluster.server(member).pid()).await else {
         skip(TEST, "strace is missing or cannot attach");
         return false;
     };
@@ -406,6 +406,7 @@ pub async fn leave_behind(
     })
     .await;
     peers.into_iter().for_each(|peer| cluster.kill(peer));
+    drop(stall);
     eventually("the loss", async || {
         let page = get(port, "/metrics").await;
         page.contains("kvtool_serving_from_peer 0") && page.contains("etcd_server_has_leader 0")

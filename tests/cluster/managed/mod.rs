@@ -192,7 +192,8 @@ async fn a_lost_quorum_waits_for_the_command_that_status_names() {
     .await;
     let status = site.status(2);
     let saved = advice::paste(advice::proposed(&status, "--online"), &site.file(""));
-    assert!(saved.is_file() && advice::history(&saved).contains(r#""key":"a""#));
+    // This is a copy instead of a snapshot if the member has had its quorum for only a moment.
+    assert!(advice::history(&saved).contains(r#""key":"a""#));
 }
 
 #[tokio::test]

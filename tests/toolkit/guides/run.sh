@@ -148,6 +148,8 @@ accepts_members() {
     eventually kvtool member add --learner --peer-urls "$1"
     eventually kvtool member remove "$(member_id "${1%:*}")"
     eventually kvtool move-leader "$(member_id 10.0.0.5)"
+    # As in etcd, a member that is added again within the same second would get the removed ID.
+    sleep 1
 }
 
 # Does what the packaged unit does: it runs its command as its user.
