@@ -1,4 +1,5 @@
 //! Runs the commands that kvtool proposes, as an operator who pastes them into a shell does.
+#![allow(clippy::unwrap_used)]
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};

@@ -56,7 +56,7 @@ pub(super) fn assert_replays<T>(test: impl AsyncFn(&Cluster, u64) -> T) {
             }
         }
     };
-    for ((seed, first), (_, second)) in simulate(3, &record).into_iter().zip(simulate(3, &record)) {
+    for ((seed, first), (_, second)) in simulate(3, record).into_iter().zip(simulate(3, record)) {
         assert!(
             first.len() > 10,
             "seed {seed} has hardly committed anything"
