@@ -87,7 +87,7 @@ pub(crate) async fn saved(view: &View, layout: &Layout) -> Result<Option<Stamp>>
 /// If it has written the newest state that it knows, it passes that as `last`, with the stamp from
 /// which the other servers resume the clocks.
 pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(State, Stamp)>) {
-    let removal = || Batch {
+    let mut batch = Batch {
         id: BatchId {
             writer,
             sequence: 0,
@@ -95,24 +95,18 @@ pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(S
         guard: None,
         ops: vec![Op::Clear(layout.writer(writer))],
     };
-    let removal = async {
-        if let Some((state, stamp)) = last {
-            let mut batch = removal();
-            batch
-                .ops
-                .push(Op::Set(layout.meta(META_CLOCK), stamp.encode()));
-            // A later writer may have saved its own stamp.
-            batch.guard = Some(Guard {
-                key: layout.state(),
-                expected: Some(state.encode()),
-            });
-            match store.apply(batch).await {
-                Err(ApplyError::Conflict) => {}
-                outcome => return Ok(outcome?),
-            }
-        }
-        Ok(store.apply(removal()).await?)
-    };
+    if let Some((state, stamp)) = last {
+        batch
+            .ops
+            .push(Op::Set(layout.meta(META_CLOCK), stamp.encode()));
+        // A later writer may have saved its own stamp. A conflict does not prove that, so the record
+        // must then stay.
+        batch.guard = Some(Guard {
+            key: layout.state(),
+            expected: Some(state.encode()),
+        });
+    }
+    let removal = async { Ok(store.apply(batch).await?) };
     if let Err(error) = with_shutdown_timeout(removal).await {
         tracing::debug!(%error, "could not remove the writer record; leaving it to garbage collection");
     }

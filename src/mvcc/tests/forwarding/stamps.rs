@@ -1,11 +1,12 @@
 //! No lease ends early because a server has missed the stamp of a batch.
 
-use super::cluster::{SECOND, crash};
+use super::cluster::SECOND;
 use super::renewals::{MILLISECOND, exists};
 use super::*;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::blob::STALE_AGE_MS;
+use crate::store::testing::faulty::Fault;
 use tokio::time::{Instant, sleep_until};
 
 fn stop_reads(server: &Server) {
@@ -111,7 +112,7 @@ async fn follower_adopts_the_clock_of_each_relayed_batch() {
 /// Without the last stamp, a server starts from its wall clock, and so counts all earlier outages.
 #[tokio::test(start_paused = true)]
 async fn last_stamp_outlasts_a_later_shutdown_and_the_collection_of_records() {
-    for is_clean in [true, false] {
+    for fault in [None, Some(Fault::Conflict), Some(Fault::UnknownLost)] {
         let memory = Memory::shared();
         let earlier = Server::open(&memory, "earlier", LEADS).await;
         let last = Server::open(&memory, "last", FOLLOWS).await;
@@ -120,11 +121,8 @@ async fn last_stamp_outlasts_a_later_shutdown_and_the_collection_of_records() {
         sleep(MILLISECOND).await;
         stop_reads(&earlier);
         last.put("key", "", 0).await;
-        if is_clean {
-            last.instance.close().await;
-        } else {
-            crash(&last).await;
-        }
+        last.store.script([fault]);
+        last.instance.close().await;
         earlier.instance.close().await;
         let job = Job {
             runs_everywhere: false,
@@ -137,6 +135,6 @@ async fn last_stamp_outlasts_a_later_shutdown_and_the_collection_of_records() {
         writer_record::collect_stale(&job, later_ms).await.unwrap();
         let next = Server::open(&memory, "next", LEADS).await;
         let ahead_ms = next.instance.lease_time_ms() - last.instance.lease_time_ms();
-        assert!(ahead_ms < 2000, "{ahead_ms} ms ahead; clean: {is_clean}");
+        assert!(ahead_ms < 2000, "{ahead_ms} ms ahead after {fault:?}");
     }
 }
