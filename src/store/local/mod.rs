@@ -8,6 +8,7 @@
 //! - `tree`: the log-structured merge (LSM) tree, its limits and its snapshots.
 //! - `engine`: combines a tree with its data directory.
 //! - `view`: reads a snapshot of the engine.
+//! - `reads`: times the reads in progress.
 //! - `reclaimer`: measures the live data after deletions, and frees the space of dead data.
 //! - `staging`: receives a Raft snapshot next to the current state.
 //! - `scratch`: a temporary stand-in for a data directory that must not be modified.
@@ -23,6 +24,7 @@ mod flushed;
 mod integrity;
 mod journal;
 pub(super) mod log_file;
+mod reads;
 mod reclaimer;
 pub(crate) mod scratch;
 mod staging;
@@ -50,6 +52,7 @@ use futures_util::future::BoxFuture;
 pub(super) use data_dir::sync_directory;
 use data_dir::{DataDir, MEMBER_FORMAT};
 use parking_lot::{Mutex, RwLock};
+use reads::Reads;
 use reclaimer::Reclaimer;
 pub(super) use staging::Staged;
 use std::path::Path;
@@ -101,6 +104,7 @@ pub(super) struct Shared {
     generation: AtomicU64,
     /// The number of reads that have failed because the state is corrupt.
     corrupt_reads: AtomicU64,
+    reads: Reads,
     pub(super) changes: ChangeNotifier,
     leadership: watch::Sender<Leadership>,
     disk: Mutex<Disk>,
@@ -117,6 +121,7 @@ impl Shared {
             reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
             corrupt_reads: AtomicU64::new(0),
+            reads: Reads::new(),
             changes: ChangeNotifier::default(),
             leadership: watch::Sender::new(Leadership::alone(term)),
             disk: Mutex::new(Disk::of(path)),
@@ -137,6 +142,12 @@ impl Shared {
             self.corrupt_reads.fetch_add(1, Ordering::Relaxed);
         }
         result
+    }
+
+    /// Returns for how long the oldest read of a view has made no progress, or zero if none is in
+    /// progress. This never waits.
+    pub(crate) fn longest_read(&self) -> Duration {
+        self.reads.longest()
     }
 
     /// Returns how many reads have failed because the state is corrupt.
