@@ -39,7 +39,7 @@ pub(crate) const RESTORE_PAUSE: Timer = Pause(10);
 
 /// The time after which a standby's unfinished switch is aborted.
 pub(crate) const SWITCH_TIMEOUT: Timer = Timeout(20);
-/// How long a write to the log may take before the disk counts as hung.
+/// How long a read or a write may take before the disk counts as hung.
 pub(crate) const DISK_HUNG_AFTER: Timer = Timeout(10);
 /// The time without any progress after which a proxy counts as cut off. It covers an election on
 /// each side.

@@ -410,9 +410,13 @@ impl Subject {
         };
         let is_hung = |it: &Instance| it.store().member().is_some_and(|raft| raft.is_disk_hung());
         match self {
-            // A single member reads without its log, so the read would succeed.
-            Self::Serving(instance) if !serializable && is_hung(instance) => {
-                Err(StoreError::Unavailable("the disk does not complete a write".into()).into())
+            // The read could succeed without the disk, but no other member may be stopped now.
+            Self::Serving(instance) if !serializable && is_hung(instance) => Err(
+                StoreError::Unavailable("the disk does not complete a read or a write".into())
+                    .into(),
+            ),
+            Self::Serving(instance) if !serializable && instance.is_cut_off() => {
+                Err(Error::NoLeader)
             }
             // A restart would not help such a member, and would keep its copy from its operator.
             Self::Serving(instance) if serializable && instance.store().is_own_copy_behind() => {

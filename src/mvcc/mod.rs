@@ -79,6 +79,7 @@ pub use read::may_take_long;
 pub(crate) use read::range_stream::decode_chunk;
 pub(crate) use resources::Resources;
 pub use tenant::limits::{Overrides, TenantLimits};
+pub(crate) use txn::is_serializable;
 pub use watch::{WatchOutput, WatcherCounts};
 pub use write::queue::{QueueSlots, Queued, Taken};
 

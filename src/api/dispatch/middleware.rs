@@ -4,7 +4,9 @@ use super::router::Services;
 use crate::api::grpc::call_metrics::{
     Call, Calls, CountedRequestBody, CountedResponseBody, UNKNOWN,
 };
-use crate::api::grpc::conventions::{requires_leader, to_etcd_status};
+use crate::api::grpc::conventions::{
+    CLIENT_API_VERSION, cut_off_error, requires_leader, to_etcd_status,
+};
 use crate::api::grpc::unary::Method;
 use crate::api::grpc::{call_metrics, unary};
 use crate::api::origin::Origin;
@@ -29,11 +31,19 @@ use tokio::sync::watch;
 use tonic::body::Body;
 use tonic::codegen::Service;
 use tonic::codegen::http::header::ORIGIN;
-use tonic::codegen::http::{HeaderMap, HeaderName, Request, Response, StatusCode, Version};
+use tonic::codegen::http::{HeaderMap, Request, Response, StatusCode, Version};
 use tonic::{Code, Status};
 
-/// Header in which a client sends its API version.
-static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
+/// The methods that a member refuses while it is cut off. `etcd/kv.rs` adds the reads and transactions
+/// that are not serializable. An operator's calls are left to report their own errors.
+const REFUSED_WHILE_CUT_OFF: [&str; 6] = [
+    "/etcdserverpb.KV/Put",
+    "/etcdserverpb.KV/DeleteRange",
+    "/etcdserverpb.KV/Compact",
+    "/etcdserverpb.Lease/",
+    "/v3lockpb.Lock/",
+    "/v3electionpb.Election/",
+];
 /// The methods that a learner serves. Ranges must also be serializable, which `etcd/kv.rs` checks
 /// after decoding.
 const SERVED_BY_LEARNERS: [&str; 6] = [
@@ -233,6 +243,14 @@ impl Tenant {
         let version = client_version(metadata)?;
         if let Some(call) = call {
             call.identify(version);
+        }
+        let is_refused = || {
+            REFUSED_WHILE_CUT_OFF
+                .iter()
+                .any(|name| path.starts_with(name))
+        };
+        if self.instance.is_cut_off() && is_refused() {
+            return Err(cut_off_error(metadata));
         }
         check_leader(metadata, || *self.instance.leadership().borrow())
     }

@@ -12,6 +12,7 @@ use crate::pb::etcdserverpb::{TxnRequest, TxnResponse, WatchRequest};
 use crate::store::Leadership;
 use futures_util::Stream;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
 use tonic::codegen::http::HeaderMap;
 use tonic::metadata::MetadataMap;
@@ -118,7 +119,16 @@ impl Authenticator {
         self.instance.leadership()
     }
 
-    /// Returns a future that completes when this server is a proxy that has lost its source.
+    /// Returns whether this server is a member that is cut off from its cluster.
+    pub(super) fn is_cut_off(&self) -> bool {
+        self.instance.is_cut_off()
+    }
+
+    pub(super) fn election_timeout(&self) -> Option<Duration> {
+        Some(self.instance.store().member()?.election_timeout())
+    }
+
+    /// Returns a future that completes when this server has lost its cluster, or a proxy its source.
     pub(crate) fn cut_off(&self) -> impl Future<Output = ()> + Send + use<> {
         self.instance.cut_off()
     }

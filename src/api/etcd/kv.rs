@@ -2,12 +2,13 @@
 
 use super::authenticate::Authenticator;
 use crate::api::control::{ControlPlane, ControlPlanes};
+use crate::api::grpc::conventions::cut_off_error;
 use crate::api::grpc::reply::Reply;
 use crate::api::grpc::unary::{KvHandler, RequestContext};
 use crate::api::transport::range_stream_body;
 use crate::error::{self, Error};
 use crate::memory::ReadSlots;
-use crate::mvcc::{Instance, may_take_long};
+use crate::mvcc::{Instance, is_serializable, may_take_long};
 use crate::pb::etcdserverpb::*;
 use futures_util::future::Either;
 use futures_util::{FutureExt, StreamExt, TryFutureExt};
@@ -111,7 +112,12 @@ impl KvHandler for Kv {
         request: RangeRequest,
     ) -> impl Future<Output = Result<Reply<RangeResponse>, Status>> + Send {
         let plane = self.plane_of(&context, &request.key, &request.range_end);
-        match self.authenticator.anonymous().filter(|_| plane.is_none()) {
+        let is_refused = !request.serializable && self.authenticator.is_cut_off();
+        match self
+            .authenticator
+            .anonymous()
+            .filter(|_| plane.is_none() && !is_refused)
+        {
             Some(instance) if !may_take_long(&request) && !instance.is_learner() => {
                 Either::Left(range(instance, request).map_err(Status::from))
             }
@@ -130,6 +136,9 @@ impl KvHandler for Kv {
                     }
                 };
                 Either::Right(Box::pin(async move {
+                    if is_refused {
+                        return Err(Error::NoLeader.into());
+                    }
                     let Some(plane) = plane else {
                         return self.authenticator.read_for(context, read).await;
                     };
@@ -189,11 +198,15 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<Reply<TxnResponse>, Status>> + Send {
+        let is_refused = self.authenticator.is_cut_off() && !is_serializable(&request);
         match self.authenticator.anonymous_writer() {
-            Some(instance) if !is_long_txn(&request) => {
+            Some(instance) if !is_refused && !is_long_txn(&request) => {
                 Either::Left(txn(instance, request, None).map_err(Status::from))
             }
             _ => Either::Right(Box::pin(async move {
+                if is_refused {
+                    return Err(cut_off_error(&context.headers).into());
+                }
                 if Instance::is_read_only(&request) {
                     let slots = context.origin.read_slots();
                     let read = move |instance| read_txn(instance, request.clone(), slots.clone());
@@ -227,6 +240,9 @@ impl kv_server::Kv for Kv {
         request: Request<RangeRequest>,
     ) -> Result<Response<Self::RangeStreamStream>, Status> {
         let (context, request) = RequestContext::of(request);
+        if !request.serializable && self.authenticator.is_cut_off() {
+            return Err(Error::NoLeader.into());
+        }
         let slots = context.origin.read_slots();
         let chunks = self.authenticator.read_for(context, move |instance| {
             let (request, slots) = (request.clone(), Some(slots.clone()));

@@ -84,7 +84,20 @@ impl lease_server::Lease for Lease {
         });
         // Responses are sent in request order.
         let responses = responses.buffered(RENEWALS_MAX);
-        let end = async { ending.await.into() };
+        let authenticator = self.authenticator.clone();
+        // The client must reach another member before its leases end. A proxy may still renew them.
+        let cut_off = async move {
+            authenticator.cut_off().await;
+            if !authenticator.is_cut_off() {
+                std::future::pending().await
+            }
+        };
+        let end = async {
+            tokio::select! {
+                error = ending => error.into(),
+                () = cut_off => Error::NoLeader.into(),
+            }
+        };
         Ok(Response::new(until(responses, end)))
     }
 

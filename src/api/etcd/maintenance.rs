@@ -162,7 +162,7 @@ impl maintenance_server::Maintenance for Maintenance {
                 .chain(shortfall.filter(|_| !instance.is_tenant()))
                 .chain(status.alarms.iter().map(alarm_text))
                 .chain(instance.store().corruption())
-                .chain(is_hung.then(|| "clients wait for a stalled disk".to_owned()))
+                .chain(is_hung.then(|| "this member has a stalled disk".to_owned()))
                 .chain(instance.standby_quota_error(&status))
                 .collect(),
             is_learner: status.progress.is_learner,

@@ -45,8 +45,8 @@ pub use crate::api::compat::in_etcd::*;
 
 pub use super::limits::REQUEST_OVERHEAD_BYTES;
 
-/// How long a stream that requires a leader survives without one. Reconnecting costs more than a
-/// failed call; etcd waits for three election timeouts.
+/// How long a stream that requires a leader survives without one, at least. Reconnecting costs more
+/// than a failed call; etcd waits for three election timeouts.
 const LEADERLESS_MAX: Duration = Duration::from_secs(3);
 
 /// Returns the KV service.
@@ -127,11 +127,12 @@ fn termination(
     let (mut lost, receiver) = oneshot::channel();
     if requires_leader(metadata.as_ref()) {
         let (leadership, cut_off) = (authenticator.leadership(), authenticator.cut_off());
+        let limit = LEADERLESS_MAX.max(3 * authenticator.election_timeout().unwrap_or_default());
         // Use a separate task, because the returned future is polled for every response of the
         // stream.
         crate::task::spawn(async move {
             tokio::select! {
-                () = leaderless(leadership) => {}
+                () = leaderless(leadership, limit) => {}
                 () = cut_off => {}
                 () = lost.closed() => return,
             }
@@ -148,10 +149,10 @@ fn termination(
     }
 }
 
-/// Completes when this server has known of no leader for [`LEADERLESS_MAX`].
-async fn leaderless(mut leadership: state_watch::Receiver<Leadership>) {
+/// Completes when this server has known of no leader for `limit`.
+async fn leaderless(mut leadership: state_watch::Receiver<Leadership>, limit: Duration) {
     while leadership.wait_for(|now| !now.is_known()).await.is_ok() {
-        let led = timeout(LEADERLESS_MAX, leadership.wait_for(Leadership::is_known));
+        let led = timeout(limit, leadership.wait_for(Leadership::is_known));
         if !matches!(led.await, Ok(Ok(_))) {
             return;
         }
@@ -207,7 +208,7 @@ mod tests {
             until: None,
         };
         let (sender, receiver) = state_watch::channel(leadership(None));
-        let mut lost = std::pin::pin!(leaderless(receiver));
+        let mut lost = std::pin::pin!(leaderless(receiver, LEADERLESS_MAX));
         for leader in [Some(1), None, Some(2)] {
             assert!(timeout(LEADERLESS_MAX / 2, &mut lost).await.is_err());
             sender.send_replace(leadership(leader));

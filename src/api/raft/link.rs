@@ -14,7 +14,7 @@ use crate::store::raft::eraftpb::{Message, MessageType};
 use crate::store::raft::{MessageSender, Outgoing, message_queue};
 use parking_lot::Mutex;
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
@@ -27,7 +27,10 @@ const WAITING_MESSAGES_MAX: usize = 4096;
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// Interval between round-trip time probes.
-const ROUND_TRIP_INTERVAL: Duration = Duration::from_secs(5);
+const ROUND_TRIP_INTERVAL: Duration = Duration::from_secs(2);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+/// If a link has sent this much since the last probe, the next measures its queue and not its length.
+const BUSY_BYTES: u64 = 1 << 20;
 /// How long a peer's disk space report stays valid. This outlasts a restart, so a peer that is
 /// silent for longer may be gone permanently.
 const DISK_REPORT_TTL: Duration = Duration::from_secs(60);
@@ -280,12 +283,21 @@ impl LinkTask {
         let (route, exchange) = (self.caller.route, &self.load.exchange);
         let mut pulling = pin!(pull::receive(channel.clone(), route, &self.inbox, exchange));
         let mut probes = tokio::time::interval(ROUND_TRIP_INTERVAL);
+        let mut sent = exchange.sent_bytes.get();
         loop {
             tokio::select! {
                 reason = &mut sending => return reason,
                 never = &mut pulling => match never {},
                 _ = probes.tick() => {
-                    crate::task::spawn(probe(RaftClient::new(channel.clone()), self.load.clone()));
+                    let before = std::mem::replace(&mut sent, exchange.sent_bytes.get());
+                    let probing = probe(RaftClient::new(channel.clone()), self.load.clone());
+                    let inbox = self.inbox.clone();
+                    crate::task::spawn(async move {
+                        let time = probing.await.filter(|_| sent < before + BUSY_BYTES);
+                        if let Some(raft) = inbox.get().and_then(Weak::upgrade) {
+                            raft.note_round_trip(route.to, time);
+                        }
+                    });
                 }
             }
         }
@@ -318,12 +330,15 @@ impl LinkTask {
     }
 }
 
-/// Records a member's round-trip time and disk status, if it responds in time.
-async fn probe(mut client: RaftClient<Channel>, load: Arc<LinkState>) {
+/// Records a member's disk status and round-trip time, and returns that time, if the member responds.
+async fn probe(mut client: RaftClient<Channel>, load: Arc<LinkState>) -> Option<Duration> {
     let begin = Instant::now();
     let request = client.describe(DescribeRequest {});
-    if let Ok(Ok(response)) = tokio::time::timeout(ROUND_TRIP_INTERVAL, request).await {
-        load.exchange.round_trips.note_time(begin.elapsed());
-        *load.disk.lock() = (begin, response.into_inner().is_full);
-    }
+    let response = tokio::time::timeout(PROBE_TIMEOUT, request)
+        .await
+        .ok()?
+        .ok()?;
+    load.exchange.round_trips.note_time(begin.elapsed());
+    *load.disk.lock() = (begin, response.into_inner().is_full);
+    Some(begin.elapsed())
 }

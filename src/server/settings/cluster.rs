@@ -283,6 +283,11 @@ impl ClusterConfig {
         }
     }
 
+    /// Returns how long a request may take. As in etcd, that covers an election and a slow disk.
+    pub(super) fn request_timeout(&self) -> Duration {
+        Duration::from_secs(5) + 2 * self.heartbeat * self.election_heartbeats as u32
+    }
+
     /// Returns the minimum lease TTL in seconds. As in etcd, it outlasts an election, so that
     /// clients can keep leases alive across a leader change.
     pub fn min_ttl_seconds(&self) -> i64 {

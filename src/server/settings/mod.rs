@@ -50,7 +50,7 @@ use tls::tls_files;
 pub(crate) const WATCH_PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(100);
 /// The largest message that every gRPC implementation supports, minus etcd's request overhead.
 const REQUEST_BYTES_MAX: usize = i32::MAX as usize - REQUEST_OVERHEAD_BYTES;
-/// etcd's request timeout: five seconds plus two election timeouts of one second.
+/// The shortest request timeout, which is etcd's with its default election timeout.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// Multi-tenancy settings, used when each connection selects its own instance.
@@ -159,6 +159,7 @@ impl Settings {
             false => None,
         };
         let min_ttl_seconds = cluster.as_ref().map_or(0, ClusterConfig::min_ttl_seconds);
+        let request_timeout = cluster.as_ref().map(ClusterConfig::request_timeout);
         let tls = tls_files(layers, Side::Client, encrypted)?;
         let cache_bytes = memory::cache_bytes(layers)?;
         let (blocks, cache_bytes) = match backend {
@@ -182,7 +183,7 @@ impl Settings {
                 auto_compaction: parse(layers.get("auto-compaction-retention"), |retention| {
                     values::auto_compaction(&mode.text, retention)
                 })?,
-                request_timeout: REQUEST_TIMEOUT,
+                request_timeout: REQUEST_TIMEOUT.max(request_timeout.unwrap_or_default()),
                 min_ttl_seconds,
                 quota_bytes: parse(layers.get("quota-backend-bytes"), quota_bytes)?,
                 cache_bytes,

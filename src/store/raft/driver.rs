@@ -20,7 +20,7 @@
 //! - `compaction`: decides how much of the log is kept.
 //! - `snapshots`: sends and installs Raft snapshots.
 //! - `repair`: replaces a corrupt state with the leader's.
-//! - `health`: reacts to a full, slow or corrupt disk.
+//! - `health`: observes the disk and the connections.
 //! - `publish`: makes progress, leadership and membership visible to other threads.
 
 mod apply;
@@ -43,7 +43,6 @@ use super::failure::Failure;
 use super::node::{Node, Settings};
 use super::repair::Attempts;
 use super::snapshot::Arrived;
-use super::transfer::Transfers;
 use super::validate::Refusal;
 use super::wal::{GroupLog, LogWriter};
 use super::{History, Incoming, MessageReceiver, Options, RaftTransport};
@@ -82,8 +81,9 @@ pub(super) struct Driver {
     node: Node<GroupLog>,
     writer: LogWriter,
     started: Instant,
-    /// The commit index, and when it last advanced or covered the whole log.
-    last_commit: (u64, Instant),
+    last_tick: Instant,
+    /// The term of the last leader that was logged.
+    logged_term: u64,
     /// The history of the applied entries, or `None` while the member has no state.
     history: Option<History>,
     shared: Arc<Shared>,
@@ -107,7 +107,6 @@ pub(super) struct Driver {
     refused: HashSet<(u64, Refusal)>,
     /// When the member stops, if it was removed.
     stop_deadline: Option<Instant>,
-    transfers: Transfers,
     /// The attempts to repair the state, or `None` if repairs are turned off.
     attempts: Option<Attempts>,
     /// The caller waiting for the store to close. This must be the last field, so that all others
@@ -161,7 +160,8 @@ impl Driver {
             id,
             writer: LogWriter::start(node.log().files(), publisher.status.writer.clone())?,
             started: Instant::now(),
-            last_commit: (0, Instant::now()),
+            last_tick: Instant::now(),
+            logged_term: 0,
             shortening: None,
             disk_checks: DiskChecks::new(&shared),
             node,
@@ -180,7 +180,6 @@ impl Driver {
             snapshots,
             refused: HashSet::new(),
             stop_deadline: None,
-            transfers: Transfers::default(),
             attempts: may_repair.then(Attempts::default),
             closing: None,
         };
@@ -284,6 +283,11 @@ impl Driver {
                 return Err(Failure::Removed(self.id));
             }
             self.step_pending(&mut inbox.messages)?;
+            // Timers do not fire while there is always input, but the heartbeats must go out.
+            if self.last_tick.elapsed() >= 2 * self.tick {
+                ticks.reset();
+                self.handle_tick()?;
+            }
             self.propose_held();
             let close = self.handle_requests(deferred.request, &mut inbox.requests)?;
             while self.process_ready()? {}
@@ -347,15 +351,15 @@ impl Driver {
 
     /// Advances the node's clock and runs the periodic checks.
     fn handle_tick(&mut self) -> Result<(), Failure> {
+        self.last_tick = Instant::now();
         self.node.tick();
         self.disk_checks
             .poll(&self.shared)
             .map_err(Failure::of_state)?;
         self.watch_corruption()?;
-        self.transfer_if_unfit();
         self.watch_disks();
-        self.update_standing();
-        self.publish_commit_stall();
+        self.report_condition();
+        self.publish_leadership();
         self.shorten_log()?;
         self.drop_cancelled_reads();
         self.discard_stale_snapshot();

@@ -4,6 +4,11 @@ use crate::store::StoreError;
 use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 use raft::{GetEntriesContext, RaftState, Storage, StorageError};
 use std::error::Error;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// For how many messages of one `Ready` entries are read from the disk. The leader sends no heartbeat
+/// while it reads, and each response of a follower that catches up asks for more.
+const DISK_READS_MAX: usize = 2;
 
 /// The log could not be read.
 #[derive(Debug, thiserror::Error)]
@@ -63,6 +68,8 @@ pub(super) struct LogStorage<L> {
     pub(super) point: Point,
     /// The hard state that was on disk at startup.
     pub(super) first_hard_state: HardState,
+    /// The messages since the last `Ready` whose entries were not in memory.
+    pub(super) disk_reads: AtomicUsize,
 }
 
 fn failed(error: LogError) -> raft::Error {
@@ -86,10 +93,16 @@ impl<L: Log> Storage for LogStorage<L> {
         low: u64,
         high: u64,
         bytes_max: impl Into<Option<u64>>,
-        _: GetEntriesContext,
+        context: GetEntriesContext,
     ) -> raft::Result<Vec<Entry>> {
         if low <= self.log.cut().0 {
             return Err(raft::Error::Store(StorageError::Compacted));
+        }
+        if context.can_async()
+            && !self.log.is_recent(low)
+            && self.disk_reads.fetch_add(1, Ordering::Relaxed) >= DISK_READS_MAX
+        {
+            return Err(raft::Error::Store(StorageError::LogTemporarilyUnavailable));
         }
         let bytes_max = bytes_max.into().unwrap_or(u64::MAX);
         self.log.entries(low, high, bytes_max).map_err(failed)

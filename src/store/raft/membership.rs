@@ -4,15 +4,13 @@ use super::RaftTransport;
 use super::driver::DriverRequest;
 use super::failure::{already_started, bootstrapped_again};
 use super::marker::{self, ALREADY_STARTED};
+use super::transfer::Reason;
 use super::{Change, Member, NotChanged, Raft, Refused};
 use crate::store::Leadership;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
-/// How long a membership change waits for a leader and for other changes to finish. Also the
-/// timeout of a leadership transfer.
-const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a member that is shutting down waits for its leadership transfer.
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay before retrying a membership change that was blocked by another one.
@@ -50,7 +48,7 @@ impl Raft {
     /// Fails if the change is rejected, there is no leader, the outcome is unknown or the store has
     /// stopped.
     pub async fn change(&self, change: Change) -> Result<(), NotChanged> {
-        let deadline = Instant::now() + CHANGE_TIMEOUT;
+        let deadline = Instant::now() + self.quorum_timeout();
         let mut members = self.members();
         loop {
             members.mark_unchanged();
@@ -127,15 +125,21 @@ impl Raft {
     ///
     /// Fails if the store has stopped.
     pub async fn transfer(&self, to: u64) -> Result<bool, Arc<str>> {
+        self.transfer_for(to, Reason::Requested).await
+    }
+
+    async fn transfer_for(&self, to: u64, reason: Reason) -> Result<bool, Arc<str>> {
         let mut leadership = self.leadership();
         let (reply, response) = oneshot::channel();
-        self.call_driver(DriverRequest::Transfer(to, reply), response)
+        self.call_driver(DriverRequest::Transfer(to, reason, reply), response)
             .await?;
         let is_leading = |now: &Leadership| match to == self.id {
             true => now.is_leader,
             false => now.leader == Some(to),
         };
-        let led = tokio::time::timeout(CHANGE_TIMEOUT, leadership.wait_for(is_leading)).await;
+        // This outlasts the request, so that no transfer follows the report that it has failed.
+        let limit = self.quorum_timeout().max(5 * self.election_timeout);
+        let led = tokio::time::timeout(limit, leadership.wait_for(is_leading)).await;
         Ok(matches!(led, Ok(Ok(_))))
     }
 
@@ -143,8 +147,13 @@ impl Raft {
     pub(crate) async fn transfer_to_healthy(&self, preferred: u64) -> Result<bool, Arc<str>> {
         let (reply, response) = oneshot::channel();
         let request = DriverRequest::Successor(preferred, reply);
-        self.transfer(self.call_driver(request, response).await?)
+        self.transfer_for(self.call_driver(request, response).await?, Reason::Leaving)
             .await
+    }
+
+    /// Records the last round trip to a member, or that it is unknown.
+    pub(crate) fn note_round_trip(&self, id: u64, time: Option<Duration>) {
+        self.driver.status.round_trips.lock().insert(id, time);
     }
 
     /// Sets the value of `--leader-priority`, or `None` while the server serves no clients.

@@ -14,7 +14,7 @@
 //! - `conf_change`: validates membership changes.
 //! - `members`: the membership record.
 //! - `apply`: applies committed entries to the state machine.
-//! - `transfer`: chooses the successor of a leader whose state is corrupt, stalled or full.
+//! - `transfer`: decides whether a leader hands over, and to whom.
 //! - `repair`: the rules for replacing a corrupt state with the leader's.
 //! - `queue`: bounded message queues.
 //! - `sim`: a deterministic, single-threaded cluster simulator.
@@ -145,7 +145,7 @@ const LOG: &str = "log";
 const BEGINNING: &str = "BEGINNING";
 /// The initial index and term of a new cluster.
 const FIRST: u64 = 1;
-/// How long a read waits for a quorum.
+/// How long a read waits for the entries that it needs.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a measurement of the disk usage is waited for.
@@ -166,6 +166,13 @@ pub struct Raft {
     write_times: Arc<Histogram>,
     /// The data that [`any_view`](Self::any_view) shows.
     replica: Replica,
+    election_timeout: Duration,
+}
+
+/// Returns how long a read or a proposal waits for a leader and a quorum. This covers an election,
+/// and ends before the request times out.
+fn quorum_timeout(election_timeout: Duration) -> Duration {
+    READ_TIMEOUT.max(Duration::from_secs(3) + 2 * election_timeout)
 }
 
 impl Raft {
@@ -208,19 +215,36 @@ impl Raft {
         self.local.shared().was_nearly_full()
     }
 
-    /// Returns whether clients depend on a log write that has been running for longer than they wait.
+    /// Returns whether the disk has made no progress for so long that no one can count on this member.
     pub(crate) fn is_disk_hung(&self) -> bool {
-        let is_needed = self.driver.status.is_commit_stalled.load(Ordering::Relaxed);
-        self.has_hung_write() && (is_needed || !self.uses_remote())
+        let step = self.remote().busy_since.lock().map(|since| since.elapsed());
+        let write = self.driver.status.writer.busy_for();
+        let read = self.local.shared().longest_read();
+        step.unwrap_or_default().max(write).max(read) >= timers::DISK_HUNG_AFTER.get()
     }
 
-    fn has_hung_write(&self) -> bool {
-        self.driver.status.writer.busy_for() >= timers::DISK_HUNG_AFTER.get()
+    /// Returns whether this member has had no working leader for longer than an election takes.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        *self.driver.status.is_cut_off.borrow()
     }
 
-    /// Returns whether the disk is much slower than those of a quorum, or does not complete a write.
+    /// Completes once this member [is cut off](Self::is_cut_off).
+    pub(crate) fn cut_off(&self) -> impl Future<Output = ()> + Send + use<> {
+        let sender = self.driver.status.is_cut_off.clone();
+        async move { _ = sender.subscribe().wait_for(|is_cut_off| *is_cut_off).await }
+    }
+
+    pub(crate) fn election_timeout(&self) -> Duration {
+        self.election_timeout
+    }
+
+    fn quorum_timeout(&self) -> Duration {
+        quorum_timeout(self.election_timeout)
+    }
+
+    /// Returns whether the disk is much slower than those of a quorum, or hangs.
     pub(crate) fn is_disk_slow(&self) -> bool {
-        self.driver.status.is_disk_slow.load(Ordering::Relaxed) || self.has_hung_write()
+        self.driver.status.is_disk_slow.load(Ordering::Relaxed) || self.is_disk_hung()
     }
 
     /// Runs `during` while the log's disk completes no write.
@@ -266,7 +290,7 @@ impl Raft {
         if consistency == Consistency::Linearizable && self.progress().alone_since.is_none() {
             let (reply, safe) = oneshot::channel();
             match tokio::time::timeout(
-                READ_TIMEOUT,
+                self.quorum_timeout(),
                 self.call_driver(DriverRequest::Read(reply), safe),
             )
             .await

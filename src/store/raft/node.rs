@@ -27,21 +27,23 @@
 //! - `propose`: appends proposals, or forwards them to the leader.
 //! - `replication`: the leader's keepalives, flow control and snapshots.
 //! - `peers`: which peers are active, and how much of the log they need.
-//! - `priority`: moves the leadership to the preferred member.
+//! - `leadership`: moves the leadership to a better member.
+//! - `contact`: notices that the member is cut off.
 //! - `unsynced`: replaces `end` for a caller that does not wait for its writes.
 //! - `slow_disk`: compares this member's disk with the others.
 
+mod contact;
 mod dead_leader;
 mod election_timer;
+mod leadership;
 mod peers;
-mod priority;
 mod propose;
 mod replication;
 mod slow_disk;
 mod unsynced;
 
 pub(crate) use dead_leader::LeaderDown;
-pub(super) use priority::Standing;
+pub(super) use leadership::{APPLY_STALL, Connection, Observed};
 pub(super) use slow_disk::DiskHealth;
 
 use super::fork::{self, Detector, Fork};
@@ -52,9 +54,10 @@ use super::ready::{Committed, Effects, Payload, ReadyBatch, Write};
 use super::validate::{self, LocalState, Refusal};
 use super::{Token, logger};
 use bytes::Bytes;
+use contact::Contact;
 use election_timer::ElectionTimer;
+use leadership::Transfers;
 use peers::PeerActivity;
-use priority::Priorities;
 use propose::Forwarding;
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeV2, Entry, EntryType, HardState, Message, MessageType};
@@ -119,7 +122,8 @@ pub struct Node<L: Log> {
     /// Messages that did not come from raft-rs.
     outbox: Vec<Message>,
     peers: PeerActivity,
-    priorities: Priorities,
+    transfers: Transfers,
+    contact: Contact,
     /// See [`want_state`](Self::want_state).
     wants_state: bool,
     repair_snapshots: RepairSnapshots,
@@ -163,6 +167,7 @@ impl<L: Log> Node<L> {
             log,
             point,
             first_hard_state: hard_state,
+            disk_reads: 0.into(),
         };
         let raw = RawNode::new(&config, storage, &logger::logger());
         let mut raw = raw.expect("the Raft configuration is valid");
@@ -178,7 +183,8 @@ impl<L: Log> Node<L> {
             dead_leader_term: None,
             outbox: Vec::new(),
             peers: PeerActivity::new(settings.election_ticks),
-            priorities: Priorities::new(settings.election_ticks),
+            transfers: Transfers::new(settings.election_ticks),
+            contact: Contact::default(),
             wants_state: false,
             repair_snapshots: RepairSnapshots::default(),
             is_commit_unwritten: false,
@@ -197,7 +203,9 @@ impl<L: Log> Node<L> {
             self.raw.tick();
         }
         self.send_keepalives();
-        self.tick_priorities();
+        let committed = self.is_leader().then(|| self.committed_index());
+        self.transfers.tick(committed);
+        self.tick_contact();
         self.peers.update_restoring(&self.raw);
         self.override_timeout();
     }
@@ -205,7 +213,8 @@ impl<L: Log> Node<L> {
     /// Tells the node the time of a monotonic clock.
     pub(super) fn set_time(&mut self, now: Duration) {
         self.reads.now = now;
-        self.check_disk(now);
+        self.disk.advance(now, self.committed_index());
+        self.consider_transfer();
     }
 
     /// Starts an election immediately, as the only voter of a cluster can.
@@ -239,6 +248,7 @@ impl<L: Log> Node<L> {
             self.check_history(&message)?;
             self.disk.note_commit(&message);
         }
+        self.step_contact(&message);
         if self.must_drop(&message) {
             return Ok(());
         }
@@ -246,7 +256,7 @@ impl<L: Log> Node<L> {
         if !unsynced::may_come_from_stalled_follower(&message) {
             self.peers.record_message(message.from);
         }
-        self.step_priorities(&message);
+        self.step_transfers(&message);
         self.avoid_split_vote(&message);
         if message.get_msg_type() == MessageType::MsgPropose {
             self.handle_forwarded(message);
@@ -330,7 +340,6 @@ impl<L: Log> Node<L> {
     /// Starts a leadership transfer, if this member is the leader.
     pub fn transfer(&mut self, to: u64) {
         if self.is_leader() {
-            self.priorities.is_requested = false;
             self.raw.transfer_leader(to);
             self.override_timeout();
         }
@@ -339,6 +348,7 @@ impl<L: Log> Node<L> {
     /// Starts processing the next `Ready`. Returns `None` if there is nothing to do.
     pub fn begin(&mut self) -> Option<ReadyBatch> {
         self.request_read_index();
+        *self.raw.mut_store().disk_reads.get_mut() = 0;
         let mut send = std::mem::take(&mut self.outbox);
         if !self.raw.has_ready() {
             return (!send.is_empty()).then(|| ReadyBatch {
@@ -415,7 +425,7 @@ impl<L: Log> Node<L> {
     fn describe(&self, messages: &mut [Message]) {
         self.detector.describe(&self.raw.raft.raft_log, messages);
         for message in messages {
-            self.priorities.describe(message);
+            self.transfers.describe(message);
             if message.get_msg_type() == MessageType::MsgHeartbeatResponse {
                 message.request_snapshot = self.wants_state.into();
             }

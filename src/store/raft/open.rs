@@ -137,6 +137,7 @@ impl Raft {
             empty_log_start,
             write_times,
             replica: Replica::Current,
+            election_timeout: options.heartbeat * options.election_heartbeats as u32,
         })
     }
 

@@ -1,126 +1,288 @@
-//! Decides whether a leader gives up the leadership because of its state or its disk space.
+//! Decides whether a leader hands over its leadership, and to whom.
 //!
-//! Writes wait during every transfer, so each rule pauses between its attempts. The rules for a slow
-//! log and for the priorities are in `node`.
+//! [`advantage`] compares the leader with one follower, and [`decide`] acts on an advantage that has
+//! lasted. Writes wait during a transfer, and one that fails stops the reads too. Every transfer
+//! therefore begins with a *test*: the leader appends an empty entry, and goes on only once the
+//! successor and the voters that it needs have synced that entry. Times are in ticks.
 
-use super::log::Log;
-use super::node::Node;
-use std::time::Duration;
+use super::quorum;
+use std::cmp::Reverse;
 
-/// How long a write stall may last before the leader transfers leadership to a member whose disk
-/// may be faster. Shorter in tests.
-pub(super) const UNAPPLIED_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 3 } else { 10 });
-/// The pause after a corrupt leader has tried all members, or a full one has tried one.
-const ROUND_PAUSE: Duration = Duration::from_secs(30);
+/// A follower is nearer to a quorum if its round trip is shorter by this factor and this time.
+const NEARER_FACTOR: u32 = 3;
+const NEARER_MS: u32 = 50;
+/// How often a wait doubles at most.
+const DOUBLINGS_MAX: u32 = 7;
 
-/// What a member knows about its own store.
-#[derive(Debug, Clone, Copy)]
+/// How fit a member's store is to lead, from the best to the worst. Peers exchange the numbers.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Health {
+    Sound = 1,
+    /// The disk is much slower than those of a quorum.
+    Slow = 2,
+    /// The member serves no clients, or has not told what is wrong with it.
+    #[default]
+    Unknown = 3,
+    /// The member may stop soon, and losing a follower is less disruptive.
+    Full = 4,
+    /// The member's log is intact, but only a follower can repair its state.
+    Corrupt = 5,
+    /// A write to the log, a read or the application of entries makes no progress.
+    Stalled = 6,
+}
+
+/// What a member reports about itself. Each count includes that member.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Condition {
-    pub(super) is_corrupt: bool,
-    pub(super) is_full: bool,
-    /// How long committed entries have waited without any being applied.
-    pub(super) stalled_for: Duration,
+    pub(super) health: Health,
+    pub(super) priority: i64,
+    /// The members that it is connected to, and the voters among them.
+    pub(super) reach: u8,
+    pub(super) voters: u8,
+    /// The members that it has been connected to for so long that the leader could be too.
+    pub(super) steady_reach: u8,
+    /// The round trip to the nearest quorum, or 0 if that is unknown.
+    pub(super) round_trip_ms: u32,
 }
 
 impl Condition {
-    /// Returns whether the member should get the leadership. It should not if it would give it up again.
-    pub(super) fn is_fit_to_lead(self, election_timeout: Duration) -> bool {
-        !self.is_corrupt && !self.is_full && self.stalled_for < election_timeout
+    /// Returns all but the priority as one number, which is never 0.
+    pub(super) fn encode(self) -> u64 {
+        let counts = [
+            self.health as u8,
+            self.reach,
+            self.voters,
+            self.steady_reach,
+        ];
+        (u64::from(self.round_trip_ms) << 32) | u64::from(u32::from_le_bytes(counts))
+    }
+
+    pub(super) fn decode(number: u64, priority: i64) -> Option<Self> {
+        use Health::*;
+        let [health, reach, voters, steady_reach, ..] = number.to_le_bytes();
+        let mut all = [Sound, Slow, Unknown, Full, Corrupt, Stalled].into_iter();
+        Some(Self {
+            health: all.find(|known| *known as u8 == health)?,
+            priority,
+            reach,
+            voters,
+            steady_reach,
+            round_trip_ms: (number >> 32) as u32,
+        })
     }
 }
 
-/// Why a leader gives up the leadership.
+/// Why a leader hands over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Reason {
-    /// The member still votes and stores entries, because its log is intact.
-    #[error("this member's data is corrupt")]
-    Corrupt,
-    /// The caller restarts its measurement of the stall, which is this rule's pause.
-    #[error("the disk is too slow to apply entries")]
+    #[error("an operator has asked for it")]
+    Requested,
+    #[error("the leader is leaving the cluster")]
+    Leaving,
+    #[error("the leader is shutting down")]
+    Stopping,
+    #[error("the leader's disk has stalled")]
     Stalled,
-    /// The member may stop soon, and losing a follower is less disruptive.
-    #[error("the disk is nearly full")]
+    #[error("the leader's data is corrupt")]
+    Corrupt,
+    #[error("the leader's disk is nearly full")]
     Full,
+    #[error("another member reaches more members")]
+    Reach,
+    #[error("another member has a faster disk")]
+    Slow,
+    #[error("another member has a higher priority")]
+    Priority,
+    #[error("another member is nearer to a quorum")]
+    Distance,
 }
 
-/// The recent attempts to transfer the leadership.
-#[derive(Default)]
-pub(super) struct Transfers {
-    /// The members that a corrupt leader has tried, and when it has tried the last.
-    tried: Vec<u64>,
-    last: Option<Duration>,
-    /// When a full leader has last tried a member.
-    last_for_space: Option<Duration>,
+impl Reason {
+    /// Returns whether the cause may be the load or the platform, and so follow the leadership.
+    pub(super) fn may_recur(self) -> bool {
+        matches!(self, Self::Stalled | Self::Slow | Self::Distance)
+    }
 }
 
-impl Transfers {
-    /// Returns the member to which `node` should transfer its leadership now, if it leads.
-    pub(super) fn decide<L: Log>(
-        &mut self,
-        node: &Node<L>,
-        own: Condition,
-        has_space: impl Fn(u64) -> bool,
-        now: Duration,
-        election_timeout: Duration,
-    ) -> Option<(u64, Reason)> {
-        let untried = |tried: &[u64]| node.transferee(|id| !tried.contains(&id));
-        if own.is_corrupt
-            && let Some(member) = self.next(now, election_timeout, untried)
-        {
-            return Some((member, Reason::Corrupt));
+/// Returns why `follower` would clearly be a better leader, if it would.
+pub(super) fn advantage(leader: Condition, follower: Condition) -> Option<Reason> {
+    let is_healthier = follower.health < leader.health;
+    let near_ms = follower.round_trip_ms;
+    let far_ms = near_ms
+        .saturating_mul(NEARER_FACTOR)
+        .saturating_add(NEARER_MS);
+    match leader.health {
+        Health::Stalled if is_healthier => Some(Reason::Stalled),
+        Health::Corrupt if is_healthier => Some(Reason::Corrupt),
+        // Any other leader still serves, and its successor would leave a member behind.
+        _ if follower.reach < leader.reach => None,
+        Health::Full if is_healthier => Some(Reason::Full),
+        _ if follower.health != Health::Sound => None,
+        _ if follower.steady_reach > leader.reach => Some(Reason::Reach),
+        Health::Slow => Some(Reason::Slow),
+        Health::Sound if follower.priority > leader.priority => Some(Reason::Priority),
+        Health::Sound if follower.priority == leader.priority && near_ms > 0 => {
+            (leader.round_trip_ms >= far_ms).then_some(Reason::Distance)
         }
-        if own.stalled_for >= UNAPPLIED_TIMEOUT
-            && let Some(member) = node.transferee(|_| true)
-        {
-            return Some((member, Reason::Stalled));
-        }
-        if own.is_full
-            && self
-                .last_for_space
-                .is_none_or(|last| now - last >= ROUND_PAUSE)
-            && let Some(member) = node.transferee(has_space)
-        {
-            self.last_for_space = Some(now);
-            return Some((member, Reason::Full));
-        }
-        None
+        _ => None,
     }
+}
 
-    /// Returns the member that a corrupt leader tries now, if any. An attempt ends after `timeout`.
-    /// `best` returns the best candidate that is not among the given members.
-    ///
-    /// A leader does not know whether another member is corrupt too, or needs a snapshot that this
-    /// leader cannot send. It therefore tries each member once.
-    fn next(
-        &mut self,
-        now: Duration,
-        timeout: Duration,
-        best: impl FnOnce(&[u64]) -> Option<u64>,
-    ) -> Option<u64> {
-        match self.last.map(|last| now - last) {
-            Some(elapsed) if elapsed < timeout => return None,
-            Some(elapsed) if elapsed >= timeout + ROUND_PAUSE => self.tried.clear(),
-            _ => {}
+/// What a leader knows about itself.
+pub(super) struct Leader {
+    pub(super) condition: Condition,
+    pub(super) election_timeout: u64,
+    /// The successor that someone has asked for.
+    pub(super) request: Option<(u64, Reason)>,
+    /// Whether an operator has chosen this leader, or the membership is changing.
+    pub(super) ignores_preferences: bool,
+    /// The cluster's recent transfers for reasons that [may recur](Reason::may_recur).
+    pub(super) recurrences: u32,
+    /// Whether its log is late: with the test entry, or with any entry before the test.
+    pub(super) is_late: bool,
+    /// The age of the test, if one has begun.
+    pub(super) test_age: Option<u64>,
+    pub(super) has_passed: bool,
+}
+
+/// What a leader knows about another voter.
+pub(super) struct Follower {
+    pub(super) id: u64,
+    pub(super) condition: Condition,
+    /// Its [`advantage`], and for how long it has had that one and kept up with the log.
+    pub(super) advantage: Option<(Reason, u64)>,
+    /// This member's recent transfers to it.
+    pub(super) attempts: u32,
+    /// Whether the leader hears it or is connected to it. Otherwise its disk is assumed to be good.
+    pub(super) is_reached: bool,
+    pub(super) waits_for_disk: bool,
+    /// Whether it has synced the test entry.
+    pub(super) has_passed: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Decision {
+    Stay,
+    /// Begin a test, or wait for the one that has begun.
+    Test,
+    Transfer(u64, Reason),
+}
+
+/// Decides about the leadership. `followers` are all other voters.
+pub(super) fn decide(leader: &Leader, followers: &[Follower]) -> Decision {
+    let with_reason = |follower| Some((follower, due_reason(leader, follower, followers)?));
+    let due = Vec::from_iter(followers.iter().filter_map(with_reason));
+    // A voter that still lacks the test entry after this time, but has no write pending, can vote.
+    let is_young = leader.test_age < Some(leader.election_timeout);
+    let may_not_vote = |voter: &&Follower| {
+        voter.is_reached && !voter.has_passed && (is_young || voter.waits_for_disk)
+    };
+    let doubtful = followers.iter().filter(may_not_vote).count() + usize::from(!leader.has_passed);
+    let needed = quorum(followers.len() + 1) + doubtful;
+    let electable = due.iter().filter(|(follower, _)| {
+        follower.has_passed && usize::from(follower.condition.voters) >= needed
+    });
+    let best_rank = due
+        .iter()
+        .map(|(follower, _)| rank(follower.condition))
+        .max();
+    // A better successor gets the first half of a timeout to pass the test.
+    let waits_for_best = leader.test_age < Some(leader.election_timeout / 2);
+    match electable.max_by_key(|(follower, _)| rank(follower.condition)) {
+        Some((follower, reason))
+            if !waits_for_best || Some(rank(follower.condition)) == best_rank =>
+        {
+            Decision::Transfer(follower.id, *reason)
         }
-        let member = best(&self.tried)?;
-        self.tried.push(member);
-        self.last = Some(now);
-        Some(member)
+        _ if due.is_empty() => Decision::Stay,
+        _ => Decision::Test,
     }
+}
+
+/// Orders possible successors. The greatest is the best.
+pub(super) fn rank(condition: Condition) -> impl Ord {
+    (
+        Reverse(condition.health),
+        condition.reach,
+        condition.priority,
+    )
+}
+
+/// Returns the reason for which `follower` should get the leadership now.
+fn due_reason(leader: &Leader, follower: &Follower, all: &[Follower]) -> Option<Reason> {
+    if let Some((id, reason)) = leader.request {
+        let is_worse = follower.condition.health == Health::Stalled
+            || follower.condition.voters < leader.condition.voters;
+        // A leader that goes away has no better choice.
+        let is_refused = is_worse && reason == Reason::Requested;
+        return (id == follower.id && !is_refused).then_some(reason);
+    }
+    let (reason, lasted) = follower.advantage?;
+    let timeout = leader.election_timeout;
+    let doubled = |timeouts: u64, times: u32| (timeouts * timeout) << times.min(DOUBLINGS_MAX);
+    // A disk that is still bad after these few timeouts has more than a short pause.
+    let tolerated = timeout * u64::from(leader.recurrences.min(3));
+    let outranks = |other: &Follower| {
+        other.advantage.is_some() && other.condition.priority > follower.condition.priority
+    };
+    let wait = match reason {
+        Reason::Slow if !leader.is_late => return None,
+        Reason::Priority | Reason::Distance if leader.ignores_preferences => return None,
+        Reason::Slow => tolerated,
+        Reason::Stalled => timeout / 2 + tolerated,
+        // The members notice a lost peer up to one ping apart.
+        Reason::Reach => doubled(2, follower.attempts.min(3)),
+        Reason::Priority => doubled(5, follower.attempts + u32::from(all.iter().any(outranks))),
+        Reason::Distance => doubled(8, leader.recurrences.saturating_mul(2)),
+        // The follower may be about to report the same fault.
+        _ => doubled(1, follower.attempts) / 2,
+    };
+    (lasted >= wait).then_some(reason)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use Health::*;
+
+    fn conditions() -> Vec<Condition> {
+        let mut all = Vec::new();
+        for health in [Sound, Slow, Unknown, Full, Corrupt, Stalled] {
+            for (reach, priority) in [(2, 0), (2, 1), (3, 0), (3, 1)] {
+                all.extend([0, 1, 40, 200].map(|round_trip_ms| Condition {
+                    health,
+                    priority,
+                    reach,
+                    voters: reach,
+                    steady_reach: reach,
+                    round_trip_ms,
+                }));
+            }
+        }
+        all
+    }
+
+    /// Removing those that would stay the leader, again and again, leaves only members on a cycle.
+    #[test]
+    fn leadership_never_goes_in_a_circle_while_conditions_stand() {
+        let mut moving = conditions();
+        while !moving.is_empty() {
+            let before = moving.clone();
+            moving.retain(|leader| {
+                before
+                    .iter()
+                    .any(|other| advantage(*leader, *other).is_some())
+            });
+            assert!(moving.len() < before.len(), "{moving:?}");
+        }
+    }
 
     #[test]
-    fn each_member_is_tried_once_before_a_pause() {
-        let mut transfers = Transfers::default();
-        let best = |tried: &[u64]| [2, 3].into_iter().find(|id| !tried.contains(id));
-        let attempts = (0..40).filter_map(|second| {
-            let now = Duration::from_secs(second);
-            Some((second, transfers.next(now, Duration::from_secs(2), best)?))
-        });
-        assert_eq!(Vec::from_iter(attempts), [(0, 2), (2, 3), (34, 2), (36, 3)]);
+    fn condition_survives_its_encoding() {
+        for condition in conditions() {
+            let decoded = Condition::decode(condition.encode(), condition.priority);
+            assert_eq!(decoded, Some(condition));
+        }
+        assert_eq!(Condition::decode(0, 0), None);
     }
 }

@@ -9,6 +9,7 @@ use crate::store::memory::Memory;
 use std::time::Duration;
 use tokio::task::yield_now;
 use tokio::time::timeout;
+use tonic::codegen::http::HeaderName;
 use tonic::codegen::http::HeaderValue;
 use tonic::codegen::http::header::CONTENT_TYPE;
 use tonic::service::Routes;

@@ -164,18 +164,13 @@ async fn reads_go_on_and_no_write_is_acknowledged_while_all_disks_stall() {
 }
 
 #[tokio::test]
-async fn stalled_member_is_unhealthy_once_the_quorum_needs_its_disk() {
-    let (cluster, leader, follower) = cluster().await;
-    let mut members = cluster.members.iter().map(|it| &it.0);
-    let other = members
-        .find(|it| ![leader.id(), follower.id()].contains(&it.id()))
-        .unwrap();
+async fn stalled_member_is_unhealthy_although_it_serves() {
+    let (_cluster, leader, follower) = cluster().await;
     let during = async {
         leader.apply(set("a", "1")).await.unwrap();
-        until(|| follower.uses_remote()).await;
-        other.close().await.unwrap();
-        assert!(leader.apply(set("a", "2")).now_or_never().is_none());
-        until(|| follower.is_disk_hung()).await;
+        until(|| follower.uses_remote() && follower.is_disk_hung()).await;
+        let store = Store::Raft(follower.clone());
+        assert_eq!(get(&store, Consistency::Linearizable).await, "1");
     };
     follower.stall_log(during).await;
 }

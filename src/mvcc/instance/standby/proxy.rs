@@ -80,11 +80,19 @@ impl Instance {
         self.proxy().is_some_and(|source| source.is_full())
     }
 
-    /// Returns a future that completes when this server is a proxy that receives nothing from its
-    /// source, which is like a member without a leader.
+    /// Returns whether this server is a member that is cut off. A proxy depends on its source instead.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        self.store().member().is_some_and(|raft| raft.is_cut_off()) && self.proxy().is_none()
+    }
+
+    /// Returns a future that completes when this server [is cut off](Self::is_cut_off), or is a proxy
+    /// that receives nothing from its source.
     pub(crate) fn cut_off(&self) -> BoxFuture<'static, ()> {
-        self.proxy()
-            .map_or_else(|| pending().boxed(), |source| source.stalled())
+        match (self.proxy(), self.store().member()) {
+            (Some(source), _) => source.stalled(),
+            (None, Some(raft)) => raft.cut_off().boxed(),
+            (None, None) => pending().boxed(),
+        }
     }
 
     /// Has the source execute a write. Returns `None` if this server must execute it instead.

@@ -81,12 +81,15 @@ impl ApplyQueue {
         std::mem::take(&mut self.groups).into_iter().flatten()
     }
 
-    /// Returns how long no entry has been applied.
+    /// Returns how long entries have waited without any being applied.
     pub(super) fn stalled_for(&self) -> Duration {
+        if self.is_empty() {
+            return Duration::ZERO;
+        }
         self.stall_start.elapsed()
     }
 
-    pub(super) fn reset_stall_timer(&mut self) {
+    fn reset_stall_timer(&mut self) {
         self.stall_start = Instant::now();
     }
 }

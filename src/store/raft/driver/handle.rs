@@ -5,6 +5,7 @@ use super::publish::{Publisher, Status};
 use super::snapshots::Snapshots;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::snapshot::{Arrived, Report};
+use crate::store::raft::transfer::Reason;
 use crate::store::raft::{
     Change, Facts, Incoming, LeaderDown, Members, MessageReceiver, MessageSender, NotChanged,
     message_queue,
@@ -25,7 +26,7 @@ pub(in crate::store::raft) enum DriverRequest {
     /// Proposes a membership change.
     Change(Change, oneshot::Sender<Result<(), NotChanged>>),
     /// Transfers leadership to the given member.
-    Transfer(u64, oneshot::Sender<()>),
+    Transfer(u64, Reason, oneshot::Sender<()>),
     /// Transfers leadership to the best candidate, and returns that member.
     StepDown(oneshot::Sender<Option<u64>>),
     /// Returns the given member, or a healthy one if that member is not fit to lead.

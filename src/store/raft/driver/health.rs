@@ -1,11 +1,10 @@
-//! Reacts to a disk that is full, slow or corrupt, mostly by transferring leadership.
+//! Observes the disk and the connections, and reports them to the node and to other threads.
 
 use super::Driver;
 use super::compaction::{LOG_MEMTABLES_MAX, SPARE_MEMTABLES_MIN};
 use crate::store::StoreError;
 use crate::store::local::Shared;
-use crate::store::raft::node::{DiskHealth, Standing};
-use crate::store::raft::transfer::{Condition, Reason, UNAPPLIED_TIMEOUT};
+use crate::store::raft::node::{APPLY_STALL, Connection, DiskHealth, Observed};
 use futures_util::FutureExt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -14,18 +13,23 @@ use tokio::task::JoinHandle;
 
 /// How long a write stall may last before the member's clients are served from another member.
 const UNAPPLIED_LAG: Duration = Duration::from_millis(200);
+/// The same for a read that makes no progress.
+const READ_LAG: Duration = Duration::from_millis(400);
 
 /// Checks the data directory and its free space on another thread, because those calls can block.
 pub(super) struct DiskChecks {
     running: Option<JoinHandle<Result<usize, StoreError>>>,
     /// The disk had space for at least this many memtables.
     pub(super) free_memtables: usize,
+    /// How long the oldest read had made no progress at the last tick.
+    read_wait: Duration,
 }
 
 impl DiskChecks {
     pub(super) fn new(shared: &Shared) -> Self {
         Self {
             running: None,
+            read_wait: Duration::ZERO,
             free_memtables: Self::check_space(shared),
         }
     }
@@ -58,11 +62,13 @@ impl Driver {
     /// Publishes how the disk compares with those of the other members, and logs a change.
     pub(super) fn publish_disk_health(&self) {
         let (status, health) = (&self.publisher.status, self.node.disk_health());
-        let stalled_for = (!self.unapplied.is_empty()).then(|| self.unapplied.stalled_for());
-        let is_lagging = health != DiskHealth::Good || stalled_for >= Some(UNAPPLIED_LAG);
+        let stalled_for = self.unapplied.stalled_for();
+        let is_lagging = health != DiskHealth::Good
+            || stalled_for >= UNAPPLIED_LAG
+            || self.disk_checks.read_wait >= READ_LAG;
         (status.remote.is_lagging)
             .send_if_modified(|it| std::mem::replace(it, is_lagging) != is_lagging);
-        let is_slow = health == DiskHealth::Slow || stalled_for >= Some(UNAPPLIED_TIMEOUT);
+        let is_slow = health == DiskHealth::Slow || stalled_for >= APPLY_STALL;
         match (
             status.is_disk_slow.swap(is_slow, Ordering::Relaxed),
             is_slow,
@@ -75,58 +81,30 @@ impl Driver {
         }
     }
 
-    /// Tells the node whether this member should get the leadership.
-    pub(super) fn update_standing(&mut self) {
+    /// Tells the node how fit this member is to lead.
+    pub(super) fn report_condition(&mut self) {
         let status = &self.publisher.status;
-        let is_stopping = status
-            .management
-            .get()
-            .is_some_and(|it| it.is_stopping.load(Ordering::Relaxed));
-        let is_healthy = !is_stopping && self.condition().is_fit_to_lead(self.election_timeout);
+        let management = status.management.get();
+        let is_stopping = management.is_some_and(|own| own.is_stopping.load(Ordering::Relaxed));
         let members = &self.node.point().members;
-        let is_reached =
-            |id: &&u64| **id == self.id || !self.transport.connected_for(**id).is_zero();
-        let reached = members
-            .voters
-            .iter()
-            .chain(&members.learners)
-            .filter(is_reached);
-        let reach = if is_healthy {
-            reached.count() as u64
-        } else {
-            0
-        };
-        let priority = *status.leader_priority.lock();
-        self.node
-            .set_standing(priority.map(|priority| Standing { priority, reach }));
-    }
-
-    fn condition(&self) -> Condition {
-        Condition {
+        let all = Vec::from_iter(members.voters.iter().chain(&members.learners).copied());
+        status.round_trips.lock().retain(|id, _| all.contains(id));
+        let others = all.into_iter().filter(|id| *id != self.id);
+        let connections = others.map(|member| Connection {
+            member,
+            age: self.transport.connected_for(member),
+            round_trip: status.round_trips.lock().get(&member).copied().flatten(),
+        });
+        let observed = Observed {
+            priority: status.leader_priority.lock().filter(|_| !is_stopping),
             is_corrupt: self.shared.corruption().is_some(),
             is_full: self.shared.was_nearly_full(),
-            stalled_for: self.unapplied.stalled_for(),
-        }
-    }
-
-    /// Transfers leadership if the state is corrupt or stalled, or the disk is nearly full.
-    pub(super) fn transfer_if_unfit(&mut self) {
-        if self.unapplied.is_empty() {
-            self.unapplied.reset_stall_timer();
-        }
-        let own = self.condition();
-        let has_space = |id| self.transport.has_room(id) == Some(true);
-        let now = self.started.elapsed();
-        let decision =
-            self.transfers
-                .decide(&self.node, own, has_space, now, self.election_timeout);
-        if let Some((transferee, reason)) = decision {
-            tracing::warn!("{reason}; transferring leadership");
-            self.node.transfer(transferee);
-            if reason == Reason::Stalled {
-                self.unapplied.reset_stall_timer();
-            }
-        }
+            apply_wait: self.unapplied.stalled_for(),
+            read_wait: self.shared.longest_read(),
+            connections: connections.filter(|to| !to.age.is_zero()).collect(),
+        };
+        self.disk_checks.read_wait = observed.read_wait;
+        self.node.observe(&observed);
     }
 
     /// Checks whether a quorum has free disk space.

@@ -9,9 +9,10 @@ use crate::store::raft::{Generation, Management, Members, Point, Role};
 use crate::store::{ChangeNotifier, Leadership, Progress, Usage};
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::collections::HashMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// How many election timeouts a removed member keeps running without serving clients. The remaining
@@ -27,8 +28,9 @@ pub(in crate::store::raft) struct Status {
     pub(in crate::store::raft) is_full: AtomicBool,
     pub(in crate::store::raft) writer: Arc<WriterStatus>,
     pub(in crate::store::raft) is_disk_slow: AtomicBool,
-    /// Whether entries have waited for a quorum for several election timeouts.
-    pub(in crate::store::raft) is_commit_stalled: AtomicBool,
+    pub(in crate::store::raft) is_cut_off: watch::Sender<bool>,
+    /// The last round trip to each member, unless traffic has distorted it.
+    pub(in crate::store::raft) round_trips: Mutex<HashMap<u64, Option<Duration>>>,
     pub(in crate::store::raft) remote: Remote,
     /// The last measured disk usage, and a lock that is held during a measurement.
     pub(in crate::store::raft) usage: Mutex<Usage>,
@@ -68,7 +70,8 @@ impl Publisher {
                 is_full: AtomicBool::default(),
                 writer: Arc::default(),
                 is_disk_slow: AtomicBool::default(),
-                is_commit_stalled: AtomicBool::default(),
+                is_cut_off: watch::Sender::new(false),
+                round_trips: Mutex::default(),
                 remote: Remote::new(),
                 usage: Mutex::default(),
                 measuring: Arc::default(),
@@ -130,24 +133,52 @@ impl Driver {
         self.publisher.status.remote.progressed.notify_waiters();
     }
 
-    pub(super) fn publish_commit_stall(&mut self) {
-        let (committed, (_, last)) = (self.node.committed_index(), self.node.log().last_entry());
-        // A member that cannot respond to its leader learns of commits only from the views of its peers.
-        let committed = committed.max(self.publisher.status.remote.seen());
-        if committed >= last || committed != self.last_commit.0 {
-            self.last_commit = (committed, Instant::now());
+    /// Publishes and returns whether the member is cut off, and logs a change.
+    fn publish_cut_off(&self) -> bool {
+        let is_cut_off = self.node.is_cut_off();
+        let published = &self.publisher.status.is_cut_off;
+        if *published.borrow() != is_cut_off {
+            published.send_replace(is_cut_off);
+            if is_cut_off {
+                tracing::warn!(
+                    "this member has no working leader; refusing requests that need one"
+                );
+            } else {
+                tracing::info!("this member is in contact with its cluster again");
+            }
         }
-        let is_stalled = self.last_commit.1.elapsed() >= 3 * self.election_timeout;
-        (self.publisher.status.is_commit_stalled).store(is_stalled, Ordering::Relaxed);
+        is_cut_off
+    }
+
+    fn log_leader(&self, id: u64, term: u64) {
+        let name = self
+            .members()
+            .members
+            .get(&id)
+            .map(|member| member.name.clone());
+        let leader = format!("{id:x}");
+        let reason = self.node.election_reason();
+        tracing::info!(
+            leader,
+            name,
+            term,
+            reason,
+            "the cluster has elected a leader"
+        );
     }
 
     pub(super) fn publish_leadership(&mut self) {
         let status = self.node.status();
         let is_leader = status.role == Role::Leader;
         let is_alone = self.node.point().members.voters == [self.id];
+        if let Some(leader) = status.leader.filter(|_| status.term != self.logged_term) {
+            self.logged_term = status.term;
+            self.log_leader(leader, status.term);
+        }
+        let is_cut_off = self.publish_cut_off();
         let now = Leadership {
             is_leader,
-            leader: status.leader,
+            leader: status.leader.filter(|_| !is_cut_off),
             is_heard: true,
             term: status.term,
             // A leader that has not heard from a quorum for this long steps down at its next tick.

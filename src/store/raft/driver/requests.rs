@@ -5,18 +5,17 @@ use super::{BATCH_REQUESTS_MAX, CloseReply, Driver, DriverRequest};
 use crate::store::apply::ApplyResult;
 use crate::store::raft::conf_change::{Change, NotChanged, Refused};
 use crate::store::raft::failure::{Failure, removed};
-use crate::store::raft::{Facts, NotProposed, Policy, Role, encode};
+use crate::store::raft::transfer::Reason;
+use crate::store::raft::{Facts, NotProposed, Policy, Role, encode, quorum_timeout};
 use crate::store::{ApplyError, StoreError};
 use crate::timers;
 use bytes::Bytes;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tokio::sync::{mpsc, oneshot};
 
 /// Maximum number of proposals held back while the cluster accepts none. Further requests stay in
 /// the queue.
 pub(super) const HELD_MAX: usize = 256;
-/// How long a proposal is held back while there is no leader.
-const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A proposal that is held back until the cluster can accept it.
 pub(super) struct Held {
@@ -63,13 +62,15 @@ impl Driver {
                 self.node.read(token);
             }
             DriverRequest::Change(change, reply) => self.change(change, reply),
-            DriverRequest::Transfer(to, reply) => {
-                self.node.transfer_on_request(to);
+            DriverRequest::Transfer(to, reason, reply) => {
+                self.node.request_transfer(to, reason);
                 let _ = reply.send(());
             }
             DriverRequest::StepDown(reply) => {
                 let transferee = self.node.transferee(|_| true);
-                let _ = reply.send(transferee.inspect(|to| self.node.transfer(*to)));
+                let _ = reply.send(
+                    transferee.inspect(|to| self.node.request_transfer(*to, Reason::Stopping)),
+                );
             }
             DriverRequest::Successor(preferred, reply) => {
                 let is_better = |id| self.node.is_eligible(id) && !self.node.is_eligible(preferred);
@@ -106,7 +107,9 @@ impl Driver {
         let token = self.waiters.new_token();
         match self.node.propose(held.data.clone(), token) {
             Ok(()) => self.waiters.insert(token, Waiter::Write(held.reply)),
-            Err(NotProposed::NoLeader) if held.since.elapsed() >= LEADERLESS_TIMEOUT => {
+            Err(NotProposed::NoLeader)
+                if held.since.elapsed() >= quorum_timeout(self.election_timeout) =>
+            {
                 let _ = held.reply.send(Err(ApplyError::NoLeader));
             }
             Err(NotProposed::NoLeader | NotProposed::Busy) => self.held.push_back(held),

@@ -3,6 +3,7 @@
 use super::Node;
 use crate::store::raft::conf_change::PeerHealth;
 use crate::store::raft::log::{Log, LogStorage};
+use crate::store::raft::transfer::rank;
 use raft::{ProgressState, RawNode};
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -104,7 +105,7 @@ impl<L: Log> Node<L> {
     }
 
     /// Returns the best target for a leadership transfer: of the active voters that `may` accepts, the
-    /// healthy one with the highest priority, and then the one with the longest log.
+    /// healthiest with the greatest reach and priority, and then the one with the longest log.
     /// Returns `None` if this member is not the leader.
     pub fn transferee(&self, may: impl Fn(u64) -> bool) -> Option<u64> {
         let raft = &self.raw.raft;
@@ -114,7 +115,12 @@ impl<L: Log> Node<L> {
             id != raft.id && is_voter && active.contains(&id) && may(id)
         };
         let others = raft.prs().iter().filter(|(id, _)| is_eligible(**id));
-        let transferee = others.max_by_key(|(id, it)| (self.priorities.of(**id), it.matched));
+        let transferee = others.max_by_key(|(id, progress)| {
+            (
+                rank(self.transfers.of(**id).unwrap_or_default()),
+                progress.matched,
+            )
+        });
         transferee.map(|(id, _)| *id).filter(|_| self.is_leader())
     }
 

@@ -10,7 +10,7 @@ use std::collections::HashMap;
 /// Maximum number of in-flight messages to one member.
 pub(super) const INFLIGHT_MESSAGES_MAX: usize = 256;
 /// Maximum number of in-flight messages to a member that is far behind. These messages are
-/// full-sized and read from disk at once. They must all fit in the peer's send queue, even if each
+/// full-sized and read from disk. They must all fit in the peer's send queue, even if each
 /// is one large entry.
 const CATCH_UP_MESSAGES_MAX: usize = 8;
 
@@ -80,10 +80,14 @@ impl<L: Log> Node<L> {
     /// Sets the in-flight message limit of a peer whose log matches up to `matched`.
     pub(super) fn fit_window(&mut self, id: u64, matched: u64) {
         let progress = self.raw.raft.prs().get(id);
-        let is_probed = progress.is_some_and(|progress| progress.state == ProgressState::Probe);
+        let needs_disk = progress.is_some_and(|progress| {
+            let next = progress.next_idx;
+            progress.state == ProgressState::Probe
+                || (next <= self.log().last_index() && !self.log().is_recent(next))
+        });
         let window = match self.log().is_recent(matched) {
             true => INFLIGHT_MESSAGES_MAX,
-            false if is_probed => CATCH_UP_MESSAGES_MAX,
+            false if needs_disk => CATCH_UP_MESSAGES_MAX,
             // More messages may already be in flight. A smaller window would block until most of
             // them arrive.
             false => return,

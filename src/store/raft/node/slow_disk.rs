@@ -1,4 +1,4 @@
-//! Judges this member's disk, and moves the leadership away from a slow one.
+//! Judges this member's disk.
 //!
 //! The measure is the cluster itself. A write is *late* if the other members have committed its
 //! entries, and this member takes several times as long as they did. No write is late while all disks
@@ -6,7 +6,7 @@
 
 use super::Node;
 use crate::store::raft::log::Log;
-use raft::eraftpb::{Entry, Message, MessageType};
+use raft::eraftpb::{Message, MessageType};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -29,10 +29,6 @@ const STEP_MAX: Duration = Duration::from_millis(50);
 const TRUSTED_AFTER: Duration = Duration::from_secs(10);
 /// The interval of the syncs that test a slow disk while there are no writes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
-/// A leader whose write is this late also gives way to a member that does not report good health.
-const STALLED: Duration = Duration::from_secs(1);
-/// The pause after a transfer, which blocks writes if it fails.
-const TRANSFER_PAUSE: Duration = Duration::from_secs(5);
 
 /// How a member's disk compares with those of a quorum.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -76,9 +72,6 @@ pub(super) struct DiskMonitor {
     finished_at: Duration,
     lag: Duration,
     slow_until: Duration,
-    /// The term and index of the entry with which this leader tests the other members.
-    test_entry: Option<(u64, u64)>,
-    next_test: Duration,
 }
 
 impl DiskMonitor {
@@ -118,7 +111,7 @@ impl DiskMonitor {
         });
     }
 
-    fn advance(&mut self, now: Duration, committed: u64) {
+    pub(super) fn advance(&mut self, now: Duration, committed: u64) {
         let passed = now - std::mem::replace(&mut self.now, now);
         self.committed = self.committed.max(committed);
         while (self.uncommitted.front()).is_some_and(|it| it.index <= self.committed)
@@ -137,9 +130,21 @@ impl DiskMonitor {
     }
 
     /// Returns by how much the oldest late write from the entry `index` on is late.
-    fn lateness(&self, index: u64) -> Option<Duration> {
+    pub(super) fn lateness(&self, index: u64) -> Option<Duration> {
         let mut writes = self.overtaken.iter().filter(|it| it.0.index >= index);
         writes.find_map(|(_, late_at)| self.now.checked_sub(*late_at))
+    }
+
+    /// Returns how long the log has had a write to finish, and has finished none.
+    pub(super) fn write_wait(&self) -> Duration {
+        let overtaken = self.overtaken.front().map(|(write, _)| write);
+        let oldest = overtaken.into_iter().chain(self.uncommitted.front());
+        let started = oldest.map(|write| write.started).min();
+        started.map_or(Duration::ZERO, |at| self.now - at.max(self.finished_at))
+    }
+
+    pub(super) fn cluster_commit(&self) -> u64 {
+        self.committed
     }
 
     pub(super) fn is_slow(&self) -> bool {
@@ -161,50 +166,8 @@ impl<L: Log> Node<L> {
         }
     }
 
-    /// Returns after how long [`check_disk`](Self::check_disk) is due even without any input.
+    /// Returns after how long [`set_time`](Self::set_time) is due even without any input.
     pub(in crate::store::raft) fn next_disk_check(&self) -> Option<Duration> {
         (!self.disk.overtaken.is_empty()).then_some(2 * GRACE_MIN)
-    }
-
-    pub(in crate::store::raft) fn check_disk(&mut self, now: Duration) {
-        self.disk.advance(now, self.committed_index());
-        let may_transfer = self.is_leader() && self.raw.raft.lead_transferee.is_none();
-        match self.disk.lateness(0) {
-            Some(lateness) if may_transfer && self.disk.is_slow() => self.give_way(lateness),
-            _ => {}
-        }
-    }
-
-    /// Transfers the leadership once the others have committed a new entry clearly faster than this
-    /// leader writes it. Their disks may have stalled just after its own, and an election would then
-    /// also stop the reads.
-    fn give_way(&mut self, lateness: Duration) {
-        let (raft, now) = (&self.raw.raft, self.disk.now);
-        let is_open =
-            |(term, index): &(u64, u64)| *term == raft.term && *index > raft.raft_log.persisted;
-        let Some((_, index)) = self.disk.test_entry.filter(is_open) else {
-            if now >= self.disk.next_test && self.append(Entry::default()).is_ok() {
-                let raft = &self.raw.raft;
-                self.disk.test_entry = Some((raft.term, raft.raft_log.last_index()));
-            }
-            return;
-        };
-        if self.disk.lateness(index).is_none() {
-            return;
-        }
-        (self.disk.test_entry, self.disk.next_test) = (None, now + SLOW);
-        let is_better = |id: u64| {
-            raft.prs().get(id).is_some_and(|it| it.matched >= index)
-                && (self.is_eligible(id) || lateness >= STALLED)
-        };
-        if let Some(id) = self.transferee(is_better) {
-            let member = format!("{id:x}");
-            tracing::warn!(
-                member,
-                "transferring leadership to a member with a faster disk"
-            );
-            self.disk.next_test = now + TRANSFER_PAUSE;
-            self.transfer(id);
-        }
     }
 }

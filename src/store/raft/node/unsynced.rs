@@ -4,6 +4,7 @@
 use super::Node;
 use crate::store::raft::log::{Log, Point};
 use crate::store::raft::ready::{Committed, ReadyBatch, Write};
+use crate::store::raft::transfer::Health;
 use raft::ProgressState;
 use raft::eraftpb::{Message, MessageType};
 use std::collections::VecDeque;
@@ -220,7 +221,9 @@ impl<L: Log> Node<L> {
     pub(super) fn must_drop(&self, message: &Message) -> bool {
         match message.get_msg_type() {
             MessageType::MsgAppend => self.unsynced.is_congested && !message.entries.is_empty(),
-            MessageType::MsgTimeoutNow => self.would_lead_unsynced(),
+            MessageType::MsgTimeoutNow => {
+                self.would_lead_unsynced() || self.transfers.own().health == Health::Stalled
+            }
             _ => false,
         }
     }

@@ -4,15 +4,14 @@
 use super::checker::Checker;
 use super::disk::{Disk, Map, Shared, change};
 use super::random::Random;
-use super::world::TICK;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::apply::evaluate;
 use crate::store::raft::members::{MEMBERS_KEY, Members};
-use crate::store::raft::node::{DiskHealth, Node, Settings, Standing};
+use crate::store::raft::node::{Connection, DiskHealth, Node, Observed, Settings};
 use crate::store::raft::pipeline::{self, Host};
 use crate::store::raft::ready::{Committed, Payload, Write};
 use crate::store::raft::repair::{replay, skip_batches};
-use crate::store::raft::transfer::{Condition, Reason, Transfers};
+use crate::store::raft::transfer::Reason;
 use crate::store::raft::{LeaderDown, Log, NodeStatus, NotProposed, Point, Refused, Token, encode};
 use crate::store::{ApplyError, Batch};
 use bytes::Bytes;
@@ -23,7 +22,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 pub const ELECTION_TICKS: usize = 10;
-const ELECTION_TIMEOUT: Duration = Duration::from_millis(ELECTION_TICKS as u64 * TICK);
 /// The limit on the entries that wait for the disk, low enough to be reached often.
 const UNSYNCED_BYTES_MAX: usize = 4 << 10;
 
@@ -105,7 +103,10 @@ pub struct Member {
     pub is_full: bool,
     /// Whether a write stall keeps committed entries from being applied.
     pub is_state_stalled: bool,
-    pub standing: Option<Standing>,
+    pub read_hangs_since: Option<Duration>,
+    pub priority: Option<i64>,
+    /// Since when each peer has been connected, and the round trip to it.
+    pub connections: BTreeMap<u64, (Duration, Duration)>,
 }
 
 /// The volatile state that a crash loses.
@@ -122,7 +123,6 @@ pub struct Process {
     unapplied: Vec<Committed>,
     /// The first tick that has found those entries waiting.
     stall_start: Option<Duration>,
-    transfers: Transfers,
 }
 
 /// The process crashed.
@@ -139,7 +139,9 @@ impl Member {
             is_corrupt: false,
             is_full: false,
             is_state_stalled: false,
-            standing: None,
+            read_hangs_since: None,
+            priority: None,
+            connections: BTreeMap::new(),
         }
     }
 
@@ -163,7 +165,6 @@ impl Member {
             staged: Vec::new(),
             unapplied: Vec::new(),
             stall_start: None,
-            transfers: Transfers::default(),
         });
     }
 
@@ -182,6 +183,18 @@ impl Member {
 
     pub fn is_up(&self) -> bool {
         self.process.is_some()
+    }
+
+    /// Returns whether the member leads, and is not transferring its leadership.
+    pub fn accepts_proposals(&self) -> bool {
+        let core = &self.process.as_ref().unwrap().core;
+        core.status().leader == Some(self.id) && !core.is_changing()
+    }
+
+    pub fn is_cut_off(&self) -> bool {
+        self.process
+            .as_ref()
+            .is_some_and(|process| process.core.is_cut_off())
     }
 
     pub fn disk_health(&self) -> Option<DiskHealth> {
@@ -293,39 +306,27 @@ impl Scene<'_> {
         }
     }
 
-    /// Applies the rules that give up the leadership, as the driver does at each tick.
+    /// Reports the member's condition, as the driver does at each tick.
     fn tick(&mut self, id: u64) {
-        let with_space = self.members.values().filter(|member| !member.is_full);
-        let with_space = Vec::from_iter(with_space.map(|member| member.id));
         let member = self.members.get_mut(&id).expect("a member of the scene");
         let process = member.process.as_mut().expect("it is up");
         if process.unapplied.is_empty() {
             process.stall_start = None;
         }
-        let own = Condition {
+        let connection = |(id, (since, round_trip)): (&u64, &(Duration, Duration))| Connection {
+            member: *id,
+            age: self.now - *since,
+            round_trip: Some(*round_trip),
+        };
+        process.core.tick();
+        process.core.observe(&Observed {
+            priority: member.priority,
             is_corrupt: member.is_corrupt,
             is_full: member.is_full,
-            stalled_for: self.now - *process.stall_start.get_or_insert(self.now),
-        };
-        let core = &mut process.core;
-        let has_space = |id| with_space.contains(&id);
-        let decision = process
-            .transfers
-            .decide(core, own, has_space, self.now, ELECTION_TIMEOUT);
-        if let Some((transferee, reason)) = decision {
-            core.transfer(transferee);
-            if reason == Reason::Stalled {
-                process.stall_start = None;
-            }
-        }
-        let mut standing = member.standing;
-        if let Some(standing) = &mut standing
-            && !own.is_fit_to_lead(ELECTION_TIMEOUT)
-        {
-            standing.reach = 0;
-        }
-        core.set_standing(standing);
-        core.tick();
+            apply_wait: self.now - *process.stall_start.get_or_insert(self.now),
+            read_wait: self.now - member.read_hangs_since.unwrap_or(self.now),
+            connections: member.connections.iter().map(connection).collect(),
+        });
     }
 
     fn handle_input(&mut self, id: u64, input: Input) {
@@ -342,7 +343,7 @@ impl Scene<'_> {
                 has_arrived,
             } => return core.snapshot_sent(to, term, has_arrived),
             Input::LeaderDown(report) => return core.leader_is_down(report),
-            Input::Transfer(to) => return core.transfer_on_request(to),
+            Input::Transfer(to) => return core.request_transfer(to, Reason::Requested),
             Input::Read(token) if is_hasty => {
                 let point = self.member(id).disk.state().0.clone();
                 return self.out.push(Output::State(token, point));

@@ -52,10 +52,7 @@ impl Network {
             return Vec::new();
         }
         let copies = 1 + u64::from(random.below(1000) < doubled);
-        let distance: u64 = [from, to]
-            .iter()
-            .filter_map(|it| self.distances.get(it))
-            .sum();
+        let distance = self.distance(from, to);
         (0..copies)
             .map(|_| distance + random.between(delay.0, delay.1) as u64)
             .collect()
@@ -72,6 +69,13 @@ impl Network {
                 }
             }
         }
+    }
+
+    pub fn distance(&self, one: u64, other: u64) -> u64 {
+        [one, other]
+            .iter()
+            .filter_map(|id| self.distances.get(id))
+            .sum()
     }
 
     pub fn connects(&self, one: u64, other: u64) -> bool {

@@ -284,7 +284,17 @@ fn lagging_member_has_small_inflight_window() {
     }
     assert_eq!(settle(&mut member), 0, "the learner has not responded yet");
     acknowledge(&mut member, 2);
-    assert_eq!(settle(&mut member), 8);
+    assert_eq!(
+        settle(&mut member),
+        2,
+        "one step reads little from the disk"
+    );
+    let mut in_flight = 2;
+    for index in 3..12 {
+        acknowledge(&mut member, index);
+        in_flight = in_flight - 1 + settle(&mut member);
+    }
+    assert_eq!(in_flight, 8);
     let last = crate::store::raft::Log::last_index(member.core.log());
     acknowledge(&mut member, last);
     for token in 0..ENTRIES {

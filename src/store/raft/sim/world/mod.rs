@@ -2,6 +2,7 @@
 
 mod dead_leaders;
 mod faults;
+mod leadership;
 mod priorities;
 mod slow_disks;
 mod standing_faults;
@@ -231,7 +232,7 @@ impl World {
             return;
         }
         self.restore_if_needed(id);
-        self.update_standing(id);
+        self.update_connections(id);
         self.deliver(id, Input::Tick);
         // Add jitter, because real clocks drift.
         let next = TICK - TICK / 10 + self.random.below(TICK / 5);

@@ -4,26 +4,33 @@ use super::super::member::{ELECTION_TICKS, Input, Sabotage};
 use super::super::seeds;
 use super::faults::Fault;
 use super::{TICK, World};
-use crate::store::raft::node::Standing;
+use std::time::Duration;
 
 pub(super) const TIMEOUT: u64 = ELECTION_TICKS as u64 * TICK;
 
 impl World {
     /// Gives a member what its driver would know.
-    pub(super) fn update_standing(&mut self, id: u64) {
+    pub(super) fn update_connections(&mut self, id: u64) {
         let all = &self.members[&id].disk.state().0.members;
         let is_reached = |it: &&u64| self.members[it].is_up() && self.network.connects(id, **it);
-        let reach = all
+        let now = Duration::from_millis(self.now);
+        let connection = |peer: &u64| {
+            let since = self.members[&id]
+                .connections
+                .get(peer)
+                .map_or(now, |(since, _)| *since);
+            let round_trip = Duration::from_millis(2 * self.network.distance(id, *peer));
+            (*peer, (since, round_trip))
+        };
+        let others = all
             .voters
             .iter()
             .chain(&all.learners)
-            .filter(is_reached)
-            .count() as u64;
-        let standing = self
-            .priorities
-            .get(&id)
-            .map(|&priority| Standing { priority, reach });
-        self.members.get_mut(&id).unwrap().standing = standing;
+            .filter(|peer| **peer != id);
+        let connections = others.filter(is_reached).map(connection).collect();
+        let member = self.members.get_mut(&id).unwrap();
+        member.connections = connections;
+        member.priority = self.priorities.get(&id).copied();
     }
 
     /// Returns a cluster without faults that 1 leads. 2 is at a second site, and 3 is far from both.

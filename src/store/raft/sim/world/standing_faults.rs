@@ -9,6 +9,7 @@ use super::{TICK, World};
 use crate::store::raft::quorum;
 use crate::test_seed::{is_replay, seeds};
 use Kind::*;
+use std::time::Duration;
 
 /// The election timeouts after which a cluster must have adapted to its faults.
 const ADAPTATION_TIMEOUTS: u64 = 10;
@@ -18,7 +19,8 @@ const SERVICE_TIMEOUTS: u64 = 10;
 const STRIDE: u64 = 7919;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Kind {
+pub(super) enum Kind {
+    HungRead,
     SlowLog,
     StalledLog,
     StalledState,
@@ -33,7 +35,8 @@ enum Kind {
     OneWayLink,
 }
 
-const KINDS: [Kind; 10] = [
+const KINDS: [Kind; 11] = [
+    HungRead,
     SlowLog,
     StalledLog,
     StalledState,
@@ -70,18 +73,10 @@ impl Scenario {
         kinds.iter().any(|kind| self.faults.contains(&(*kind, id)))
     }
 
-    /// Returns whether the scenario is known to stop a quorum that could serve. A leader compares its
-    /// disk with the commits of the others, so it keeps its place if it reaches too few of them.
-    fn is_known_failure(self) -> bool {
-        let has_bad_link = [1, 3]
-            .into_iter()
-            .any(|id| self.has(id, &[CutLink, OneWayLink]));
-        self.size == 3 && self.has(1, &[SlowLog, StalledLog]) && has_bad_link
-    }
-
     /// Returns the smallest quorums whose members have good disks and reach each other.
     fn sound_quorums(self, world: &World) -> Vec<Vec<u64>> {
         let unsound = [
+            HungRead,
             SlowLog,
             StalledLog,
             StalledState,
@@ -109,7 +104,7 @@ impl Scenario {
 
 impl World {
     /// Returns a cluster without faults, which 1 leads although all priorities are equal.
-    fn led_by_first(seed: u64, size: u64) -> Self {
+    pub(super) fn led_by_first(seed: u64, size: u64) -> Self {
         let mut world = Self::new(seed, size, Sabotage::None);
         world.is_verbose = is_replay();
         world.priorities = (1..=size).map(|id| (id, i64::from(id == 1))).collect();
@@ -124,13 +119,14 @@ impl World {
         world
     }
 
-    fn begin_fault(&mut self, (kind, id): (Kind, u64)) {
+    pub(super) fn begin_fault(&mut self, (kind, id): (Kind, u64)) {
         let others = Vec::from_iter(self.members.keys().copied().filter(|other| *other != id));
         let member = self.members.get_mut(&id).unwrap();
         match kind {
             SlowLog => self.slow.extend([(id, u64::MAX)]),
             StalledLog => self.stalled.extend([(id, u64::MAX)]),
             StalledState => member.is_state_stalled = true,
+            HungRead => member.read_hangs_since = Some(Duration::from_millis(self.now)),
             FullDisk => member.is_full = true,
             CorruptState => member.corrupt(),
             Down => member.crash(&mut self.random),
@@ -142,17 +138,18 @@ impl World {
         }
     }
 
-    fn end_faults(&mut self) {
+    pub(super) fn end_faults(&mut self) {
         self.stop_faults();
         self.network.distances.clear();
         for member in self.members.values_mut() {
             member.is_state_stalled = false;
             member.is_full = false;
+            member.read_hangs_since = None;
         }
     }
 
     /// Sends all clients to each of these members in turn. Returns whether each has served them.
-    fn serves_through(&mut self, members: &[u64]) -> bool {
+    pub(super) fn serves_through(&mut self, members: &[u64]) -> bool {
         members.iter().all(|id| {
             let start = self.now;
             while self.last_read.get(id).min(self.last_write.get(id)) <= Some(&start) {
@@ -184,8 +181,17 @@ fn sound_quorum_serves_while_faults_stand() {
         world.leaders_during(ADAPTATION_TIMEOUTS);
         let quorums = scenario.sound_quorums(&world);
         let serves = quorums.iter().any(|members| world.serves_through(members));
-        if !quorums.is_empty() && !serves && !scenario.is_known_failure() {
+        if !quorums.is_empty() && !serves {
             failures.push(format!("{name}: no progress under {:?}", world.leader()));
+        }
+        let leader = world.leader();
+        if !quorums.is_empty() && leader.is_some_and(|id| scenario.has(id, &[HungRead])) {
+            failures.push(format!("{name}: the leader cannot evaluate writes"));
+        }
+        // The slowest rules may still move the leadership once.
+        let leaders = world.leaders_during(ADAPTATION_TIMEOUTS);
+        if !quorums.is_empty() && leaders.len() > 2 {
+            failures.push(format!("{name}: the leadership flaps: {leaders:?}"));
         }
         world.end_faults();
         if !world.serves_through(&Vec::from_iter(1..=scenario.size)) {
@@ -193,13 +199,4 @@ fn sound_quorum_serves_while_faults_stand() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
-}
-
-#[test]
-fn each_kind_of_unfit_leader_gives_way_once() {
-    for kind in [SlowLog, StalledLog, StalledState, FullDisk, CorruptState] {
-        let mut world = World::led_by_first(1, 3);
-        world.begin_fault((kind, 1));
-        assert_eq!(world.leaders_during(20).len(), 2, "{kind:?}");
-    }
 }

@@ -1,0 +1,112 @@
+//! Notices that this member is cut off from its cluster, and remembers why a leader was replaced.
+//!
+//! Knowing a leader does not prove contact. A link that loses only large packets breaks and returns
+//! every few seconds, and each time delivers a heartbeat but no entry.
+
+use super::Node;
+use crate::store::raft::fork;
+use crate::store::raft::log::Log;
+use crate::store::raft::quorum;
+use raft::eraftpb::{Message, MessageType};
+
+/// After how many election timeouts without progress a member is cut off. One that is connected to a
+/// quorum waits for one more, because an election may be about to succeed.
+const CUT_OFF_TIMEOUTS: u64 = 3;
+
+/// When a member last had evidence that it is part of a working cluster. Times are in ticks.
+#[derive(Default)]
+pub(super) struct Contact {
+    ticks: u64,
+    progressed: u64,
+    /// The term and the commit index at the last tick. Neither rises without a quorum.
+    position: (u64, u64),
+    /// The first and the last of a leader's messages that have arrived without a long gap.
+    steady_since: u64,
+    heard: u64,
+    /// The last term that has begun with a transfer, and the last that was asked for by a pre-vote.
+    transfer_term: u64,
+    pre_vote_term: u64,
+}
+
+impl<L: Log> Node<L> {
+    fn position(&self) -> (u64, u64) {
+        (self.raw.raft.term, self.committed_index())
+    }
+
+    pub(super) fn tick_contact(&mut self) {
+        self.contact.ticks += 1;
+        if self.contact.position != self.position() {
+            self.contact.position = self.position();
+            self.contact.progressed = self.contact.ticks;
+        }
+    }
+
+    pub(super) fn step_contact(&mut self, message: &Message) {
+        use MessageType::*;
+        let timeout = self.raw.raft.election_timeout() as u64;
+        let lacks_entries = self.disk.cluster_commit() > self.committed_index();
+        let is_leader = self.is_leader();
+        let contact = &mut self.contact;
+        let now = contact.ticks;
+        match message.get_msg_type() {
+            _ if message.term < self.raw.raft.term => {}
+            MsgTimeoutNow => contact.transfer_term = message.term + 1,
+            MsgRequestVote if message.context == raft::CAMPAIGN_TRANSFER => {
+                contact.transfer_term = message.term;
+            }
+            MsgRequestPreVote | MsgRequestPreVoteResponse => contact.pre_vote_term = message.term,
+            // A leader that hears too few members steps down.
+            _ if is_leader => contact.progressed = now,
+            kind if fork::is_from_leader(message) => {
+                if now >= contact.heard + timeout {
+                    contact.steady_since = now;
+                }
+                contact.heard = now;
+                // Keepalives arrive steadily while a large entry or a snapshot is on its way.
+                if now >= contact.steady_since + timeout || (kind == MsgHeartbeat && !lacks_entries)
+                {
+                    contact.progressed = now;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns whether this member has been without a working leader for longer than an election takes.
+    pub(in crate::store::raft) fn is_cut_off(&self) -> bool {
+        let contact = &self.contact;
+        let reached = usize::from(self.transfers.own().voters);
+        let reaches_quorum = reached >= quorum(self.point().members.voters.len());
+        let timeouts = CUT_OFF_TIMEOUTS + u64::from(reaches_quorum);
+        let deadline = contact.progressed + timeouts * self.raw.raft.election_timeout() as u64;
+        contact.ticks >= deadline && contact.position == self.position() && !self.is_leader()
+    }
+
+    /// Returns why the current term has begun, if this member knows.
+    pub(in crate::store::raft) fn election_reason(&self) -> Option<String> {
+        let raft = &self.raw.raft;
+        if let Some((term, to, reason)) = self.transfers.last
+            && (term + 1, to) == (raft.term, raft.leader_id)
+        {
+            return Some(reason.to_string());
+        }
+        let reasons = [
+            (
+                Some(self.contact.transfer_term),
+                "the previous leader has handed over",
+            ),
+            (
+                self.dead_leader_term.map(|term| term + 1),
+                "the previous leader refuses connections",
+            ),
+            (
+                Some(self.contact.pre_vote_term),
+                "no leader was heard within the election timeout",
+            ),
+        ];
+        let known = reasons
+            .into_iter()
+            .find(|(term, _)| *term == Some(raft.term));
+        known.map(|(_, reason)| reason.to_owned())
+    }
+}

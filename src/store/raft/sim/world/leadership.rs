@@ -1,0 +1,143 @@
+//! When the leadership moves, when it stays, and when a member knows that it is cut off.
+
+use super::super::member::Input;
+use super::priorities::TIMEOUT;
+use super::standing_faults::Kind::{self, *};
+use super::{TICK, World};
+
+fn cluster_with(faults: &[(Kind, u64)]) -> World {
+    let mut world = World::led_by_first(1, 3);
+    faults.iter().for_each(|fault| world.begin_fault(*fault));
+    world
+}
+
+impl World {
+    /// Runs for this many election timeouts, and returns the members that were ever cut off.
+    fn cut_off_during(&mut self, timeouts: u64) -> Vec<u64> {
+        let end = self.now + timeouts * TIMEOUT;
+        let mut all = std::collections::BTreeSet::new();
+        while self.now < end {
+            self.step();
+            let cut_off = self.members.values().filter(|member| member.is_cut_off());
+            all.extend(cut_off.map(|member| member.id));
+        }
+        all.into_iter().collect()
+    }
+}
+
+#[test]
+fn each_kind_of_unfit_leader_gives_way_once() {
+    for kind in [
+        HungRead,
+        SlowLog,
+        StalledLog,
+        StalledState,
+        FullDisk,
+        CorruptState,
+        Distant,
+        CutLink,
+    ] {
+        assert_eq!(
+            cluster_with(&[(kind, 1)]).leaders_during(20).len(),
+            2,
+            "{kind:?}"
+        );
+    }
+}
+
+#[test]
+fn nothing_moves_if_all_members_are_equally_sick() {
+    for kind in [
+        HungRead,
+        SlowLog,
+        StalledLog,
+        StalledState,
+        FullDisk,
+        CorruptState,
+        Distant,
+    ] {
+        let mut world = cluster_with(&[(kind, 1), (kind, 2), (kind, 3)]);
+        assert_eq!(world.leaders_during(15), [1], "{kind:?}");
+    }
+}
+
+#[test]
+fn sick_follower_moves_nothing_when_its_fault_begins_or_ends() {
+    for kind in [
+        HungRead, SlowLog, StalledLog, Down, Isolated, Distant, CutLink,
+    ] {
+        let mut world = cluster_with(&[(kind, 2)]);
+        assert_eq!(world.leaders_during(12), [1], "{kind:?}");
+        world.end_faults();
+        assert_eq!(world.leaders_during(8), [1], "after {kind:?}");
+    }
+}
+
+#[test]
+fn stalled_leader_with_a_cut_link_gives_way_to_the_quorum() {
+    let mut world = cluster_with(&[(StalledLog, 1), (CutLink, 1)]);
+    assert_eq!(world.leaders_during(4), [1, 3]);
+    assert!(world.serves_through(&[2, 3]));
+}
+
+/// The transfer would end the reads too.
+#[test]
+fn stalled_leader_stays_if_no_successor_can_be_elected() {
+    for second in [StalledLog, Down, CutLink] {
+        let mut world = cluster_with(&[(StalledLog, 1), (second, 2)]);
+        world.leaders_during(15);
+        assert_eq!(world.leader(), Some(1), "{second:?}");
+    }
+}
+
+#[test]
+fn short_pauses_of_each_leader_move_the_leadership_only_once() {
+    let mut world = cluster_with(&[]);
+    world.network.conditions.delay = (1, 1);
+    let mut changes = 0;
+    for _ in 0..5 {
+        let leader = world.leader().unwrap();
+        world.stalled.insert(leader, world.now + 6 * TICK);
+        changes += world.leaders_during(14).len() - 1;
+    }
+    assert_eq!(changes, 1);
+}
+
+#[test]
+fn operator_cannot_interrupt_writes_with_a_transfer_to_a_sick_member() {
+    for (kind, noticed_after) in [
+        (StalledLog, 0),
+        (Down, 0),
+        (Isolated, 0),
+        (CutLink, 1),
+        (HungRead, 3),
+    ] {
+        let mut world = cluster_with(&[(kind, 2)]);
+        world.leaders_during(noticed_after);
+        world.deliver(1, Input::Transfer(2));
+        let end = world.now + 5 * TIMEOUT;
+        while world.now < end {
+            world.step();
+            assert!(world.members[&1].accepts_proposals(), "{kind:?}");
+        }
+    }
+}
+
+#[test]
+fn only_a_member_without_a_working_leader_is_cut_off() {
+    for (fault, expected) in [
+        ((Isolated, 1), &[1][..]),
+        ((Isolated, 2), &[2]),
+        ((Down, 1), &[]),
+        ((StalledLog, 1), &[]),
+        ((StalledLog, 2), &[]),
+        ((CutLink, 1), &[]),
+    ] {
+        let mut world = cluster_with(&[fault]);
+        assert_eq!(world.cut_off_during(2), [0; 0], "{fault:?}");
+        assert_eq!(world.cut_off_during(6), expected, "{fault:?}");
+        world.end_faults();
+        world.leaders_during(1);
+        assert_eq!(world.cut_off_during(5), [0; 0], "after {fault:?}");
+    }
+}
