@@ -1,5 +1,6 @@
 //! Several servers, their membership and their faults.
 
+pub mod cut_off;
 pub mod fdb_faults;
 pub mod fork;
 pub mod forward;
