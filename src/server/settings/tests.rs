@@ -34,6 +34,14 @@ fn defaults_match_etcd() {
     assert_eq!(settings.tls, None);
 }
 
+#[test]
+fn a_request_outlasts_an_election() {
+    for (timeout, seconds) in [("500", 7), ("1000", 7), ("10000", 25)] {
+        let settings = settings(&["--election-timeout", timeout]).unwrap();
+        assert_eq!(settings.options.request_timeout.as_secs(), seconds);
+    }
+}
+
 /// As in etcd, leases must survive a leader election.
 #[test]
 fn the_shortest_lease_outlasts_an_election() {

@@ -88,11 +88,17 @@ impl<L: Log> Node<L> {
         let window = match self.log().is_recent(matched) {
             true => INFLIGHT_MESSAGES_MAX,
             false if needs_disk => CATCH_UP_MESSAGES_MAX,
-            // More messages may already be in flight. A smaller window would block until most of
-            // them arrive.
+            // Entries in memory cost little, and a distant peer needs the large window.
             false => return,
         };
-        self.raw.raft.adjust_max_inflight_msgs(id, window);
+        let raft = &mut self.raw.raft;
+        // If the surplus messages were lost, each heartbeat would free the place of only one of them.
+        if let Some(progress) = raft.mut_prs().get_mut(id)
+            && progress.ins.count() > window
+        {
+            progress.ins.reset();
+        }
+        raft.adjust_max_inflight_msgs(id, window);
     }
 
     /// Sends a snapshot to a peer that has asked for one, unless one is on its way. raft-rs does not
