@@ -6,7 +6,6 @@
 
 mod clients;
 mod faults;
-mod known;
 mod operator;
 mod router;
 mod rules;
@@ -252,25 +251,16 @@ impl Run<'_> {
     }
 
     async fn check(&mut self, phase: &str, served: &[usize]) {
-        let mut known = known::failures(self.scenario);
-        if self.site.condition.is_healthy() {
-            known.clear();
-        }
         for Violation {
             rule,
             member,
             reason,
-        } in rules::check(&self.site, &self.clients, served, &known).await
+        } in rules::check(&self.site, &self.clients, served).await
         {
-            let verdict = if known.contains(&rule) {
-                "known failure"
-            } else {
-                self.violations += 1;
-                "VIOLATION"
-            };
+            self.violations += 1;
             let endpoint = self.site.endpoint(member);
             let text =
-                format!("{verdict} of {rule:?} {phase}, member {member} ({endpoint}): {reason}");
+                format!("VIOLATION of {rule:?} {phase}, member {member} ({endpoint}): {reason}");
             note(&self.scenario.to_string(), &text);
         }
     }

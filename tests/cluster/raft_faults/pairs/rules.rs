@@ -13,8 +13,6 @@ use tokio::time::sleep;
 
 /// How long a rule is tried, after the first probes have had their time.
 const LIMIT: Duration = elections(30);
-/// A known failure is given up sooner.
-const KNOWN_LIMIT: Duration = elections(5);
 /// The longest pause of a member's writes that the end of a fault may cause.
 const PAUSE_LIMIT: Duration = elections(15);
 
@@ -84,12 +82,7 @@ pub fn serving(site: &Site, clients: &Clients) -> Vec<usize> {
 
 /// Checks all rules after a change of the site's condition. If that was the end of a fault,
 /// `served` has the members that were [`serving`] until then.
-pub async fn check(
-    site: &Site,
-    clients: &Clients,
-    served: &[usize],
-    known: &[Rule],
-) -> Vec<Violation> {
+pub async fn check(site: &Site, clients: &Clients, served: &[usize]) -> Vec<Violation> {
     let changed = Instant::now();
     sleep(WINDOW + PATIENCE).await;
     let check = Check {
@@ -102,12 +95,7 @@ pub async fn check(
     let mut checks = Vec::new();
     for member in site.condition.all().filter(|one| site.condition.runs(*one)) {
         for rule in rules_for(&site.condition, member) {
-            let limit = if known.contains(&rule) {
-                KNOWN_LIMIT
-            } else {
-                LIMIT
-            };
-            checks.push(check.within(limit, rule, member));
+            checks.push(check.within(LIMIT, rule, member));
         }
     }
     let mut violations = join_all(checks).await;
