@@ -52,6 +52,22 @@ pub struct Metrics {
     disk_cache: Option<Arc<DiskCache>>,
     is_named_etcd: bool,
     certificates: Vec<tls::Options>,
+    expiries: tls::Reloaded<Vec<Expiry>>,
+}
+
+/// A port, the kind of one of its certificates, and when that expires.
+type Expiry = (tls::Side, &'static str, i64);
+
+fn read_expiries(certificates: &[tls::Options]) -> Vec<Expiry> {
+    let mut all = Vec::new();
+    for options in certificates {
+        all.extend(
+            options
+                .expiries()
+                .map(|(kind, at)| (options.side, kind, at)),
+        );
+    }
+    all
 }
 
 /// Returns the metrics page served before the keyspace is open.
@@ -102,6 +118,7 @@ impl Metrics {
             disk_cache: None,
             is_named_etcd: false,
             certificates: Vec::new(),
+            expiries: tls::Reloaded::new(None),
         }
     }
 
@@ -134,6 +151,7 @@ impl Metrics {
     /// Adds the expiry times of these ports' certificates to the page.
     pub(crate) fn with_certificates(self, certificates: Vec<tls::Options>) -> Self {
         Self {
+            expiries: tls::Reloaded::new(Some(read_expiries(&certificates))),
             certificates,
             ..self
         }
@@ -163,7 +181,7 @@ impl Metrics {
             peers::write_management(&mut page, raft);
         }
         tenants::write(&mut page, tenants);
-        self.write_certificates(&mut page);
+        self.write_certificates(&mut page).await;
         self.write_calls(&mut page);
         if let Some(shard) = &self.shard {
             shard.write(&mut page);
@@ -172,7 +190,7 @@ impl Metrics {
         page.into_text()
     }
 
-    fn write_certificates(&self, page: &mut Page) {
+    async fn write_certificates(&self, page: &mut Page) {
         let name = "kvtool_certificate_expiry_timestamp_seconds";
         if !self.certificates.is_empty() {
             page.family(
@@ -180,10 +198,13 @@ impl Metrics {
                 "gauge",
                 "When a certificate expires, in seconds since 1970.",
             );
-        }
-        for options in &self.certificates {
-            let port = options.side.to_string();
-            for (certificate, expiry) in options.expiries() {
+            let certificates = self.certificates.clone();
+            let expiries = self
+                .expiries
+                .get(move || read_expiries(&certificates))
+                .await;
+            for (side, certificate, expiry) in expiries.unwrap_or_default() {
+                let port = side.to_string();
                 page.sample(
                     name,
                     &[("port", &port), ("certificate", certificate)],

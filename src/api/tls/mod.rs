@@ -11,6 +11,7 @@ mod errors;
 pub(crate) mod fuzzing;
 mod peer_san;
 mod policies;
+mod reloaded;
 mod revocation;
 mod suites;
 mod trust;
@@ -19,6 +20,7 @@ mod x509;
 pub use certificate::CertificateNames;
 pub(crate) use certificate::issuer_of;
 pub use client::{Encryption, Identity, Trust, system_authorities};
+pub(crate) use reloaded::Reloaded;
 pub(crate) use trust::Allowlist;
 
 use crate::pem::{self as pem_file, Content};
@@ -232,6 +234,9 @@ impl Tls {
         stream: S,
         address: Option<IpAddr>,
     ) -> Result<(TlsStream<S>, Option<CertificateNames>), Rejected> {
+        if let Some(path) = &self.options.revoked {
+            revocation::prefetch(path.clone()).await;
+        }
         let config = self.newest();
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let server_name = hello.client_hello().server_name().map(str::to_owned);

@@ -6,7 +6,7 @@ use super::progress::Meter;
 use super::resolve::resolve;
 use super::watchdog::{NEVER, Watchdog};
 use crate::api::tls;
-use crate::api::tls::{Allowlist, Encryption, HTTP1, HTTP2, Identity};
+use crate::api::tls::{Allowlist, Encryption, HTTP1, HTTP2, Identity, Reloaded};
 use crate::pem::{self, Content};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
@@ -73,6 +73,7 @@ struct Files {
     key: PathBuf,
     /// If unset, the system CAs are used.
     authorities: Option<PathBuf>,
+    contents: Reloaded<Result<(tls::Trust, Identity), String>>,
 }
 
 impl Files {
@@ -96,7 +97,7 @@ impl Files {
 
 impl Trust {
     /// Builds the TLS client for these settings.
-    fn encryption(&self, allowlist: Allowlist) -> Result<Encryption, String> {
+    async fn encryption(&self, allowlist: Allowlist) -> Result<Encryption, String> {
         let (trust, identity) = match self {
             Self::Unconfigured => {
                 return Err(
@@ -104,7 +105,9 @@ impl Trust {
                 );
             }
             Self::Signed(files) => {
-                let (trust, identity) = files.read()?;
+                let paths = files.clone();
+                let read = files.contents.get(move || paths.read()).await;
+                let (trust, identity) = read.ok_or("cannot read the certificate files")??;
                 (trust, Some(identity))
             }
             Self::Anyone => (tls::Trust::Anyone, None),
@@ -121,6 +124,7 @@ impl Dialer {
             certificate,
             key,
             authorities,
+            contents: Reloaded::new(None),
         };
         Self {
             trust: Trust::Signed(files),
@@ -163,7 +167,7 @@ impl Dialer {
         let target = Target::parse(url)?;
         Ok(Connector {
             encryption: match target.is_encrypted() {
-                true => Some(self.trust.encryption(self.allowlist.clone())?),
+                true => Some(self.trust.encryption(self.allowlist.clone()).await?),
                 false => None,
             },
             addresses: target.resolve().await?,

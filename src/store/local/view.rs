@@ -1,6 +1,5 @@
 //! Reads a snapshot of a store on disk.
 
-use super::reads::Read;
 use super::tree::Snapshot;
 use super::{Engine, LIMITS, Shared};
 use crate::store::directory::appended;
@@ -69,13 +68,13 @@ impl LocalView {
     /// Runs a short read, unless the engine has been replaced.
     fn read<T>(
         &self,
-        read: impl FnOnce(&Engine, &Snapshot, &Read<'_>) -> Result<T, StoreError>,
+        read: impl FnOnce(&Engine, &Snapshot) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
         self.shared.read(|engine| {
             let current = self.shared.generation.load(Ordering::Relaxed);
             match &self.source {
                 Source::Own(snapshot, generation) if *generation == current => {
-                    read(engine, snapshot, &self.shared.reads.begin())
+                    read(engine, snapshot)
                 }
                 _ => Err(StoreError::ViewExpired),
             }
@@ -88,7 +87,7 @@ impl LocalView {
     ///
     /// Fails if the view has expired, the store is closed or the disk read fails.
     pub fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        self.read(|engine, snapshot, _| {
+        self.read(|engine, snapshot| {
             // No such key can exist, and the engine does not accept one this long.
             if key.len() > LIMITS.key_bytes {
                 return Ok(None);
@@ -142,9 +141,8 @@ impl LocalView {
         limit: PageLimit,
         direction: Direction,
     ) -> Result<Page, StoreError> {
-        self.read(|engine, snapshot, read| {
+        self.read(|engine, snapshot| {
             let items = snapshot.range(range, direction);
-            let items = items.inspect(|_| read.note_progress());
             let items = items.map(|item| item.map_err(|error| engine.read_error(&error)));
             collect(items, limit)
         })
