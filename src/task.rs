@@ -8,8 +8,10 @@ use futures_util::FutureExt;
 use std::any::Any;
 use std::marker::PhantomData;
 use std::pin::Pin;
+use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll};
-use tokio::task::{JoinError, JoinHandle};
+use tokio::sync::Semaphore;
+use tokio::task::{JoinError, JoinHandle, JoinSet};
 
 type AnyOutput = Box<dyn Any + Send>;
 
@@ -26,6 +28,36 @@ pub(crate) fn spawn_blocking<T: Send + 'static>(
 ) -> BlockingHandle<T> {
     let work: Box<dyn FnOnce() -> AnyOutput + Send> = Box::new(|| Box::new(work()));
     BlockingHandle(tokio::task::spawn_blocking(work), PhantomData)
+}
+
+tokio::task_local! {
+    /// Limits the threads that read the disk for one kind of work, so that it cannot delay the others.
+    pub(crate) static READERS: Arc<Semaphore>;
+}
+
+/// The limit for all tasks without [`READERS`].
+static OTHER_READERS: LazyLock<Arc<Semaphore>> = LazyLock::new(|| Arc::new(Semaphore::new(32)));
+
+/// Runs `read` on a blocking thread once it is its turn. Returns `None` if it panics or the runtime
+/// shuts down.
+pub(crate) async fn read_blocking<T: Send + 'static>(
+    read: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let readers = READERS.try_with(Arc::clone);
+    let readers = readers.unwrap_or_else(|_| OTHER_READERS.clone());
+    let start = |permit| {
+        spawn_blocking(move || {
+            let _permit = permit;
+            read()
+        })
+    };
+    if let Ok(permit) = readers.clone().try_acquire_owned() {
+        return start(permit).await.ok();
+    }
+    // A caller that is not polled for a while must not hold a turn meanwhile.
+    let mut waiting = JoinSet::new();
+    waiting.spawn(async move { start(readers.acquire_owned().await.ok()?).await.ok() }.boxed());
+    waiting.join_next().await?.ok()?
 }
 
 /// Yields the output of a blocking task. The task goes on if this is dropped.

@@ -2,8 +2,12 @@
 //! requests, and long work off the threads that serve short requests (ADR 59).
 
 use crate::error::{Error, Result};
+use crate::task::READERS;
 use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use std::sync::Arc;
 use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
 use tokio::task::{JoinHandle, JoinSet};
 
 /// Runs `work` in a task of its own. Dropping the returned future aborts the task.
@@ -17,20 +21,33 @@ pub async fn offload<T: Send + 'static>(
     Threads::default().run(work).await
 }
 
-/// The threads of one runtime. The default is the runtime of the caller.
+/// The threads of one runtime, and as many that read the disk for its tasks. The default is the
+/// runtime of the caller.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Threads(Option<Handle>);
+pub(crate) struct Threads(Option<(Handle, Arc<Semaphore>)>);
 
 impl Threads {
     /// Returns the threads of `runtime`.
     pub(crate) fn of(runtime: &Handle) -> Self {
-        Self(Some(runtime.clone()))
+        let readers = Semaphore::new(runtime.metrics().num_workers());
+        Self(Some((runtime.clone(), Arc::new(readers))))
+    }
+
+    /// Makes `work` share the [`READERS`] of these threads, wherever it runs.
+    pub(crate) fn reading<'a, T>(
+        &self,
+        work: impl Future<Output = T> + Send + 'a,
+    ) -> BoxFuture<'a, T> {
+        match &self.0 {
+            Some((_, readers)) => READERS.scope(readers.clone(), work).boxed(),
+            None => work.boxed(),
+        }
     }
 
     /// Starts a task on these threads.
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
         match &self.0 {
-            Some(runtime) => runtime.spawn(task.boxed()),
+            Some((runtime, _)) => runtime.spawn(self.reading(task)),
             None => crate::task::spawn(task),
         }
     }
@@ -41,9 +58,9 @@ impl Threads {
         T: Send + 'static,
         W: Future<Output = Result<T>> + Send + 'static,
     {
-        let (mut tasks, work) = (JoinSet::new(), work.boxed());
+        let (mut tasks, work) = (JoinSet::new(), self.reading(work));
         match &self.0 {
-            Some(runtime) => tasks.spawn_on(work, runtime),
+            Some((runtime, _)) => tasks.spawn_on(work, runtime),
             None => tasks.spawn(work),
         };
         async move {

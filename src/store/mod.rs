@@ -478,7 +478,9 @@ impl Store {
 
     /// Announces that data has been deleted, so that a local disk gets its space back soon.
     pub(crate) fn announce_deletion(&self) {
-        if let Some(store) = self.local() {
+        if let Some(raft) = self.member() {
+            raft.announce_deletion();
+        } else if let Some(store) = self.local() {
             store.announce_deletion();
         }
     }
@@ -542,6 +544,11 @@ impl Store {
         }
         let available = self.reading(Replica::Available);
         directory::instances(&available.view(Consistency::Serializable).await?).await
+    }
+
+    /// Returns whether this is one of several Raft members. Its views read the disk on other threads.
+    pub(crate) fn has_other_members(&self) -> bool {
+        self.member().is_some_and(raft::Raft::has_other_members)
     }
 
     /// Returns whether this is a Raft member whose own copy lacks what it has read from others.

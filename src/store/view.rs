@@ -21,6 +21,8 @@ pub(crate) enum Replica {
     /// Any copy that is as new as all earlier views. Clients and writes need this, so a view fails if
     /// there is no such copy.
     Current,
+    /// Like `Current`, for a large read. It waits longer for the member's own copy, to spare the link.
+    Near,
     /// Such a copy if there is one, and otherwise the member's own. This serves an operator, who needs
     /// a status and a snapshot most when the other members are lost.
     Available,
@@ -133,7 +135,7 @@ impl View {
         }
         match self {
             View::Memory(view) => Ok(view.get(key)),
-            View::Local(view) => view.get(key),
+            View::Local(view) => view.read_one(key).await,
             View::Fdb(view) => view.get(key).await,
             #[cfg(test)]
             View::Faulty(view) => Box::pin(view.get(key)).await,
@@ -151,11 +153,33 @@ impl View {
         }
         match self {
             View::Memory(view) => Ok(keys.iter().map(|key| view.get(key)).collect()),
-            View::Local(view) => keys.iter().map(|key| view.get(key)).collect(),
+            View::Local(view) => view.read_many(keys).await,
             View::Fdb(view) => view.get_many(keys).await,
             #[cfg(test)]
             View::Faulty(view) => Box::pin(view.get_many(keys)).await,
         }
+    }
+
+    /// Like [`get_many`](Self::get_many), for keys that are written only once. A view of another member
+    /// takes them from the own copy if it can, so it may return a value that has been deleted.
+    pub(crate) async fn get_immutable(
+        &self,
+        keys: &[Bytes],
+    ) -> Result<Vec<Option<Bytes>>, StoreError> {
+        let own = match self {
+            View::Local(view) if view.remote().is_some() => Box::pin(view.read_own(keys)).await,
+            _ => None,
+        };
+        let Some(mut values) = own else {
+            return self.get_many(keys).await;
+        };
+        let pairs = keys.iter().cloned().zip(&mut values);
+        let (missing, places): (Vec<_>, Vec<_>) =
+            pairs.filter(|(_, value)| value.is_none()).unzip();
+        for (place, value) in places.into_iter().zip(self.get_many(&missing).await?) {
+            *place = value;
+        }
+        Ok(values)
     }
 
     /// Returns one page of the keys in `[start, end)`.
@@ -175,7 +199,7 @@ impl View {
         }
         match self {
             View::Memory(view) => view.scan(start, end, limit, direction),
-            View::Local(view) => view.scan(start, end, limit, direction),
+            View::Local(view) => view.read_page(start, end, limit, direction).await,
             View::Fdb(view) => view.scan(start, end, limit, direction).await,
             #[cfg(test)]
             View::Faulty(view) => Box::pin(view.scan(start, end, limit, direction)).await,

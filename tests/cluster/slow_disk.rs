@@ -4,7 +4,7 @@
 
 use crate::storage::compression::kvtool;
 use crate::support::client::{Client, get};
-use crate::support::keyspace::{put, put_request};
+use crate::support::keyspace::{put, put_request, revision};
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::Etcd;
 use crate::support::sync_fault::SyncFault;
@@ -365,6 +365,71 @@ async fn stalled_member_serves_everything_and_is_reported() {
         };
         timeout(TIMEOUT, caught_up).await.unwrap();
     }
+}
+
+/// More reads hang than the member has threads, and one of them is its sequencer's if it leads.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn member_whose_reads_hang_completes_them_through_a_peer() {
+    for is_leader in [false, true] {
+        let mut cluster = RaftCluster::new(3, &["--cache-bytes=0"]);
+        cluster.start_all();
+        let sick = (cluster.leader(&[0, 1, 2]).await + usize::from(!is_leader)) % 3;
+        let mut client = cluster.client(sick).await;
+        let keys = Vec::from_iter((0..48).map(|number| format!("old/{number}")));
+        join_all(keys.iter().map(|key| put(&client, key, key.repeat(900)))).await;
+        // This moves the data to new files, of which no block is cached.
+        client
+            .maintenance
+            .defragment(DefragmentRequest {})
+            .await
+            .unwrap();
+        put(&client, "new", "").await;
+        let Some(_stall) = SyncFault::stall_reads(cluster.server(sick).pid()).await else {
+            return skip(TEST, "strace is missing or cannot attach");
+        };
+        let read = async |key: &String| {
+            let range = RangeRequest {
+                key: key.clone().into(),
+                ..Default::default()
+            };
+            let response = client.kv.clone().range(range).await.unwrap();
+            assert_eq!(response.get_ref().kvs[0].value, key.repeat(900));
+        };
+        let update = PutRequest {
+            prev_kv: true,
+            ..put_request(&keys[0], "")
+        };
+        let write = retry(async || client.kv.clone().put(update.clone()).await);
+        let all = async { tokio::join!(write, join_all(keys[1..].iter().map(read))) };
+        timeout(TIMEOUT, all).await.unwrap();
+        let page = get(cluster.server(sick).port(), "/metrics").await;
+        assert!(page.contains("kvtool_serving_from_peer 1"));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stalled_member_raises_no_alarm_for_space_that_has_been_freed() {
+    let mut cluster = RaftCluster::new(3, &["--quota-backend-bytes=2000000"]);
+    cluster.start_all();
+    let leader = cluster.leader(&[0, 1, 2]).await;
+    let sick = (leader + 1) % 3;
+    let mut client = cluster.client(leader).await;
+    let value = Vec::from_iter((0..400_000).map(|_| rand::random::<u8>()));
+    for _ in 0..4 {
+        put(&client, "large", value.clone()).await;
+    }
+    let through_sick = cluster.client(sick).await;
+    revision(&through_sick).await;
+    let Some(_stall) = SyncFault::stall(cluster.server(sick).pid()).await else {
+        return skip(TEST, "strace is missing or cannot attach");
+    };
+    let compaction = CompactionRequest {
+        revision: put(&client, "large", "").await,
+        physical: true,
+    };
+    client.kv.compact(compaction).await.unwrap();
+    revision(&through_sick).await;
+    put(&through_sick, "large", value.repeat(2)).await;
 }
 
 /// Lets a member read writes from a peer that its own log never gets, and then ends all its peers.

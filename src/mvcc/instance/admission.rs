@@ -11,7 +11,8 @@ use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType};
 use crate::store::disk::spare_bytes;
-use crate::store::{StoreError, Usage};
+use crate::store::raft::Raft;
+use crate::store::{Consistency, StoreError, Usage};
 use crate::timers;
 use futures_util::FutureExt;
 use futures_util::future::Either;
@@ -237,7 +238,8 @@ impl Instance {
         let Inner { store, layout, .. } = &*self.inner;
         quota.prolong();
         let mut is_exact = false;
-        loop {
+        // While this member's size is outdated, the others enforce their quotas.
+        while !self.is_usage_outdated() {
             let usage = match store.usage(layout.prefix()).await {
                 Err(StoreError::ViewExpired | StoreError::Unavailable(_))
                     if quota.admit_unmeasured(cost) =>
@@ -252,10 +254,23 @@ impl Instance {
             if is_exact {
                 return self.reject_no_space(&exceeded(usage.live_bytes)).await;
             }
-            // The size may still include what the last compaction has deleted.
-            store.measure(true).await;
-            is_exact = true;
+            if store.has_other_members() && !self.state().no_space {
+                // A member that catches up passes through sizes that the cluster has left behind.
+                store.view(Consistency::Linearizable).await?;
+            }
+            if !self.is_usage_outdated() {
+                // The size may still include what the last compaction has deleted.
+                store.measure(true).await;
+                is_exact = true;
+            }
         }
+        Ok(())
+    }
+
+    /// Returns whether the store's usage is that of a copy which lags behind the cluster.
+    fn is_usage_outdated(&self) -> bool {
+        let store = &self.inner.store;
+        store.is_own_copy_behind() || store.member().is_some_and(Raft::uses_remote)
     }
 
     /// Checks the quota as writes arrive from other members, until the instance is closed.
@@ -328,7 +343,8 @@ impl Instance {
             }
         }
         if let Some(limit) = options.quota_bytes
-            && !has_room(store.usage(layout.prefix()).await?.live_bytes, limit)
+            && (self.is_usage_outdated()
+                || !has_room(store.usage(layout.prefix()).await?.live_bytes, limit))
         {
             return Ok(());
         }

@@ -17,7 +17,7 @@ use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Request, Response};
 use crate::mvcc::{read, txn};
 use crate::pb::etcdserverpb::*;
-use crate::store::{Consistency, StoreError};
+use crate::store::{Consistency, Replica, StoreError};
 use bytes::Bytes;
 use futures_util::future::{Either, ready};
 use futures_util::{FutureExt, Stream, TryFutureExt, TryStreamExt};
@@ -96,6 +96,10 @@ impl Instance {
                 if is_cached || !self.inner.store.is_on_disk() {
                     return self.read_range(cursor, &request, newest).await;
                 }
+                if self.inner.store.has_other_members() {
+                    let read = self.read_range(cursor, &request, newest);
+                    return self.inner.resources.disk.reading(read).await;
+                }
                 // Disk reads block, and would stall the other requests of this thread.
                 let instance = self.clone();
                 let read = async move { instance.read_range(cursor, &request, newest).await };
@@ -114,10 +118,7 @@ impl Instance {
         // The caller cannot wait for blobs, so only those on a local disk can be read later.
         let store = &self.inner.store;
         // A member may have to read them from a peer.
-        let has_peers = store
-            .member()
-            .is_some_and(|it| it.members().borrow().members.len() > 1);
-        let may_defer = store.is_on_disk() && !has_peers;
+        let may_defer = store.is_on_disk() && !store.has_other_members();
         self.list_with(request, None, may_defer).await
     }
 
@@ -391,7 +392,12 @@ impl Instance {
             true => publisher.cache.snapshot(&range, wanted),
             false => None,
         };
-        let (view, state) = self.view(request.serializable).await?;
+        let (view, state) = if request.range_end.is_empty() {
+            self.view(request.serializable).await?
+        } else {
+            let near = self.inner.store.reading(Replica::Near);
+            self.view_in(&near, request.serializable).await?
+        };
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check(&self.caller, Need::Read, &request.key, &request.range_end)?;
         }

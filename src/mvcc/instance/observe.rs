@@ -74,7 +74,8 @@ impl Instance {
             ..
         } = &*self.inner;
         let usage = tokio::time::timeout(STORE_TIMEOUT, store.usage(layout.prefix()));
-        let (usage, watchers) = tokio::join!(usage, hub.watcher_counts());
+        let watchers = tokio::time::timeout(2 * STORE_TIMEOUT, hub.watcher_counts());
+        let (usage, watchers) = tokio::join!(usage, watchers);
         let usage = usage.ok().and_then(Result::ok);
         let waiting = sequencer.waiting();
         Observation {
@@ -86,7 +87,7 @@ impl Instance {
             commit_times: store.commit_times(),
             keys: self.keys(),
             coverage: publisher.cache.coverage(),
-            audience: watchers,
+            audience: watchers.unwrap_or_default(),
             waiting,
             pending: waiting + stats.at_work(),
             pending_bytes: sequencer.waiting_bytes(),

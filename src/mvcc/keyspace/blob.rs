@@ -160,7 +160,7 @@ pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes>
     for first in (0..count).step_by(at_once) {
         let numbers = (first..count).take(at_once);
         let keys = Vec::from_iter(numbers.map(|number| layout.blob(blob.id, number)));
-        for chunk in view.get_many(&keys).await? {
+        for chunk in view.get_immutable(&keys).await? {
             let len_bytes = BLOB_CHUNK_BYTES.min(blob.len_bytes as usize - value.len());
             let chunk = compression::expand(chunk.ok_or_else(incomplete)?, len_bytes)?;
             value.extend_from_slice(&chunk);
@@ -182,7 +182,7 @@ pub fn load<'a>(
         if keys.is_empty() {
             return Ok(());
         }
-        for (value, chunk) in values.into_iter().zip(view.get_many(&keys).await?) {
+        for (value, chunk) in values.into_iter().zip(view.get_immutable(&keys).await?) {
             chunk.into_iter().for_each(|chunk| value.load(chunk));
         }
         Ok(())

@@ -20,8 +20,8 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
@@ -56,6 +56,8 @@ pub struct Tailer {
     pub(crate) publisher: Arc<Publisher>,
     relay: Relay,
     pulling: tokio::sync::Mutex<()>,
+    /// The newest view of another Raft member that waits for `pulling`, with its state.
+    newest_waiting: Mutex<Weak<(View, State)>>,
     /// The log index at which this server became the only member, as recorded when the tailer last
     /// caught up with the store, or [`NEVER`].
     alone_since: AtomicU64,
@@ -77,6 +79,7 @@ impl Tailer {
             publisher,
             relay,
             pulling: tokio::sync::Mutex::default(),
+            newest_waiting: Mutex::default(),
             alone_since: AtomicU64::new(NEVER),
             relaying: AtomicU64::new(NO_WRITER),
             missed: Notify::new(),
@@ -285,7 +288,35 @@ impl Tailer {
         if self.has(state) {
             return Ok(());
         }
+        let _offer = view.remote().is_some().then(|| self.offer(view, state));
         let _guard = self.pulling.lock().await;
+        // A pull from another member takes round trips, so one pull serves all who wait. If it fails,
+        // the owner of that view gets the error in its turn.
+        let newest = self.newest_waiting.lock().upgrade();
+        if let Some((newer_view, newer)) = newest.as_deref()
+            && newer.batch.sequence > state.batch.sequence
+            && !self.has(state)
+        {
+            let _ = Box::pin(self.pull(newer_view, newer)).await;
+        }
+        self.pull(view, state).await
+    }
+
+    /// Lets the holder of `pulling` use `view` until the result is dropped.
+    fn offer(&self, view: &View, state: &State) -> Arc<(View, State)> {
+        let offer = Arc::new((view.clone(), *state));
+        let mut newest = self.newest_waiting.lock();
+        if newest
+            .upgrade()
+            .is_none_or(|other| other.1.batch.sequence < state.batch.sequence)
+        {
+            *newest = Arc::downgrade(&offer);
+        }
+        offer
+    }
+
+    /// Does the work of [`advance`](Self::advance), while `pulling` is held.
+    async fn pull(&self, view: &View, state: &State) -> Result<()> {
         loop {
             // Other tasks keep publishing, so the published state may get ahead of the view.
             let known = self.publisher.state();

@@ -101,7 +101,8 @@ pub async fn save(
 
 /// Opens the view for a snapshot, with a warning if it may lack acknowledged writes.
 pub(crate) async fn newest_view(store: &Store) -> Result<(View, Option<String>)> {
-    let raft = match (store.view(Consistency::Linearizable).await, store.member()) {
+    let near = store.reading(Replica::Near);
+    let raft = match (near.view(Consistency::Linearizable).await, store.member()) {
         // A cluster that has lost quorum is recovered from one member's local state.
         (Err(StoreError::Unavailable(_)), Some(raft)) => raft,
         (view, _) => return Ok((view?, None)),

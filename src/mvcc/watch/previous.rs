@@ -113,8 +113,9 @@ pub(super) fn complete(
         let view = view.as_mut().take_output().ok_or(Error::Stopped)??;
         fill(Some(view), layout, commits, missing, bytes_max).await
     };
-    let read = async { (timeout(READ_TIMEOUT, read).await).unwrap_or(Err(Error::Timeout)) };
-    resources.disk.run(read).boxed()
+    // A task that blocks in a read cannot time itself out.
+    let read = timeout(READ_TIMEOUT, resources.disk.run(read));
+    async { read.await.unwrap_or(Err(Error::Timeout)) }.boxed()
 }
 
 /// Puts the `missing` versions into their events. Without a `view`, they must all be in memory.

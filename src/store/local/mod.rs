@@ -51,7 +51,7 @@ use futures_util::future::BoxFuture;
 
 pub(super) use data_dir::sync_directory;
 use data_dir::{DataDir, MEMBER_FORMAT};
-use parking_lot::{Mutex, RwLock};
+use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use reads::Reads;
 use reclaimer::Reclaimer;
 pub(super) use staging::Staged;
@@ -63,6 +63,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 pub use tree::{BlockCache, JOURNALS_BYTES, OPEN_FILES_MAX};
 pub(crate) use tree::{Descriptors, fit_memtables, memory_limit_bytes, memtable_bytes_within};
 pub use view::LocalView;
+pub(super) use view::Waiting;
 use writer::Work;
 
 #[doc(hidden)]
@@ -78,6 +79,9 @@ pub(super) const LIMITS: Limits = Limits {
 
 /// Interval for checking whether an engine that is being replaced is still in use.
 const REPLACE_POLL: Duration = Duration::from_millis(1);
+
+/// The disk is avoided while one of its reads has made no progress for this long.
+const READ_LATE_AFTER: Duration = Duration::from_millis(100);
 
 /// Capacity of the writer's queue, in batches. Further callers wait.
 const QUEUE_BATCHES: usize = 256;
@@ -105,6 +109,8 @@ pub(super) struct Shared {
     /// The number of reads that have failed because the state is corrupt.
     corrupt_reads: AtomicU64,
     reads: Reads,
+    /// Whether new views can be opened on another member.
+    pub(super) uses_remote: AtomicBool,
     pub(super) changes: ChangeNotifier,
     leadership: watch::Sender<Leadership>,
     disk: Mutex<Disk>,
@@ -121,7 +127,8 @@ impl Shared {
             reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
             corrupt_reads: AtomicU64::new(0),
-            reads: Reads::new(),
+            reads: Reads::default(),
+            uses_remote: AtomicBool::default(),
             changes: ChangeNotifier::default(),
             leadership: watch::Sender::new(Leadership::alone(term)),
             disk: Mutex::new(Disk::of(path)),
@@ -145,9 +152,26 @@ impl Shared {
     }
 
     /// Returns for how long the oldest read of a view has made no progress, or zero if none is in
-    /// progress. This never waits.
+    /// progress. Progress is sampled by these calls, so some caller must make them regularly.
     pub(crate) fn longest_read(&self) -> Duration {
         self.reads.longest()
+    }
+
+    /// Returns whether a read can be expected to succeed soon.
+    pub(super) fn reads_well(&self) -> bool {
+        self.longest_read() < READ_LATE_AFTER && self.corruption().is_none()
+    }
+
+    /// Waits for the reads in progress. A waiting writer blocks all new readers, so this does not
+    /// queue behind a read that hangs.
+    fn lock_engine(&self) -> RwLockWriteGuard<'_, Result<Arc<Engine>, Arc<str>>> {
+        loop {
+            if self.longest_read() >= READ_LATE_AFTER {
+                std::thread::sleep(READ_LATE_AFTER);
+            } else if let Some(held) = self.engine.try_write_for(10 * READ_LATE_AFTER) {
+                return held;
+            }
+        }
     }
 
     /// Returns how many reads have failed because the state is corrupt.
@@ -242,7 +266,7 @@ impl Shared {
         self.engine()
             .map_err(StoreError::Fatal)?
             .commit_staged(staged)?;
-        let mut held = self.engine.write();
+        let mut held = self.lock_engine();
         let replaced =
             std::mem::replace(&mut *held, Err("a Raft snapshot is being installed".into()));
         let mut engine = replaced.map_err(StoreError::Fatal)?;
@@ -275,7 +299,7 @@ impl Shared {
 
     /// Removes the engine. All later calls fail with `message`.
     pub(super) fn shut_down(&self, message: Arc<str>) {
-        let engine = std::mem::replace(&mut *self.engine.write(), Err(message));
+        let engine = std::mem::replace(&mut *self.lock_engine(), Err(message));
         self.changes.notify();
         if let Ok(engine) = &engine {
             // A running major compaction also holds a reference to the engine.

@@ -1,72 +1,123 @@
 //! Times the reads in progress, to notice one that the disk does not complete.
+//!
+//! The duration of a read says little: a scan can skip tombstones for seconds, and its thread can
+//! wait for a CPU. So a read makes progress for as long as the kernel runs or wakes its thread.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use parking_lot::Mutex;
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How many reads are timed at once. If more hang, the oldest are among these.
-const SLOTS: usize = 64;
-const FREE: u64 = u64::MAX;
+/// The kernel is asked about a read of this age, and then at this interval at most.
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-/// When a read last made progress, in microseconds. Each slot has a cache line of its own.
-#[repr(align(64))]
-struct Slot(AtomicU64);
+thread_local! {
+    /// The file that describes this thread.
+    static STATUS: Arc<Path> = {
+        let thread = fs::read_link("/proc/thread-self").unwrap_or_default();
+        Path::new("/proc").join(thread).join("status").into()
+    };
+}
 
-/// The reads of one store that are in progress.
-pub(super) struct Reads {
-    epoch: Instant,
-    slots: [Slot; SLOTS],
+/// The reads of one store that are in progress, of which each thread has at most one.
+#[derive(Default)]
+pub(super) struct Reads(Mutex<Vec<Timed>>);
+
+struct Timed {
+    status: Arc<Path>,
+    progressed_at: Instant,
+    checked_at: Instant,
+    /// How often the thread had gone to sleep at the last check.
+    sleeps: Option<u64>,
+}
+
+impl Timed {
+    /// Without the file, the thread counts as asleep.
+    fn check(&mut self, now: Instant) {
+        let status = fs::read_to_string(&self.status).unwrap_or_default();
+        let field = |name: &str| status.lines().find_map(|line| line.strip_prefix(name));
+        let is_runnable = field("State:\tR").is_some();
+        let sleeps = field("voluntary_ctxt_switches:\t").and_then(|count| count.parse().ok());
+        let sleeps = sleeps.unwrap_or(0);
+        match self.sleeps.replace(sleeps) {
+            Some(before) if before == sleeps && !is_runnable => {}
+            None if !is_runnable => self.progressed_at = now - CHECK_INTERVAL,
+            _ => self.progressed_at = now,
+        }
+        self.checked_at = now;
+    }
 }
 
 impl Reads {
-    pub(super) fn new() -> Self {
-        Self {
-            epoch: Instant::now(),
-            slots: [const { Slot(AtomicU64::new(FREE)) }; SLOTS],
-        }
-    }
-
-    fn now(&self) -> u64 {
-        self.epoch.elapsed().as_micros() as u64
-    }
-
     pub(super) fn begin(&self) -> Read<'_> {
-        let now = self.now();
-        let claim = |Slot(slot): &&Slot| {
-            slot.load(Ordering::Relaxed) == FREE
-                && (slot.compare_exchange(FREE, now, Ordering::Relaxed, Ordering::Relaxed)).is_ok()
-        };
-        Read {
-            reads: self,
-            slot: self.slots.iter().find(claim),
-        }
+        let status = STATUS.with(Arc::clone);
+        let now = Instant::now();
+        self.0.lock().push(Timed {
+            status: status.clone(),
+            progressed_at: now,
+            checked_at: now,
+            sleeps: None,
+        });
+        Read(self, status)
     }
 
-    /// Returns the longest time for which a read has made no progress.
+    /// Returns the longest time for which a read is known to have made no progress.
     pub(super) fn longest(&self) -> Duration {
-        let times = self.slots.iter().map(|slot| slot.0.load(Ordering::Relaxed));
-        let oldest = times.min().unwrap_or(FREE);
-        Duration::from_micros(self.now().saturating_sub(oldest))
+        let mut reads = self.0.lock();
+        let now = Instant::now();
+        while let Some(oldest) = reads.iter_mut().min_by_key(|read| read.progressed_at) {
+            if now - oldest.checked_at < CHECK_INTERVAL {
+                return now - oldest.progressed_at;
+            }
+            oldest.check(now);
+        }
+        Duration::ZERO
     }
 }
 
 /// A read is in progress until this is dropped.
-pub(super) struct Read<'a> {
-    reads: &'a Reads,
-    slot: Option<&'a Slot>,
-}
-
-impl Read<'_> {
-    pub(super) fn note_progress(&self) {
-        if let Some(Slot(slot)) = self.slot {
-            slot.store(self.reads.now(), Ordering::Relaxed);
-        }
-    }
-}
+pub(super) struct Read<'a>(&'a Reads, Arc<Path>);
 
 impl Drop for Read<'_> {
     fn drop(&mut self) {
-        if let Some(Slot(slot)) = self.slot {
-            slot.store(FREE, Ordering::Relaxed);
+        let Self(Reads(reads), status) = self;
+        reads
+            .lock()
+            .retain(|read| !Arc::ptr_eq(&read.status, status));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::Barrier;
+    use std::thread;
+
+    #[test]
+    fn read_counts_while_its_thread_sleeps() {
+        let reads = Reads::default();
+        let disk = Barrier::new(2);
+        thread::scope(|scope| {
+            scope.spawn(|| {
+                let _read = reads.begin();
+                disk.wait();
+            });
+            while reads.longest() < 3 * CHECK_INTERVAL {
+                thread::sleep(CHECK_INTERVAL);
+            }
+            disk.wait();
+        });
+        assert_eq!(reads.longest(), Duration::ZERO);
+    }
+
+    #[test]
+    fn long_read_whose_thread_runs_does_not_count() {
+        let reads = Reads::default();
+        let _read = reads.begin();
+        for _ in 0..3 {
+            thread::sleep(CHECK_INTERVAL);
+            assert_eq!(reads.longest(), Duration::ZERO);
         }
     }
 }

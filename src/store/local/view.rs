@@ -1,5 +1,9 @@
 //! Reads a snapshot of a store on disk.
 
+mod waiting;
+
+pub(in crate::store) use waiting::Waiting;
+
 use super::tree::Snapshot;
 use super::{Engine, LIMITS, Shared};
 use crate::store::directory::appended;
@@ -8,6 +12,7 @@ use bytes::Bytes;
 use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 /// Truncates a range bound to the length that the engine accepts. The result is still longer than
 /// any key, so the range is unchanged.
@@ -15,33 +20,48 @@ fn bound(key: &[u8]) -> &[u8] {
     &key[..key.len().min(LIMITS.key_bytes + 1)]
 }
 
+fn get(engine: &Engine, snapshot: &Snapshot, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+    // No such key can exist, and the engine does not accept one this long.
+    if key.len() > LIMITS.key_bytes {
+        return Ok(None);
+    }
+    snapshot.get(key).map_err(|error| engine.read_error(&error))
+}
+
 /// A snapshot of a [`Local`](super::Local).
 #[derive(Clone)]
 pub struct LocalView {
     shared: Arc<Shared>,
     source: Source,
+    waiting: Waiting,
 }
 
 #[derive(Clone)]
 enum Source {
     /// A snapshot, with the generation of the engine that it belongs to.
     Own(Arc<Snapshot>, u64),
-    /// Only [`View`](crate::store::View) can read this, because its reads are asynchronous.
-    Remote(Arc<dyn RemoteView>),
+    /// Only [`View`](crate::store::View) can read this, because its reads are asynchronous. The
+    /// duration is how long a read of the own disk may take instead.
+    Remote(Arc<dyn RemoteView>, Duration),
 }
 
 impl LocalView {
-    pub(in crate::store) fn of_remote(shared: &Arc<Shared>, view: Arc<dyn RemoteView>) -> Self {
+    pub(in crate::store) fn of_remote(
+        shared: &Arc<Shared>,
+        view: Arc<dyn RemoteView>,
+        patience: Duration,
+    ) -> Self {
         Self {
             shared: shared.clone(),
-            source: Source::Remote(view),
+            source: Source::Remote(view, patience),
+            waiting: Waiting::Blocks,
         }
     }
 
     pub(in crate::store) fn remote(&self) -> Option<&dyn RemoteView> {
         match &self.source {
             Source::Own(..) => None,
-            Source::Remote(view) => Some(&**view),
+            Source::Remote(view, _) => Some(&**view),
         }
     }
 
@@ -61,6 +81,7 @@ impl LocalView {
             Ok(Self {
                 shared: shared.clone(),
                 source: Source::Own(engine.snapshot(), shared.generation.load(Ordering::Relaxed)),
+                waiting: Waiting::Blocks,
             })
         })
     }
@@ -88,12 +109,15 @@ impl LocalView {
     /// Fails if the view has expired, the store is closed or the disk read fails.
     pub fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         self.read(|engine, snapshot| {
-            // No such key can exist, and the engine does not accept one this long.
-            if key.len() > LIMITS.key_bytes {
-                return Ok(None);
-            }
-            let value = snapshot.get(key);
-            value.map_err(|error| engine.read_error(&error))
+            let _timed = self.shared.reads.begin();
+            get(engine, snapshot, key)
+        })
+    }
+
+    fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, StoreError> {
+        self.read(|engine, snapshot| {
+            let _timed = self.shared.reads.begin();
+            keys.iter().map(|key| get(engine, snapshot, key)).collect()
         })
     }
 
@@ -142,6 +166,7 @@ impl LocalView {
         direction: Direction,
     ) -> Result<Page, StoreError> {
         self.read(|engine, snapshot| {
+            let _timed = self.shared.reads.begin();
             let items = snapshot.range(range, direction);
             let items = items.map(|item| item.map_err(|error| engine.read_error(&error)));
             collect(items, limit)

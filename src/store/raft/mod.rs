@@ -303,7 +303,7 @@ impl Raft {
             }
         }
         self.wait_until_applied(self.remote().seen()).await?;
-        self.local.view()
+        self.own_view()
     }
 
     /// Proposes a batch through the leader and waits until it is applied.
@@ -406,6 +406,7 @@ impl Raft {
     /// Like [`usage`](Self::usage), but on another thread. If the disk does not respond, this returns
     /// the previous result, so that the member's status and metrics can still report that disk.
     pub(super) async fn recent_usage(&self) -> Result<Usage, StoreError> {
+        self.announce_applied_deletion();
         let (status, local) = (&self.driver.status, self.local.clone());
         let measuring = async {
             let running = status.measuring.clone().lock_owned().await;

@@ -8,7 +8,7 @@
 use super::members::{MEMBERS_KEY, Members};
 use super::wal::decode_point;
 use super::{READ_TIMEOUT, Raft, encode};
-use crate::store::local::{LocalView, POINT_KEY};
+use crate::store::local::{LocalView, POINT_KEY, Waiting};
 use crate::store::{ApplyError, Batch, Consistency, RemoteView, Replica, StoreError, View};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -26,6 +26,10 @@ const BLOCKED_AFTER: Duration = Duration::from_secs(1);
 const PROPOSAL_WAIT: Duration = Duration::from_secs(1);
 /// How long a view of [`Replica::Available`] waits for another member.
 const PEER_WAIT: Duration = Duration::from_secs(2);
+/// A member that opens a view in less than this time is as quick to read as the own disk.
+const DISTANT: Duration = Duration::from_millis(5);
+/// For how many round trips to another member a large read waits for the own disk, up to [`PEER_WAIT`].
+const LARGE_READ_ROUND_TRIPS: u32 = 10;
 /// The changes that wait to be reported to another member. It checks all keys if it misses one.
 const CHANGES_MAX: usize = 1024;
 
@@ -52,6 +56,8 @@ pub(super) struct Remote {
     store: watch::Sender<Option<Arc<dyn RemoteStore>>>,
     /// The highest index in the results of other members.
     seen: AtomicU64,
+    /// The index at which the own copy has a deletion that it has not been told of, or 0.
+    deleted_at: AtomicU64,
     changes: broadcast::Sender<ChangedKeys>,
     /// Whether committed entries wait for this member's disk.
     pub(super) is_lagging: watch::Sender<bool>,
@@ -66,6 +72,7 @@ impl Remote {
         Self {
             store: watch::Sender::new(None),
             seen: AtomicU64::new(0),
+            deleted_at: AtomicU64::new(0),
             changes: broadcast::Sender::new(CHANGES_MAX),
             is_lagging: watch::Sender::new(false),
             busy_since: Mutex::default(),
@@ -110,7 +117,7 @@ impl RemoteUse<'_> {
 
 impl Drop for RemoteUse<'_> {
     fn drop(&mut self) {
-        self.0.remote().store.send_replace(None);
+        self.0.set_remote(None);
     }
 }
 
@@ -122,7 +129,9 @@ impl Raft {
     /// Returns whether this member's clients would have to wait for its disk.
     pub(crate) fn is_lagging(&self) -> bool {
         let since = *self.remote().busy_since.lock();
-        *self.remote().is_lagging.borrow() || since.is_some_and(|it| it.elapsed() >= BLOCKED_AFTER)
+        self.local.shared().longest_read() >= BLOCKED_AFTER / 2
+            || *self.remote().is_lagging.borrow()
+            || since.is_some_and(|it| it.elapsed() >= BLOCKED_AFTER)
     }
 
     /// Completes once the member [lags](Self::is_lagging).
@@ -135,10 +144,55 @@ impl Raft {
     }
 
     pub(crate) fn use_remote(&self, store: Arc<dyn RemoteStore>) -> RemoteUse<'_> {
-        self.remote().store.send_replace(Some(store));
+        self.set_remote(Some(store));
         let remote_use = RemoteUse(self);
         remote_use.notify(None);
         remote_use
+    }
+
+    fn set_remote(&self, store: Option<Arc<dyn RemoteStore>>) {
+        let is_used = store.is_some();
+        self.remote().store.send_replace(store);
+        self.local
+            .shared()
+            .uses_remote
+            .store(is_used, Ordering::Relaxed);
+        self.announce_applied_deletion();
+    }
+
+    /// Announces a deletion to the own copy. One that was seen elsewhere must be applied first.
+    pub(in crate::store) fn announce_deletion(&self) {
+        let index = self.remote().seen().max(1);
+        self.remote().deleted_at.fetch_max(index, Ordering::Relaxed);
+        self.announce_applied_deletion();
+    }
+
+    pub(super) fn announce_applied_deletion(&self) {
+        let deleted_at = &self.remote().deleted_at;
+        let index = deleted_at.load(Ordering::Relaxed);
+        if (1..=self.progress().applied).contains(&index) {
+            self.local.announce_deletion();
+            // This fails if there has been another deletion.
+            let _ = deleted_at.compare_exchange(index, 0, Ordering::Relaxed, Ordering::Relaxed);
+        }
+    }
+
+    pub(in crate::store) fn has_other_members(&self) -> bool {
+        self.driver.members.borrow().members.len() > 1
+    }
+
+    /// Returns the index that a view of another member must include.
+    pub(crate) fn required_index(&self) -> u64 {
+        self.remote().seen().max(self.progress().committed)
+    }
+
+    /// Opens a view of what this member has applied.
+    pub(super) fn own_view(&self) -> Result<LocalView, StoreError> {
+        Ok(self.local.view()?.waiting(match self.replica {
+            _ if !self.has_other_members() => Waiting::Blocks,
+            Replica::Own => Waiting::Suspends,
+            _ => Waiting::Expires,
+        }))
     }
 
     pub(crate) fn uses_remote(&self) -> bool {
@@ -169,7 +223,7 @@ impl Raft {
         consistency: Consistency,
     ) -> Result<LocalView, StoreError> {
         match (self.replica, consistency) {
-            (Replica::Own, Consistency::Serializable) => self.local.view(),
+            (Replica::Own, Consistency::Serializable) => self.own_view(),
             (Replica::Own, Consistency::Linearizable) => self.view(consistency).await,
             (Replica::Available, Consistency::Serializable) => {
                 if self.uses_remote()
@@ -178,7 +232,7 @@ impl Raft {
                 {
                     return Ok(view);
                 }
-                self.local.view()
+                self.own_view()
             }
             _ => self.current_view(consistency).await,
         }
@@ -212,14 +266,32 @@ impl Raft {
         store: Option<Arc<dyn RemoteStore>>,
         consistency: Consistency,
     ) -> Result<LocalView, StoreError> {
-        let index = self.remote().seen().max(self.progress().committed);
+        let began = Instant::now();
         if let Some(store) = store
-            && let Some(view) = store.view(consistency, index).await
+            && let Some((view, index)) = store.view(consistency, self.required_index()).await
         {
-            let view = self.remote().see(view);
-            return Ok(LocalView::of_remote(self.local.shared(), view));
+            let round_trip = Some(began.elapsed()).filter(|time| *time >= DISTANT);
+            let round_trip = round_trip.unwrap_or_default().min(PEER_WAIT);
+            let patience = (round_trip * LARGE_READ_ROUND_TRIPS).min(PEER_WAIT);
+            let limit = match self.replica {
+                Replica::Near => patience,
+                _ => round_trip,
+            };
+            if self.can_serve_within(index, limit).await {
+                return self.own_view();
+            }
+            let view = self.remote().see((view, index));
+            return Ok(LocalView::of_remote(self.local.shared(), view, patience));
         }
         self.view(consistency).await
+    }
+
+    /// Waits until the own copy includes the entry `index`, unless the disk evidently takes longer
+    /// than `limit`. That copy is then as good as the other member's, and needs no more round trips.
+    async fn can_serve_within(&self, index: u64, limit: Duration) -> bool {
+        self.driver.status.writer.busy_for() < limit
+            && self.local.shared().reads_well()
+            && timeout(limit, self.wait_until_applied(index)).await == Ok(Ok(()))
     }
 
     /// Like [`apply`](Self::apply), but gets the result from another member while this one lags.
@@ -291,7 +363,10 @@ impl Raft {
     ) -> Result<AtIndex<LocalView>, StoreError> {
         self.wait_until_applied(index).await?;
         let view = self.view(consistency).await?;
-        let point = view.get(POINT_KEY)?.and_then(|it| decode_point(&it));
+        let point = view
+            .read_one(POINT_KEY)
+            .await?
+            .and_then(|it| decode_point(&it));
         Ok((view, point.ok_or(StoreError::ViewExpired)?.index))
     }
 

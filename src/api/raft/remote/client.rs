@@ -23,6 +23,8 @@ use tonic::{Request, Streaming};
 
 /// A member that is silent for this long is given up.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
+/// A member that takes this long to open a view is behind or cut off, and is given up too.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// The least time from one round of attempts to the next.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// How long the own state must keep up with the other member's before it is used again.
@@ -77,7 +79,11 @@ async fn use_peers(raft: &Raft, dialer: &Dialer) {
 async fn follow(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> bool {
     let remote_use = raft.use_remote(Arc::new(peer.clone()));
     let (mut target, mut checked_at, mut behind_at) = (0, Instant::now(), Instant::now());
-    while let Ok(Ok(Some(report))) = timeout(SILENCE_MAX, reports.message()).await {
+    loop {
+        let next = peer.unless_lost(async { reports.message().await.ok()? });
+        let Ok(Some(report)) = timeout(SILENCE_MAX, next).await else {
+            return false;
+        };
         if report.has_changes {
             remote_use.notify((!report.is_incomplete).then_some(report.keys));
         }
@@ -91,7 +97,6 @@ async fn follow(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> bo
         }
         (target, checked_at) = (report.index, Instant::now());
     }
-    false
 }
 
 /// A connection to another member. Raft's messages have their own, so that no read delays them.
@@ -111,7 +116,7 @@ impl Peer {
     ) -> Option<(Self, Streaming<Applied>)> {
         let generation = generation_of(raft)?;
         let client = RemoteClient::new(dialer.open(url).await.ok()?);
-        let mut peer = Self {
+        let peer = Self {
             client: client.max_decoding_message_size(RESPONSE_BYTES_MAX),
             route: Route {
                 cluster_id: raft.cluster_id(),
@@ -121,7 +126,14 @@ impl Peer {
             is_lost: watch::Sender::new(false),
         };
         let request = peer.request(FollowRequest { generation });
-        let reports = peer.client.follow(request).await.ok()?;
+        let mut client = peer.client.clone();
+        // A member that is behind this one cannot open the view.
+        let trial = peer.view(Consistency::Serializable, raft.required_index());
+        let following = client.follow(request).boxed();
+        let (reports, _) = tokio::try_join!(async { following.await.map_err(drop) }, async {
+            trial.await.ok_or(())
+        })
+        .ok()?;
         Some((peer, reports.into_inner()))
     }
 
@@ -162,7 +174,11 @@ impl RemoteStore for Peer {
             });
             let request = self.request(stream::iter([ReadRequest { read }]).chain(later));
             let mut client = self.client.clone();
-            let mut responses = client.read(request).boxed().await.ok()?.into_inner();
+            let Ok(opened) = timeout(OPEN_TIMEOUT, client.read(request).boxed()).await else {
+                self.is_lost.send_replace(true);
+                return None;
+            };
+            let mut responses = opened.ok()?.into_inner();
             let index = responses.message().await.ok()??.index;
             crate::task::spawn(async move {
                 // Reading to the end avoids a reset, of which a connection tolerates only so many.

@@ -6,6 +6,8 @@ use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::tests::servers::LEADS;
 use crate::mvcc::watch::Hub;
 use crate::store::memory::Memory;
+use crate::store::raft::tests::alone;
+use crate::store::testing::distant::Distant;
 use crate::store::testing::faulty::{Faulty, Rates};
 use crate::store::{Batch, BatchId, Op, Store};
 
@@ -79,6 +81,39 @@ async fn pull_gives_up_after_time_limit() {
         .unwrap();
     assert!(begin.elapsed() < 2 * PULL_TIME);
     assert_eq!(tailer.publisher.state(), state(6));
+}
+
+#[tokio::test]
+async fn waiting_rounds_share_one_pull_from_another_member() {
+    let tailer = behind(1).await;
+    let peer = Arc::new(Distant {
+        view: tailer
+            .job
+            .store
+            .view(Consistency::Serializable)
+            .await
+            .unwrap(),
+        index: 1000,
+        asked: Arc::default(),
+    });
+    let root = tempfile::tempdir().unwrap();
+    let raft = alone(root.path());
+    let _in_use = raft.use_remote(peer.clone());
+    let view = Store::Raft(raft.clone())
+        .view(Consistency::Serializable)
+        .await
+        .unwrap();
+    let states = [2, 3, 4, 5, 6].map(state);
+    let rounds = states.iter().map(|state| tailer.advance(&view, state));
+    futures_util::future::try_join_all(rounds).await.unwrap();
+    assert_eq!(tailer.publisher.state(), state(6));
+    let was_start = |from: &i64| {
+        peer.asked
+            .lock()
+            .contains(&changes::after(&tailer.job.layout, *from))
+    };
+    assert_eq!(Vec::from_iter((1..6).filter(was_start)), [1, 2]);
+    raft.close().await.unwrap();
 }
 
 /// Otherwise a tenant could exceed its size limit through a server that had fallen behind.

@@ -24,13 +24,17 @@ pub(in super::super) struct Contents {
 impl Contents {
     /// Returns the value of a key.
     pub(in super::super) fn get(&self, key: &[u8]) -> fjall::Result<Option<Bytes>> {
-        let written = |memtable: &Arc<Memtable>| memtable.get(key, self.seqno);
-        match self.memtables.iter().find_map(written) {
+        match self.get_unflushed(key) {
             Some(value) => Ok(value),
             None => self
                 .trees
                 .get(self.pinned.upgrade().as_deref(), key, self.seqno),
         }
+    }
+
+    pub(super) fn get_unflushed(&self, key: &[u8]) -> Option<Option<Bytes>> {
+        let written = |memtable: &Arc<Memtable>| memtable.get(key, self.seqno);
+        self.memtables.iter().find_map(written)
     }
 
     /// Returns the keys and values in a range, in order.

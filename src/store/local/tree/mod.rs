@@ -404,6 +404,17 @@ impl Snapshot {
         self.contents.get(key)
     }
 
+    /// Like [`get`](Self::get), but returns `None` if the tables would have to be read.
+    pub(super) fn get_unflushed(&self, key: &[u8]) -> Option<Option<Bytes>> {
+        self.contents.get_unflushed(key)
+    }
+
+    /// Returns whether a scan of `range` is known to read no table.
+    pub(super) fn is_unflushed(&self, range: Range<'_>) -> bool {
+        let pinned = self.contents.pinned.upgrade();
+        pinned.is_some_and(|pinned| split::is_unflushed(&pinned, range))
+    }
+
     /// Returns the keys and values in a range, in order. The iterator borrows the snapshot, because
     /// the check of a blob's length needs the snapshot's tables.
     pub(super) fn range<'a>(

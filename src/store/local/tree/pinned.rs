@@ -13,18 +13,25 @@ type Items = Box<dyn DoubleEndedIterator<Item = lsm_tree::Result<InternalValue>>
 // The engine does not export the types of its versions, so closures hold them.
 type Get = Box<dyn Fn(&[u8], SeqNo) -> Found + Send + Sync>;
 type Scan = Box<dyn Fn(Range<'_>, SeqNo) -> Items + Send + Sync>;
+type Overlaps = Box<dyn Fn(Range<'_>) -> bool + Send + Sync>;
 
 /// The tables that a tree had at one time. The engine's own memtables must be empty.
 pub(super) struct PinnedTables {
     pub(super) get: Get,
     pub(super) range: Scan,
+    pub(super) overlaps: Overlaps,
 }
 
 impl PinnedTables {
     pub(super) fn of(tree: &AnyTree) -> Self {
         let tables = tree.current_version();
         let version = tree.get_version_history_lock().latest_version();
+        let all = tables.clone();
         Self {
+            overlaps: Box::new(move |range| {
+                let mut runs = all.iter_levels().flat_map(|level| level.iter());
+                runs.any(|run| run.range_overlap_indexes::<&[u8], _>(&range).is_some())
+            }),
             get: Box::new(move |key, seqno| {
                 let hash = Filter::get_hash(key);
                 let runs = tables.iter_levels().flat_map(|level| level.iter());

@@ -53,6 +53,12 @@ fn is_blob(key: &[u8]) -> bool {
     matches!(key, [1, _, _, _, b'b', ..])
 }
 
+/// Returns whether a range has only appended keys, all of which are too new to be in a table.
+pub(super) fn is_unflushed((_, appended): &Pinned, range: Range<'_>) -> bool {
+    let has_none = |tables: &PinnedTables| !(tables.overlaps)(range);
+    Side::of(range) == Side::Appended && appended.as_ref().is_some_and(has_none)
+}
+
 fn directed(
     items: impl DoubleEndedIterator<Item = Item> + 'static,
     direction: Direction,

@@ -1,8 +1,12 @@
 //! Tests that a member's views never go back, whichever member serves them.
 
 use super::{alone, batch};
+use crate::store::memory::Memory;
 use crate::store::raft::{AtIndex, Raft, RemoteStore};
-use crate::store::{ApplyError, Consistency, Direction, Page, PageLimit, RemoteView, StoreError};
+use crate::store::testing::distant::Distant;
+use crate::store::{
+    ApplyError, Consistency, Direction, Page, PageLimit, RemoteView, Store, StoreError,
+};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, ready};
@@ -83,5 +87,33 @@ async fn own_view_waits_for_the_entries_that_a_peer_has_shown() {
         raft.apply(batch("a", "new")).await.unwrap();
     }
     assert_eq!(view().await.unwrap().get(b"a").unwrap().unwrap(), "new");
+    raft.close().await.unwrap();
+}
+
+#[tokio::test]
+async fn distant_peer_is_asked_only_for_what_the_own_copy_lacks() {
+    let root = tempfile::tempdir().unwrap();
+    let raft = alone(root.path());
+    let own = Store::Raft(raft.clone());
+    let other = Store::Memory(Memory::new());
+    for (store, key) in [(&own, "old"), (&other, "old"), (&other, "new")] {
+        store.apply(batch(key, key)).await.unwrap();
+    }
+    for ahead in [0, 100] {
+        let peer = Arc::new(Distant {
+            view: other.view(Consistency::Serializable).await.unwrap(),
+            index: raft.progress().applied + ahead,
+            asked: Arc::default(),
+        });
+        let _in_use = raft.use_remote(peer.clone());
+        let view = own.view(Consistency::Linearizable).await.unwrap();
+        assert_eq!(view.remote().is_some(), ahead > 0);
+        if ahead > 0 {
+            let keys = ["new", "old"].map(Bytes::from);
+            let values = view.get_immutable(&keys).await.unwrap();
+            assert_eq!(values, keys.map(Some));
+            assert_eq!(*peer.asked.lock(), ["new"]);
+        }
+    }
     raft.close().await.unwrap();
 }

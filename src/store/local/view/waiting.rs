@@ -1,0 +1,126 @@
+//! Reads for async callers. A member of a cluster reads its tables on other threads, so that a read
+//! that hangs holds up only its caller, and only until another member can serve it.
+
+use super::{LocalView, Source};
+use crate::store::{Direction, Page, PageLimit, StoreError};
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use std::ops::Bound;
+use std::pin::pin;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Reads are given up for another member once one of them has made no progress for this long.
+const HUNG_AFTER: Duration = Duration::from_secs(1);
+/// How often a waiting caller checks that.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+
+/// How a caller waits for the disk.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::store) enum Waiting {
+    /// On its own thread, which costs the least.
+    Blocks,
+    /// For as long as the read takes.
+    Suspends,
+    /// Like `Suspends`, but the view expires if the disk hangs and a new view would not need it.
+    Expires,
+}
+
+impl LocalView {
+    pub(in crate::store) fn waiting(self, waiting: Waiting) -> Self {
+        Self { waiting, ..self }
+    }
+
+    pub(in crate::store) async fn read_one(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        if self.waiting == Waiting::Blocks {
+            return self.get(key);
+        }
+        if let Some(value) = self.read(|_, snapshot| Ok(snapshot.get_unflushed(key)))? {
+            return Ok(value);
+        }
+        let key = key.to_vec();
+        self.on_thread(move |view| view.get(&key)).await
+    }
+
+    pub(in crate::store) async fn read_many(
+        &self,
+        keys: &[Bytes],
+    ) -> Result<Vec<Option<Bytes>>, StoreError> {
+        if keys.is_empty() {
+            return Ok(Vec::new());
+        }
+        if self.waiting == Waiting::Blocks {
+            return self.get_many(keys);
+        }
+        let mut values: Vec<_> = self.read(|_, snapshot| {
+            Ok(keys
+                .iter()
+                .map_while(|key| snapshot.get_unflushed(key))
+                .collect())
+        })?;
+        let rest = keys[values.len()..].to_vec();
+        if !rest.is_empty() {
+            values.extend(self.on_thread(move |view| view.get_many(&rest)).await?);
+        }
+        Ok(values)
+    }
+
+    pub(in crate::store) async fn read_page(
+        &self,
+        start: &[u8],
+        end: &[u8],
+        limit: PageLimit,
+        direction: Direction,
+    ) -> Result<Page, StoreError> {
+        let range = (Bound::Included(start), Bound::Excluded(end));
+        if self.waiting == Waiting::Blocks
+            || self.read(|_, snapshot| Ok(snapshot.is_unflushed(range)))?
+        {
+            return self.scan(start, end, limit, direction);
+        }
+        let [start, end] = [start, end].map(<[u8]>::to_vec);
+        self.on_thread(move |view| view.scan(&start, &end, limit, direction))
+            .await
+    }
+
+    /// For a view of another member, returns the values in the own copy if that gives them in time.
+    pub(in crate::store) async fn read_own(&self, keys: &[Bytes]) -> Option<Vec<Option<Bytes>>> {
+        match self.source {
+            Source::Remote(_, patience) if !patience.is_zero() && self.shared.reads_well() => {
+                let own = Self::of(&self.shared).ok()?.waiting(Waiting::Suspends);
+                timeout(patience, own.read_many(keys)).await.ok()?.ok()
+            }
+            _ => None,
+        }
+    }
+
+    /// The box keeps the futures of all other reads small.
+    fn on_thread<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Self) -> Result<T, StoreError> + Send + 'static,
+    ) -> BoxFuture<'_, Result<T, StoreError>> {
+        let view = self.clone();
+        Box::pin(async move {
+            let mut reading = pin!(crate::task::read_blocking(move || read(&view)));
+            loop {
+                match timeout(CHECK_INTERVAL, &mut reading).await {
+                    Ok(Some(result)) => return result,
+                    Ok(None) => {
+                        return Err(StoreError::Unavailable(
+                            "the thread that reads the disk has stopped".into(),
+                        ));
+                    }
+                    Err(_) if self.should_expire() => return Err(StoreError::ViewExpired),
+                    Err(_) => {}
+                }
+            }
+        })
+    }
+
+    fn should_expire(&self) -> bool {
+        self.shared.longest_read() >= HUNG_AFTER
+            && self.waiting == Waiting::Expires
+            && self.shared.uses_remote.load(Ordering::Relaxed)
+    }
+}
