@@ -370,13 +370,14 @@ async fn stalled_member_serves_everything_and_is_reported() {
 /// More reads hang than the member has threads, and one of them is its sequencer's if it leads.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn member_whose_reads_hang_completes_them_through_a_peer() {
+    let value = Vec::from_iter((0..20_000).map(|_| rand::random::<u8>()));
     for is_leader in [false, true] {
         let mut cluster = RaftCluster::new(3, &["--cache-bytes=0"]);
         cluster.start_all();
         let sick = (cluster.leader(&[0, 1, 2]).await + usize::from(!is_leader)) % 3;
         let mut client = cluster.client(sick).await;
         let keys = Vec::from_iter((0..48).map(|number| format!("old/{number}")));
-        join_all(keys.iter().map(|key| put(&client, key, key.repeat(900)))).await;
+        join_all(keys.iter().map(|key| put(&client, key, value.clone()))).await;
         // This moves the data to new files, of which no block is cached.
         client
             .maintenance
@@ -393,7 +394,7 @@ async fn member_whose_reads_hang_completes_them_through_a_peer() {
                 ..Default::default()
             };
             let response = client.kv.clone().range(range).await.unwrap();
-            assert_eq!(response.get_ref().kvs[0].value, key.repeat(900));
+            assert_eq!(response.get_ref().kvs[0].value, value);
         };
         let update = PutRequest {
             prev_kv: true,

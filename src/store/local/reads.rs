@@ -3,7 +3,7 @@
 //! The duration of a read says little: a scan can skip tombstones for seconds, and its thread can
 //! wait for a CPU. So a read makes progress for as long as the kernel runs or wakes its thread.
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -33,9 +33,8 @@ struct Timed {
 }
 
 impl Timed {
-    /// Without the file, the thread counts as asleep.
-    fn check(&mut self, now: Instant) {
-        let status = fs::read_to_string(&self.status).unwrap_or_default();
+    /// Takes the contents of the status file. Without any, the thread counts as asleep.
+    fn check(&mut self, status: &str, now: Instant) {
         let field = |name: &str| status.lines().find_map(|line| line.strip_prefix(name));
         let is_runnable = field("State:\tR").is_some();
         let sleeps = field("voluntary_ctxt_switches:\t").and_then(|count| count.parse().ok());
@@ -66,11 +65,18 @@ impl Reads {
     pub(super) fn longest(&self) -> Duration {
         let mut reads = self.0.lock();
         let now = Instant::now();
-        while let Some(oldest) = reads.iter_mut().min_by_key(|read| read.progressed_at) {
+        while let Some(oldest) = reads.iter().min_by_key(|read| read.progressed_at) {
             if now - oldest.checked_at < CHECK_INTERVAL {
                 return now - oldest.progressed_at;
             }
-            oldest.check(now);
+            let path = oldest.status.clone();
+            // The caller may have a low priority, so it must not make other threads wait.
+            let status = MutexGuard::unlocked(&mut reads, || fs::read_to_string(&path));
+            let is_due =
+                |read: &&mut Timed| Arc::ptr_eq(&read.status, &path) && read.checked_at < now;
+            if let Some(read) = reads.iter_mut().find(is_due) {
+                read.check(&status.unwrap_or_default(), now);
+            }
         }
         Duration::ZERO
     }
