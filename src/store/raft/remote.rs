@@ -129,9 +129,7 @@ impl Raft {
     /// Returns whether this member's clients would have to wait for its disk.
     pub(crate) fn is_lagging(&self) -> bool {
         let since = *self.remote().busy_since.lock();
-        self.local.shared().longest_read() >= BLOCKED_AFTER / 2
-            || *self.remote().is_lagging.borrow()
-            || since.is_some_and(|it| it.elapsed() >= BLOCKED_AFTER)
+        *self.remote().is_lagging.borrow() || since.is_some_and(|it| it.elapsed() >= BLOCKED_AFTER)
     }
 
     /// Completes once the member [lags](Self::is_lagging).
