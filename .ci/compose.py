@@ -238,6 +238,8 @@ def check_metrics(project: Project) -> None:
     wanted = set(re.findall(r"\b[a-z_]\w*", text)) - {"up", "bool"}
     # This cluster has neither TLS nor tenants. The integration tests check these two.
     wanted -= {"kvtool_certificate_expiry_timestamp_seconds", "kvtool_instance_alarm"}
+    # They also check the metrics of FoundationDB.
+    wanted = {name for name in wanted if not name.startswith("kvtool_fdb_")}
     url = project.up()[0]
 
     def missing() -> set[str]:

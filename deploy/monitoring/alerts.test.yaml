@@ -153,3 +153,23 @@ tests:
         eval_time: 6m
         exp_samples:
           - {labels: '{alertname="KvtoolCertificateExpires"}', value: 1}
+
+  - name: FoundationDB fills up, stops reporting its free space, and then stops responding
+    interval: 1m
+    input_series:
+      - {series: 'kvtool_fdb_available', values: 1+0x29 0+0x10}
+      - {series: 'kvtool_fdb_throttling', values: 0+0x9 1+0x19 stale}
+      - {series: 'kvtool_fdb_free_bytes', values: 5e10+0x9 0 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="KvtoolFoundationDbFull"}', value: 1}
+          - {labels: '{alertname="KvtoolFoundationDbThrottles"}', value: 1}
+      - expr: *firing
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="KvtoolFoundationDbUnavailable"}', value: 1}

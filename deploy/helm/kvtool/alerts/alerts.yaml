@@ -129,3 +129,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Writes on {{ $labels.instance }} keep ending with an unknown outcome."
+      - alert: KvtoolFoundationDbUnavailable
+        expr: kvtool_fdb_available == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "FoundationDB does not respond to {{ $labels.instance }}. Run `status` in fdbcli."
+      - alert: KvtoolFoundationDbFull
+        expr: last_over_time(kvtool_fdb_free_bytes[10m]) < 2 ^ 28
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The FoundationDB of {{ $labels.instance }} has less than 256 MiB left on a disk."
+      - alert: KvtoolFoundationDbThrottles
+        expr: kvtool_fdb_throttling == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "FoundationDB limits the transactions of {{ $labels.instance }}. See `kvtool doctor`."
