@@ -69,7 +69,7 @@ pub struct StatusArgs {
     wait: Option<Duration>,
     /// Query every member of the cluster
     ///
-    /// Uses the client URLs in the member list. A member that has never started has none. If
+    /// Uses the client URLs in the member list. A voter that has never started fails --check. If
     /// --endpoints uses TLS, URLs without TLS are not used.
     #[arg(long)]
     cluster: bool,
@@ -287,6 +287,16 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     let contradictions = Vec::from_iter(rows.iter().map(|row| contradiction(row, &rows)));
     for (row, error) in rows.iter_mut().zip(contradictions) {
         (row.status.iter_mut()).for_each(|it| it.errors.extend(error.clone()));
+    }
+    for member in &list.members {
+        if member.client_ur_ls.is_empty() && !member.is_learner {
+            let id = member.id;
+            for status in rows.iter_mut().flat_map(|row| &mut row.status) {
+                status.errors.push(format!(
+                    "the voter {id:x} has never started: start it, or remove it"
+                ));
+            }
+        }
     }
     rows.extend(unusable);
     Ok(rows)
