@@ -6,6 +6,7 @@ mod survey;
 use super::member::Common;
 use super::{alarm, refusal};
 use crate::client::Dialer;
+use crate::client::errors::error_message;
 use crate::client::survey::Reached;
 use crate::output::{bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{DefragmentRequest, MoveLeaderRequest};
@@ -105,6 +106,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     }
     let (mut report, mut done) = (Report::default(), Vec::new());
     report.dry_run = args.dry_run;
+    let full_size = cluster.full_size();
     let steps = async {
         while let Some((member, successor)) = step.take() {
             done.push(member.id);
@@ -144,7 +146,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     if !cluster.alarms.is_empty() {
         report.nospace = "active";
         if outcome.is_ok() && !args.dry_run {
-            outcome = clear_alarms(&dialer, &cluster).await;
+            outcome = clear_alarms(&dialer, cluster, full_size).await;
             report.nospace = if outcome.is_ok() { "cleared" } else { "active" };
         }
     }
@@ -184,11 +186,30 @@ async fn defragment(
     Ok(())
 }
 
-async fn clear_alarms(dialer: &Dialer, cluster: &Cluster) -> Result<()> {
+async fn clear_alarms(dialer: &Dialer, mut cluster: Cluster, full_size: Option<u64>) -> Result<()> {
+    // etcd before 3.6 has its quota only in its metrics, which may be out of reach.
+    let mut is_estimate = false;
+    for member in &mut cluster.members {
+        if member.quota.is_none() && member.problem.is_none() {
+            member.quota = full_size.filter(|full| member.size <= full - full / 20);
+            is_estimate = true;
+        }
+    }
     if let Some(reason) = cluster.reason_to_keep_alarms() {
         bail!(refusal(&format!("NOSPACE stays, because {reason}")));
     }
-    alarm::disarm(&dialer.connect().await?, &cluster.alarms).await
+    alarm::disarm(&dialer.connect().await?, &cluster.alarms).await?;
+    if is_estimate {
+        // etcd raises the alarm again if it has no space for a lease.
+        let written = survey::refresh_sizes(dialer).await;
+        written.map_err(|error| {
+            refusal(&format!(
+                "NOSPACE was cleared, but writes still fail: {}",
+                error_message(&error)
+            ))
+        })?;
+    }
+    Ok(())
 }
 
 fn draw(report: &Report) -> String {

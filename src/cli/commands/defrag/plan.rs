@@ -53,6 +53,15 @@ pub(super) enum Obstacle {
 }
 
 impl Cluster {
+    /// Returns the smallest size among the members that have raised an alarm.
+    pub(super) fn full_size(&self) -> Option<u64> {
+        let raisers = self
+            .members
+            .iter()
+            .filter(|member| self.alarms.iter().any(|alarm| alarm.member_id == member.id));
+        raisers.map(|member| member.size).min()
+    }
+
     /// Returns the step that follows the defragmentation of the members in `done`.
     pub(super) fn next(
         &self,

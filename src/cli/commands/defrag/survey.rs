@@ -38,7 +38,7 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     let id = status.header.unwrap_or_default().cluster_id;
     ensure!(id != 0, refusal("kine cannot be defragmented"));
     if status.leader == 0 {
-        return Err(Error::NoLeader).context("the cluster has no quorum");
+        return Err(Error::NoLeader).context("the cluster is unavailable");
     }
     let (list, alarms) = tokio::try_join!(survey::list(&client), alarm::list(&client))?;
     let found = Survey::take(dialer, list, Duration::MAX).await.members;
