@@ -17,7 +17,7 @@ const PROBE_DELAY: Duration = Duration::from_secs(1);
 /// may end in time, and some requests need no quorum.
 pub(super) async fn warn_early() {
     tokio::time::sleep(PROBE_DELAY).await;
-    if let Some(cause) = cause().await {
+    if let Some(cause) = cause(false).await {
         progress::warn(cause);
     }
 }
@@ -30,7 +30,7 @@ pub(super) async fn explain(outcome: Result<()>) -> Result<()> {
         return Err(error.context("the cluster is full (NOSPACE), and `kvtool doctor` shows why"));
     }
     if is_unavailable(&error)
-        && let Some(cause) = cause().await
+        && let Some(cause) = cause(true).await
     {
         progress::note(error_message(&error));
         return Err(ConnectError::new(cause).into());

@@ -2,6 +2,8 @@
 //! out, and a server that rejects a certificate may only seem to close the connection.
 
 use super::endpoint::Endpoint;
+use super::foundationdb::State;
+use super::{Token, Transport};
 use crate::api::grpc::conventions::REQUIRE_LEADER;
 use crate::api::tls::HTTP1;
 use crate::error::Error;
@@ -33,24 +35,39 @@ pub(crate) fn is_leaderless(status: &Status) -> bool {
 }
 
 /// Says why the endpoint that was dialed last cannot serve requests, if a probe shows that.
-pub(crate) async fn cause() -> Option<String> {
+/// Unless a command `has_failed`, a server that has a leader is taken to be healthy.
+pub(crate) async fn cause(has_failed: bool) -> Option<String> {
     let endpoint = DIALED.lock().clone()?;
-    timeout(PROBE_TIMEOUT, probe(&endpoint)).await.ok()?
-}
-
-async fn probe(endpoint: &Endpoint) -> Option<String> {
     let url = endpoint.url();
-    if let Ok(channel) = endpoint.connect().await {
+    if let Ok(channel) = timeout(PROBE_TIMEOUT, endpoint.connect()).await.ok()? {
         // A login would need a quorum, and the server looks for its leader before it wants a token.
         let request = requiring_leader(Request::new(StatusRequest {}));
-        let response = MaintenanceClient::new(channel).status(request).await;
-        if is_leaderless(&response.err()?) {
+        let mut maintenance = MaintenanceClient::new(channel.clone());
+        let response = timeout(PROBE_TIMEOUT, maintenance.status(request))
+            .await
+            .ok()?;
+        let lacks_leader = response.as_ref().is_err_and(is_leaderless);
+        if (lacks_leader || has_failed)
+            && let Some(store) = State::ask(Transport::new(channel, Token::default())).await
+        {
+            return Some(format!(
+                "{url} reports that {}",
+                store.problem(lacks_leader)?
+            ));
+        }
+        if lacks_leader {
             return Some(format!(
                 "{url} has no leader, so its cluster has no quorum or it is cut off (`kvtool \
                  doctor` shows which members are down)"
             ));
         }
+        response.err()?;
     }
+    timeout(PROBE_TIMEOUT, rejection(&endpoint)).await.ok()?
+}
+
+async fn rejection(endpoint: &Endpoint) -> Option<String> {
+    let url = endpoint.url();
     endpoint.is_encrypted().then_some(())?;
     // In TLS 1.3 the rejection follows the handshake, and a client that writes first can miss it.
     let mut stream = endpoint.stream_for(HTTP1).await.ok()?;

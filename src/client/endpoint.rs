@@ -392,6 +392,20 @@ impl Endpoint {
         Ok((stream, meter, expiry))
     }
 
+    /// Returns where kubeadm, k3s and RKE2 serve the metrics, if this is the endpoint of their etcd.
+    pub(super) fn node_metrics(&self) -> Option<Self> {
+        const URL: &str = "http://127.0.0.1:2381";
+        let place = URL.parse::<HostUrl>().ok()?.place;
+        (self.url == "https://127.0.0.1:2379").then(|| Self {
+            url: URL.to_owned(),
+            place,
+            uri: Uri::from_static(URL),
+            transport: Transport::from_static(URL),
+            encryption: None,
+            ..*self
+        })
+    }
+
     /// Returns the URL, including its scheme.
     pub fn url(&self) -> &str {
         &self.url

@@ -4,6 +4,7 @@ use super::endpoint::Endpoint;
 use crate::api::tls::HTTP1;
 use anyhow::{Context, Result, bail};
 use axum::body::{Body, to_bytes};
+use hyper::StatusCode;
 use hyper::client::conn::http1;
 use hyper::header::HOST;
 use hyper_util::rt::TokioIo;
@@ -24,26 +25,29 @@ pub(crate) struct Metrics(HashMap<String, HashMap<Labels, f64>>);
 impl Metrics {
     /// Fetches `/metrics` from an endpoint.
     pub(crate) async fn fetch(endpoint: &Endpoint) -> Result<Self> {
-        let stream = endpoint.stream_for(HTTP1).await?;
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-        crate::task::spawn(connection);
-        let host = endpoint.uri().authority().context("the URL has no host")?;
-        let request = hyper::Request::get("/metrics").header(HOST, host.as_str());
-        let response = sender.send_request(request.body(String::new())?).await?;
-        if !response.status().is_success() {
-            bail!("the server returned {}", response.status());
+        let (code, page) = get(endpoint, "/metrics").await?;
+        if !code.is_success() {
+            bail!("the server returned {code}");
         }
-        let page = to_bytes(Body::new(response.into_body()), PAGE_BYTES_MAX).await?;
-        Ok(Self::parse(&String::from_utf8_lossy(&page)))
+        Ok(Self::parse(&page))
     }
 
-    /// Like [`Metrics::fetch`], but rejects a page that names another member than `id`.
+    /// Like [`Metrics::fetch`], but rejects a page that names another member than `id`. It also
+    /// tries the port on which a Kubernetes node serves the metrics of its etcd.
     pub(crate) async fn of_member(endpoint: &Endpoint, id: u64) -> Result<Self> {
         let id = format!("{id:x}");
         for _ in 0..ATTEMPTS {
-            let page = Self::fetch(endpoint).await?;
-            let is_own = |(labels, _): (&Labels, f64)| labels.get("server_id") == Some(&id);
-            if page.sum("etcd_server_id").is_none() || page.series("etcd_server_id").any(is_own) {
+            let is_own = |page: &Self| {
+                let mut servers = page.series("etcd_server_id");
+                servers.any(|(labels, _)| labels.get("server_id") == Some(&id))
+            };
+            let page = match (Self::fetch(endpoint).await, endpoint.node_metrics()) {
+                (Err(error), Some(other)) => {
+                    Self::fetch(&other).await.ok().filter(is_own).ok_or(error)?
+                }
+                (page, _) => page?,
+            };
+            if page.sum("etcd_server_id").is_none() || is_own(&page) {
                 return Ok(page);
             }
         }
@@ -131,6 +135,19 @@ impl Metrics {
         }
         Some(low)
     }
+}
+
+/// Fetches a page over HTTP/1.
+pub(crate) async fn get(endpoint: &Endpoint, path: &str) -> Result<(StatusCode, String)> {
+    let stream = endpoint.stream_for(HTTP1).await?;
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+    crate::task::spawn(connection);
+    let host = endpoint.uri().authority().context("the URL has no host")?;
+    let request = hyper::Request::get(path).header(HOST, host.as_str());
+    let response = sender.send_request(request.body(String::new())?).await?;
+    let code = response.status();
+    let page = to_bytes(Body::new(response.into_body()), PAGE_BYTES_MAX).await?;
+    Ok((code, String::from_utf8_lossy(&page).into_owned()))
 }
 
 /// Parses a line such as `name{label="text"} 1.5`.

@@ -5,6 +5,7 @@
 // - `host_url`: a URL that names a TCP address or a Unix socket.
 // - `errors`: describes request errors.
 // - `diagnosis`: finds out why a server does not serve requests.
+// - `foundationdb`: asks a server for the state of its FoundationDB cluster.
 // - `kine`: adapts requests to kine, and corrects its responses.
 // - `login`: obtains tokens, and shares them between connections.
 // - `metrics`: fetches and parses a server's Prometheus metrics.
@@ -19,6 +20,7 @@
 pub(crate) mod diagnosis;
 pub mod endpoint;
 pub(crate) mod errors;
+pub(crate) mod foundationdb;
 #[cfg_attr(doc, doc(hidden))]
 pub mod host_url;
 pub(crate) mod kine;

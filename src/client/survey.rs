@@ -6,14 +6,14 @@
 use super::endpoint::{Endpoint, Unprotected};
 use super::errors::error_message;
 use super::host_url::HostUrl;
-use super::{Client, Dialer};
+use super::{Client, Dialer, kine};
 use crate::pb::etcdserverpb::{
     self as pb, MemberListRequest, MemberListResponse, ResponseHeader, StatusRequest,
     StatusResponse,
 };
 use crate::retry::may_succeed_later;
-use anyhow::Context;
-use futures_util::future::join_all;
+use anyhow::{Context, ensure};
+use futures_util::future::{OptionFuture, join_all};
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::Status;
@@ -21,6 +21,8 @@ use tonic::Status;
 /// The number of requests that must reach the same member. A proxy that picks one of two members at
 /// random passes once in 65,536 times.
 const SAMPLES: usize = 16;
+/// The number of members that are polled besides the given endpoints.
+const MEMBERS_MAX: usize = 64;
 
 /// Why a member has not been reached.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -55,6 +57,17 @@ pub(crate) enum Role {
     Follower,
     Learner,
     Leaderless,
+}
+
+impl Role {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Leader => "leader",
+            Self::Follower => "follower",
+            Self::Learner => "learner",
+            Self::Leaderless => "no leader",
+        }
+    }
 }
 
 /// The IDs of a server. Separate clusters can have members with the same ID.
@@ -171,6 +184,81 @@ impl Survey {
         });
         let members = join_all(members).await;
         Self { given, members }
+    }
+
+    /// Returns the given endpoints, which serve metrics at `metrics_urls`, and then the other members.
+    pub(crate) fn targets(&self, dialer: &Dialer, metrics_urls: Vec<Endpoint>) -> Vec<Target> {
+        let new = |endpoint: &Endpoint,
+                   metrics_url,
+                   server: Option<&Reached>,
+                   expected: Option<Identity>| {
+            let has_url = |member: &&Member| {
+                member
+                    .listed
+                    .client_ur_ls
+                    .iter()
+                    .any(|url| url == endpoint.url())
+            };
+            let listed = self.members.iter().find(has_url).map(|member| member.id);
+            Target {
+                endpoint: endpoint.clone(),
+                metrics_url,
+                client: server.map(|server| server.client.clone()),
+                id: expected.or(server.map(|server| server.id)).or(listed),
+                is_given: expected.is_none(),
+            }
+        };
+        let has_member = self.members.iter().any(|member| member.reached.is_ok());
+        let given = dialer.endpoints().iter().zip(metrics_urls).enumerate();
+        let given = given.filter_map(|(index, (url, metrics))| match self.given.get(index) {
+            // A load balancer would show one of the members twice.
+            Some(Err(Problem::Balanced(_))) if has_member => None,
+            server => Some(new(url, metrics, server.into_iter().flatten().next(), None)),
+        });
+        let has_tls = dialer.endpoints().iter().any(Endpoint::is_encrypted);
+        let others = self.members.iter().filter_map(|member| {
+            let server = member.reached.as_ref().ok();
+            let urls = advertised(dialer, &member.listed.client_ur_ls).ok()?;
+            let is_given = (self.given.iter().flatten()).any(|given| given.id == member.id)
+                || (server.is_none() && urls.iter().any(|url| dialer.is_given(url.url())));
+            // A member must not seem to be down just because this client has no certificates.
+            let alike = urls.iter().find(|url| url.is_encrypted() == has_tls);
+            let url = server.map(|server| server.client.endpoint()).or(alike)?;
+            (!is_given && self.members.len() > 1)
+                .then(|| new(url, url.clone(), server, Some(member.id)))
+        });
+        given.chain(others.take(MEMBERS_MAX)).collect()
+    }
+}
+
+/// An endpoint that is asked repeatedly, whether it responds or not.
+pub(crate) struct Target {
+    pub(crate) endpoint: Endpoint,
+    pub(crate) metrics_url: Endpoint,
+    pub(crate) client: Option<Client>,
+    /// The server that has responded last, or else the member that advertises the endpoint.
+    pub(crate) id: Option<Identity>,
+    /// Whether the operator has named the endpoint, so that any server may be behind it.
+    is_given: bool,
+}
+
+impl Target {
+    /// Requests the status, on a new connection if the last one has failed or its token has expired.
+    pub(crate) async fn reach(&mut self, dialer: &Dialer) -> anyhow::Result<Reached> {
+        let mut server = match OptionFuture::from(self.client.clone().map(Reached::over)).await {
+            Some(Ok(server)) => server,
+            _ => {
+                self.client = None;
+                let client = dialer.connect_to(&self.endpoint).await?;
+                Reached::over(self.client.insert(client).clone()).await?
+            }
+        };
+        let is_meant = self.is_given || self.id == Some(server.id);
+        self.client.take_if(|_| !is_meant);
+        ensure!(is_meant, Problem::OtherServer(self.endpoint.url().into()));
+        self.id = Some(server.id);
+        kine::correct_status(&mut server.client, &mut server.status).await?;
+        Ok(server)
     }
 }
 

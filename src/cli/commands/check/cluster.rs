@@ -33,7 +33,7 @@ fn revision_of(member: &Reached) -> i64 {
     member.status.header.unwrap_or_default().revision
 }
 
-async fn hash(member: &Reached, revision: i64) -> Result<HashKvResponse, Status> {
+pub(crate) async fn hash(member: &Reached, revision: i64) -> Result<HashKvResponse, Status> {
     // There is no timeout, because the member reads all of its data.
     let mut maintenance = member.client.maintenance.clone();
     let response = match maintenance.hash_kv(HashKvRequest { revision }).await {

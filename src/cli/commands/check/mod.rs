@@ -5,7 +5,7 @@
 //! - `etcd`: checks a snapshot or the directory of a stopped etcd.
 //! - `replay`: compares the keys of any source with the result of its history.
 
-mod cluster;
+pub(super) mod cluster;
 mod etcd;
 mod replay;
 

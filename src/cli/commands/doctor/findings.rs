@@ -1,11 +1,11 @@
-//! Judges the facts of a report. A symptom is left out if another finding explains it.
+//! Turns the facts of a report into findings. `health` judges the members, and this module the rest.
 
-use super::Report;
-use super::members::{DOWN, LEADERLESS, Latency, Member};
 use super::space::Space;
+use super::{Report, health};
 use crate::advice::save_snapshot;
-use crate::output::{bytes, time};
-use serde::Serialize;
+use crate::output::bytes;
+use serde::{Serialize, Serializer};
+use std::fmt;
 
 const QUOTA_PERCENT_MAX: u64 = 80;
 /// Below this share of the quota, a NOSPACE alarm is left over, as it is after the quota was doubled.
@@ -13,56 +13,13 @@ const ROOM_PERCENT_MAX: u64 = 60;
 /// Free space and history are worth a finding from this size, or from a quarter of the quota.
 const WASTE_BYTES_MIN: u64 = 128 << 20;
 const KEY_HISTORY_BYTES_MIN: u64 = 32 << 20;
-const SYNC_P50_MS_MAX: f64 = 10.0;
-/// etcd's default heartbeat interval.
-const HEARTBEAT_MS: f64 = 100.0;
-/// A rolling restart or defragmentation can cause this many.
-const LEADER_CHANGES_MAX: u64 = 3;
-const CERTIFICATE_DAYS_MIN: i64 = 14;
-const DAY_SECONDS: i64 = 86_400;
+const CERTIFICATE_DAYS_MIN: f64 = 14.0;
+const DAY_SECONDS: f64 = 86_400.0;
 
 /// The advice and the next command.
-type Remedy<'a> = (&'static str, &'a str);
+pub type Remedy<'a> = (&'static str, &'a str);
 
-const STATUS: &str = "kvtool status --cluster";
-const TOP: &str = "kvtool top";
 const INSPECT: &str = "kvtool inspect-keyspace --versions --depth 3";
-const RESTORE_QUORUM: Remedy<'_> = (
-    "Start or reconnect the members. If they are lost, save a survivor's data.",
-    save_snapshot!(),
-);
-const STOP_ONE_SIDE: Remedy<'_> = (
-    "Save a snapshot of each side, and then stop the one that you do not keep.",
-    "kvtool check",
-);
-const FIND_CAUSE: Remedy<'_> = (
-    "Unless restarts or `kvtool defrag` explain them, look for a lack of CPU time or a slow network.",
-    TOP,
-);
-const START: Remedy<'_> = (
-    "Start the member, or replace it if its data is lost.",
-    "kvtool member list",
-);
-const READ_LOG: Remedy<'_> = (
-    "Read the member's log, and check its connections to its peers.",
-    STATUS,
-);
-const FASTER_DISK: Remedy<'_> = (
-    "Give the member a faster disk, or move other writers off its disk.",
-    TOP,
-);
-const FASTER_LINK: Remedy<'_> = (
-    "Check the member's network, or move it closer to its peers.",
-    TOP,
-);
-const FIND_LOAD: Remedy<'_> = (
-    "Look for a lack of CPU time, expensive requests or a slow network.",
-    TOP,
-);
-const COMPARE: Remedy<'_> = (
-    "Find the member whose data differs. Copy its data directory before you replace it.",
-    "kvtool check",
-);
 const FIND_WRITER: Remedy<'_> = (
     "Find out what writes or deletes so much. A compaction cannot be undone, so save a snapshot first.",
     INSPECT,
@@ -76,10 +33,52 @@ const RENEW: Remedy<'_> = (
     "kvtool doctor --no-keys",
 );
 
+/// The kinds of findings, in the order of the report.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Kind {
+    #[serde(rename = "foundationdb")]
+    FoundationDb,
+    NoQuorum,
+    TwoLeaders,
+    Diverged,
+    Corrupt,
+    MemberDown,
+    MemberCutOff,
+    MemberError,
+    Defragmenting,
+    SlowDisk,
+    SlowNetwork,
+    ExpensiveLists,
+    FailingRequests,
+    NotReady,
+    Lag,
+    SlowReads,
+    SlowRequests,
+    Elections,
+    MemberWarning,
+    Nospace,
+    Quota,
+    Fragmentation,
+    History,
+    Certificate,
+}
+
+impl fmt::Display for Kind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(formatter)
+    }
+}
+
+fn joined<S: Serializer>(lines: &[String], serializer: S) -> Result<S::Ok, S::Error> {
+    lines.join(" ").serialize(serializer)
+}
+
 #[derive(Serialize)]
 pub struct Finding {
-    pub kind: &'static str,
-    pub evidence: String,
+    pub kind: Kind,
+    #[serde(serialize_with = "joined")]
+    pub evidence: Vec<String>,
     pub advice: &'static str,
     pub command: String,
 }
@@ -95,138 +94,42 @@ impl Finding {
     }
 }
 
-fn finding(kind: &'static str, evidence: String, (advice, command): Remedy<'_>) -> Finding {
+pub fn finding(kind: Kind, evidence: String, (advice, command): Remedy<'_>) -> Finding {
     let command = command.to_owned();
     Finding {
         kind,
-        evidence,
+        evidence: vec![evidence],
         advice,
         command,
     }
 }
 
 pub fn judge(report: &Report) -> Vec<Finding> {
-    let members = &report.members;
-    let mut found = match quorum(members).or_else(|| two_leaders(members)) {
-        Some(lost) => vec![lost],
-        None => Vec::from_iter(members.iter().flat_map(member).chain(elections(members))),
-    };
-    if found.is_empty() {
-        found.extend(members.iter().filter_map(|it| {
-            let read = time(it.read_ms.filter(|ms| *ms > HEARTBEAT_MS)? * 1e3);
-            let evidence = format!("Linearizable reads on {} take {read} or more.", it.name);
-            Some(finding("slow-reads", evidence, FIND_LOAD))
-        }));
+    let mut found = health::judge(report);
+    // A compaction could reach the wrong side, and `alarm disarm` would clear CORRUPT too.
+    let doubts = [
+        Kind::NoQuorum,
+        Kind::TwoLeaders,
+        Kind::Diverged,
+        Kind::Corrupt,
+    ];
+    let is_in_doubt = found.iter().any(|found| doubts.contains(&found.kind));
+    found.extend(space(report, is_in_doubt));
+    for certificate in &report.certificates {
+        let state = match certificate.expires_in_seconds as f64 / DAY_SECONDS {
+            days @ ..0.0 => format!("expired {:.1} days ago", -days),
+            days @ ..CERTIFICATE_DAYS_MIN => format!("has {days:.1} days left"),
+            _ => continue,
+        };
+        let evidence = format!("The certificate of {} {state}.", certificate.name);
+        found.push(finding(Kind::Certificate, evidence, RENEW));
     }
-    if report.alarms.contains("CORRUPT") {
-        let evidence =
-            "The CORRUPT alarm is active. A switch to a standby also sets it on purpose.";
-        found.push(finding("corrupt", evidence.to_owned(), COMPARE));
-    }
-    found.extend(space(report));
-    found.extend(report.certificates.iter().filter_map(|it| {
-        let days = it.expires_in_seconds as f64 / DAY_SECONDS as f64;
-        let evidence = format!("The certificate of {} has {days:.1} days left.", it.name);
-        (days < CERTIFICATE_DAYS_MIN as f64).then(|| finding("certificate", evidence, RENEW))
-    }));
+    found.sort_by_key(|found| found.kind);
     found
-}
-
-fn quorum(members: &[Member]) -> Option<Finding> {
-    let is_lost = members
-        .iter()
-        .all(|it| [DOWN, LEADERLESS].contains(&it.role));
-    let states = Vec::from_iter(members.iter().map(|it| format!("{}: {}", it.name, it.role)));
-    let evidence = format!("No member has a leader ({}).", states.join(", "));
-    (is_lost && !members.is_empty()).then(|| finding("no-quorum", evidence, RESTORE_QUORUM))
-}
-
-fn two_leaders(members: &[Member]) -> Option<Finding> {
-    let mut leaders = members.iter().filter(|it| it.role == "leader");
-    let one = leaders.next()?;
-    let other = leaders.find(|it| it.id != one.id)?;
-    let evidence = format!(
-        "{} and {} both lead, so clients see two histories.",
-        one.name, other.name
-    );
-    Some(finding("two-leaders", evidence, STOP_ONE_SIDE))
-}
-
-fn member(member: &Member) -> Vec<Finding> {
-    let (name, errors) = (&member.name, member.errors.join("; "));
-    if member.role == DOWN {
-        return vec![finding(
-            "member-down",
-            format!("{name} is down: {errors}."),
-            START,
-        )];
-    }
-    if member.role == LEADERLESS {
-        let evidence = format!("{name} has no leader, although other members have one.");
-        return vec![finding("member-cut-off", evidence, READ_LOG)];
-    }
-    let mut found = Vec::new();
-    if !errors.is_empty() {
-        found.push(finding(
-            "member-error",
-            format!("{name} reports: {errors}."),
-            READ_LOG,
-        ));
-    }
-    let slow = member.sync.and_then(|it| excess(it, SYNC_P50_MS_MAX));
-    let mut evidence = Vec::from_iter(slow.map(|it| format!("The syncs of {name} took {it}.")));
-    if member.reports_slow_disk {
-        evidence.push(format!(
-            "{name} reports a slow or stalled disk, which leaves a cluster of three no reserve."
-        ));
-    }
-    if !evidence.is_empty() {
-        found.push(finding("slow-disk", evidence.join(" "), FASTER_DISK));
-    }
-    if let Some(slow) = member
-        .round_trip
-        .and_then(|it| excess(it, HEARTBEAT_MS / 2.0))
-    {
-        let evidence = format!("The round trips from {name} to its nearest peer took {slow}.");
-        found.push(finding("slow-network", evidence, FASTER_LINK));
-    }
-    if let Some(lag @ 1..) = member.lag_revisions
-        && found.is_empty()
-    {
-        let evidence = format!("{name} lacks {lag} revisions that are older than the interval.");
-        found.push(finding("lag", evidence, FIND_LOAD));
-    }
-    found
-}
-
-/// Describes a latency whose median is above `limit_ms`, or its 99th percentile above ten times that.
-fn excess(latency: Latency, limit_ms: f64) -> Option<String> {
-    let (ms, what, period, limit_ms) = match latency.p50_ms > limit_ms {
-        true => (latency.p50_ms, "median", latency.period, limit_ms),
-        false => (
-            latency.p99_ms?,
-            "99th percentile",
-            "since its start",
-            10.0 * limit_ms,
-        ),
-    };
-    (ms > limit_ms).then(|| format!("{} ({what} {period}, limit {limit_ms} ms)", time(ms * 1e3)))
-}
-
-fn elections(members: &[Member]) -> Option<Finding> {
-    members.iter().find_map(|it| {
-        let (changes, minutes) = (it.leader_changes?, it.uptime_seconds?.div_ceil(60));
-        let (name, new) = (&it.name, it.new_leaders);
-        let is_frequent = changes > LEADER_CHANGES_MAX.max(minutes / 60);
-        let evidence = format!(
-            "{name} has seen {changes} leader changes in {minutes} min, {new} of them just now."
-        );
-        (is_frequent || new > 1).then(|| finding("elections", evidence, FIND_CAUSE))
-    })
 }
 
 /// Returns the most urgent finding about space. Its remedy is that for the largest part.
-fn space(report: &Report) -> Option<Finding> {
+fn space(report: &Report, is_in_doubt: bool) -> Option<Finding> {
     let (database, space) = (report.database.unwrap_or_default(), report.space.as_ref());
     let (live, history) = space.map_or((0, 0), |it| (it.live_bytes, it.history_bytes));
     let (size, free, percent) = (
@@ -242,18 +145,19 @@ fn space(report: &Report) -> Option<Finding> {
     });
     let is_mostly_free = free > size / 2;
     let (kind, mut evidence) = match percent {
-        _ if report.alarms.contains("NOSPACE") => {
-            ("nospace", "The NOSPACE alarm blocks all puts. ".to_owned())
-        }
-        Some(percent @ QUOTA_PERCENT_MAX..) => (
-            "quota",
-            format!("The database takes {percent}% of its quota. "),
+        _ if report.alarms.contains("NOSPACE") => (
+            Kind::Nospace,
+            vec!["The NOSPACE alarm blocks all puts.".to_owned()],
         ),
-        _ if is_mostly_free && free >= waste_min => ("fragmentation", String::new()),
+        Some(percent @ QUOTA_PERCENT_MAX..) => (
+            Kind::Quota,
+            vec![format!("The database takes {percent}% of its quota.")],
+        ),
+        _ if is_mostly_free && free >= waste_min => (Kind::Fragmentation, Vec::new()),
         _ if history >= waste_min.max(3 * live)
             || hot_key.is_some_and(|it| it.history_bytes >= KEY_HISTORY_BYTES_MIN) =>
         {
-            ("history", String::new())
+            (Kind::History, Vec::new())
         }
         _ => return None,
     };
@@ -261,98 +165,176 @@ fn space(report: &Report) -> Option<Finding> {
         let save = save_snapshot!();
         format!("{save} && kvtool compact --revision {revision} && kvtool defrag")
     });
-    let mut shares = format!(
+    let mut shares = vec![format!(
         "History takes {}, and live data {}.",
         bytes(history),
         bytes(live)
-    );
-    if let Some(key) = hot_key {
-        shares += &format!(" Most of it is old versions of {}.", key.name);
-    }
+    )];
+    shares.extend(hot_key.map(|key| format!("Most of it is old versions of {}.", key.name)));
+    // etcd counts partly empty pages as in use, but a defragmentation fills them.
+    let packed = space.and_then(|space| space.packed_bytes).unwrap_or(size);
+    let free = free.max(size.saturating_sub(packed));
     // A quarter of the data is enough to get well below the quota without deleting any key.
     let compact = compact.filter(|_| history + free > live / 3);
-    let remedy = if kind == "history" {
+    let remedy = if kind == Kind::History {
         // The history may be the only copy of deleted keys, and nothing shows a lack of space.
-        evidence += &shares;
+        evidence.extend(shares);
         FIND_WRITER
     } else if free > size / 3 || (compact.is_some() && history < free / 4) {
-        evidence += &format!("Free pages take {} of {}.", bytes(free), bytes(size));
+        evidence.push(format!(
+            "Free and partly empty pages waste {} of {}.",
+            bytes(free),
+            bytes(size)
+        ));
         (
-            "Return them to the file system, which also clears NOSPACE.",
+            "Return that space to the file system, which also clears NOSPACE.",
             "kvtool defrag",
         )
     } else if percent.is_some_and(|percent| percent < ROOM_PERCENT_MAX) {
-        evidence += "The database is well below its quota now.";
+        evidence.push("The database is well below its quota now.".to_owned());
         (
             "If the disks have room and no switch to a standby is in progress, clear the alarm.",
             "kvtool alarm disarm",
         )
     } else if let Some(compact) = compact.as_deref() {
-        evidence += &shares;
+        evidence.extend(shares);
         (
             "Save a snapshot, and discard the history, which cannot be undone. Then slow its writer down.",
             compact,
         )
     } else {
-        evidence += &format!("{} are in use.", bytes(size - free));
+        evidence.push(format!("{} are in use.", bytes(size - free)));
         (
             "Raise --quota-backend-bytes, or save a snapshot and delete what you do not need.",
             INSPECT,
         )
     };
-    // A compaction could reach the wrong side, and `alarm disarm` would clear CORRUPT too.
-    let is_in_doubt = report.alarms.contains("CORRUPT")
-        || quorum(&report.members).is_some()
-        || two_leaders(&report.members).is_some();
-    let remedy = if is_in_doubt { REPAIR_FIRST } else { remedy };
-    Some(finding(kind, evidence, remedy))
+    let (advice, command) = if is_in_doubt { REPAIR_FIRST } else { remedy };
+    Some(Finding {
+        kind,
+        evidence,
+        advice,
+        command: command.to_owned(),
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::Database;
+    use super::super::measures::Latency;
+    use super::super::members::{Member, State};
     use super::*;
+    use crate::client::foundationdb;
+    use crate::client::survey::Role;
 
-    fn kinds(change: fn(&mut Member)) -> Vec<&'static str> {
-        let member = |role| Member {
-            role,
-            uptime_seconds: Some(86_400),
+    fn member(id: u64, role: Role) -> Member {
+        let mut member = Member {
+            id: Some(id),
+            state: State::Up(role),
+            kept_leading: role == Role::Leader,
             ..Member::default()
         };
-        let mut members = vec![member("follower"), member("leader")];
-        change(&mut members[0]);
-        let found = judge(&Report {
-            members,
-            ..Report::default()
-        });
-        found.iter().map(|it| it.kind).collect()
+        member.measures.uptime_seconds = Some(86_400);
+        member.probes.reads.ms = vec![1.0];
+        member
     }
 
-    fn took(p50_ms: f64, p99_ms: f64) -> Option<Latency> {
+    fn took(p50_ms: f64, p99_ms: Option<f64>) -> Option<Latency> {
         Some(Latency {
             period: "",
             p50_ms,
-            p99_ms: Some(p99_ms),
+            p99_ms,
         })
     }
 
     #[test]
-    fn causes_hide_their_symptoms() {
-        assert!(kinds(|it| (it.sync, it.leader_changes) = (took(4.0, 60.0), Some(9))).is_empty());
-        assert_eq!(kinds(|it| it.leader_changes = Some(25)), ["elections"]);
-        assert_eq!(kinds(|it| it.lag_revisions = Some(1)), ["lag"]);
-        assert_eq!(kinds(|it| it.read_ms = Some(200.0)), ["slow-reads"]);
-        let found = kinds(|it| (it.sync, it.lag_revisions) = (took(1.0, 900.0), Some(9)));
-        assert_eq!(found, ["slow-disk"]);
-        assert_eq!(
-            kinds(|it| (it.id, it.role) = (Some(2), "leader")),
-            ["two-leaders"]
-        );
-        assert_eq!(kinds(|it| it.reports_slow_disk = true), ["slow-disk"]);
-        let found = kinds(|it| (it.round_trip, it.read_ms) = (took(80.0, 90.0), Some(200.0)));
-        assert_eq!(found, ["slow-network"]);
-        let found = kinds(|it| (it.role, it.lag_revisions) = (LEADERLESS, Some(9)));
-        assert_eq!(found, ["member-cut-off"]);
+    fn causes_need_evidence_and_hide_only_their_own_symptoms() {
+        type Fact = fn(&mut [Member]);
+        let slow_reads: Fact = |all| all[0].probes.reads.ms = vec![200.0];
+        let hung_reads: Fact = |all| all[0].probes.reads.failures = vec![String::new()];
+        let far: Fact = |all| all[0].measures.round_trip = took(80.0, None);
+        let lists: Fact = |all| {
+            all[0].measures.recent.ranges = 9.0;
+            all[0].measures.recent.range_bytes = 1e9;
+        };
+        let leads: Fact = |all| all[0].kept_leading = true;
+        let leaderless: Fact = |all| all.fill_with(|| member(0, Role::Leaderless));
+        let hidden_store: Fact = |all| {
+            for member in all {
+                member.probes.foundationdb = Some(foundationdb::State::Hidden);
+            }
+        };
+        let cases: &[(&[Fact], &str)] = &[
+            (&[|all| all[0].measures.sync = took(4.0, Some(60.0))], ""),
+            (&[|all| all[0].measures.leader_changes = Some(9)], ""),
+            (
+                &[|all| all[0].measures.leader_changes = Some(25)],
+                "elections",
+            ),
+            (&[|all| all[0].lag_revisions = Some(1)], "lag"),
+            (
+                &[|all| all[0].probes.unready = Some(String::new())],
+                "not-ready",
+            ),
+            (&[|all| all[0].errors.push(String::new())], "member-error"),
+            (
+                &[|all| all[0].measures.recent.failed_requests = 9.0],
+                "failing-requests",
+            ),
+            (
+                &[|all| all[0].measures.recent.reports_slow_disk = true],
+                "slow-disk",
+            ),
+            (
+                &[slow_reads, |all| {
+                    all[0].measures.sync = took(1.0, Some(900.0))
+                }],
+                "slow-disk",
+            ),
+            (
+                &[slow_reads, |all| all[1].measures.sync = took(50.0, None)],
+                "slow-disk slow-reads",
+            ),
+            (
+                &[slow_reads, |all| all[2].measures.sync = took(50.0, None)],
+                "slow-disk",
+            ),
+            (
+                &[slow_reads, |all| all[1] = Member::default()],
+                "member-down slow-reads",
+            ),
+            (&[far], ""),
+            (&[far, slow_reads], "slow-network"),
+            (
+                &[far, slow_reads, |all| {
+                    all[0].probes.pings.ms = vec![1.0, 200.0]
+                }],
+                "slow-reads",
+            ),
+            (&[lists], ""),
+            (&[lists, slow_reads], "expensive-lists"),
+            (&[leads], "two-leaders"),
+            (&[leads, hung_reads], "failing-requests"),
+            (&[leaderless], "no-quorum"),
+            (
+                &[leaderless, hidden_store],
+                "foundationdb foundationdb foundationdb",
+            ),
+        ];
+        for (row, (facts, expected)) in cases.iter().enumerate() {
+            let mut members = vec![
+                member(0, Role::Follower),
+                member(1, Role::Follower),
+                member(2, Role::Leader),
+            ];
+            facts.iter().for_each(|fact| fact(&mut members));
+            let found = judge(&Report {
+                members,
+                ..Report::default()
+            });
+            let kinds = Vec::from_iter(found.iter().map(|found| found.kind.to_string()));
+            assert_eq!(kinds.join(" "), *expected, "row {row}");
+        }
     }
 
     /// Returns a report with these sizes of live data, history and free pages, and a quota of 2 GiB.
@@ -375,7 +357,7 @@ mod tests {
     }
 
     fn next(report: &Report) -> String {
-        space(report).map_or("none".into(), |found| {
+        judge(report).pop().map_or("none".into(), |found| {
             format!("{}: {}", found.kind, found.command)
         })
     }
@@ -409,13 +391,9 @@ mod tests {
     fn no_change_is_proposed_while_the_data_is_in_doubt() {
         let report = filled([24, 0, 0], &["NOSPACE", "CORRUPT"]);
         assert_eq!(next(&report), "nospace: kvtool doctor");
-        for role in ["leader", LEADERLESS] {
+        for role in [Role::Leader, Role::Leaderless] {
             let mut report = filled([24, 2000, 0], &[]);
-            report.members.extend([1, 2].map(|id| Member {
-                id: Some(id),
-                role,
-                ..Member::default()
-            }));
+            report.members.extend([1, 2].map(|id| member(id, role)));
             assert_eq!(next(&report), "quota: kvtool doctor");
         }
     }

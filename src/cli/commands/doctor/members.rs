@@ -1,36 +1,30 @@
-//! Observes the members of a running cluster with the pollers of `top`.
+//! Gathers the facts about the members of a running cluster.
 
-use super::{Database, DoctorArgs, Report};
+use super::measures::{Measures, active_peers, now};
+use super::probe::{Probes, Sample, is_denial, role};
+use super::{Database, DoctorArgs, Report, agreement};
 use crate::api::tls;
-use crate::cli::commands::top::member::{self, Poll, Poller, STEP_TIMEOUT, in_time, milliseconds};
+use crate::cli::commands::top::member::{Late, STEP_TIMEOUT, discover, milliseconds};
 use crate::cli::commands::top::metrics_endpoints;
+use crate::client::Client;
 use crate::client::endpoint::{ClientArgs, Endpoint};
-use crate::client::kine::HEALTH_KEY;
+use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
-use crate::client::{Client, ConnectError, header};
+use crate::client::survey::{Problem, Reached, Role};
 use crate::error::UsageError;
-use crate::output::progress;
-use crate::pb::etcdserverpb::{AlarmRequest, StatusResponse};
+use crate::output::{progress, round};
 use crate::pem;
+use crate::retry::broken_connection;
 use crate::source::server::Server;
 use anyhow::{Result, ensure};
 use futures_util::future::join_all;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::time::{Duration, Instant, UNIX_EPOCH};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
-/// The number of probes of each member during the interval.
-const PROBES: u32 = 5;
-/// The fewest observations from which a median and a 99th percentile are taken.
-const MEDIAN_COUNT_MIN: f64 = 3.0;
-const P99_COUNT_MIN: f64 = 500.0;
-/// One observation above this is enough, because an interval has time for only a few.
-const STALL_MS: f64 = 256.0;
-/// The roles that `top` gives to a member that does not respond, and to one without a leader.
-pub const DOWN: &str = "unreachable";
-pub const LEADERLESS: &str = "no leader";
+/// etcd's default quota, which the status of kvtool also has if there is no quota.
+const DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
 
 #[derive(Default, Serialize)]
 pub struct Member {
@@ -38,32 +32,41 @@ pub struct Member {
     pub id: Option<u64>,
     pub name: String,
     pub endpoint: String,
-    pub role: &'static str,
+    #[serde(rename = "role")]
+    pub(crate) state: State,
     pub errors: Vec<String>,
     /// How much it lacks at the end of the interval of what another member had at the start.
     pub lag_revisions: Option<i64>,
-    /// The fastest linearizable read, without the round trip from this command, or the timeout if
-    /// the last read did not end.
+    /// The fastest linearizable read, or the timeout if none has succeeded.
     pub read_ms: Option<f64>,
-    pub sync: Option<Latency>,
-    /// Whether a member of kvtool finds its own disk slow. A stalled disk has no syncs to judge.
+    #[serde(flatten)]
+    pub measures: Measures,
     #[serde(skip)]
-    pub reports_slow_disk: bool,
-    /// The round trip to its nearest peer, so that one distant member does not implicate the others.
-    pub round_trip: Option<Latency>,
-    pub leader_changes: Option<u64>,
-    pub uptime_seconds: Option<u64>,
-    /// The number of leader changes during the interval.
+    pub probes: Probes,
+    /// Whether it has led at the start and at the end of the interval.
     #[serde(skip)]
-    pub new_leaders: u64,
+    pub kept_leading: bool,
 }
 
-#[derive(Clone, Copy, Default, Serialize)]
-pub struct Latency {
-    /// The period of the median. The 99th percentile is always that since the start.
-    pub period: &'static str,
-    pub p50_ms: f64,
-    pub p99_ms: Option<f64>,
+#[derive(Clone, Copy, Default, PartialEq, Serialize)]
+#[serde(into = "&'static str")]
+pub(crate) enum State {
+    Up(Role),
+    /// It accepts connections, but reports no status.
+    Unresponsive,
+    /// Clients reject its certificate, which has expired.
+    Expired,
+    #[default]
+    Unreachable,
+}
+
+impl From<State> for &'static str {
+    fn from(state: State) -> Self {
+        match state {
+            State::Up(role) => role.name(),
+            _ => "unreachable",
+        }
+    }
 }
 
 #[derive(Serialize)]
@@ -72,210 +75,261 @@ pub struct Certificate {
     pub expires_in_seconds: i64,
 }
 
-/// Adds the members, alarms, certificates and size to a report, and returns a connection to the
-/// first member that responds. Fails if none does.
-pub async fn observe(server: &Server, args: &DoctorArgs, report: &mut Report) -> Result<Client> {
+/// Adds the facts to a report, and returns a connection to the member that can best serve the keys.
+pub async fn observe(
+    server: &Server,
+    args: &DoctorArgs,
+    report: &mut Report,
+) -> Result<Option<Client>> {
     let _spinner = progress::status().with_message("observing the members");
+    let dialer = &server.dialer;
     let urls = metrics_endpoints(&server.args, &args.metrics_urls)?;
-    let survey = member::discover(&server.dialer, &server.dialer.connect().await?).await;
-    let mut pollers = Poller::all(&server.dialer, &survey, urls);
-    let mut listed = Vec::from_iter(survey.members.into_iter().map(|member| member.listed));
-
-    let first = join_all(pollers.iter_mut().map(Poller::poll)).await;
-    let headers = || first.iter().filter_map(|it| it.status.as_ref()?.header);
+    let survey = discover(dialer, &dialer.connect().await?).await;
+    let mut targets = survey.targets(dialer, urls);
+    let first = join_all(
+        targets
+            .iter_mut()
+            .map(|target| Sample::take(dialer, target)),
+    )
+    .await;
+    let clusters = first
+        .iter()
+        .flat_map(|sample| &sample.server)
+        .map(|server| server.id.cluster);
     ensure!(
-        BTreeSet::from_iter(headers().map(|it| it.cluster_id)).len() < 2,
+        BTreeSet::from_iter(clusters).len() < 2,
         UsageError::new("--endpoints has members of separate clusters: give those of one")
     );
-    let revision = headers().map(|it| it.revision).max().unwrap_or_default();
-    let reads = join_all(pollers.iter().map(|it| probe(it.client(), args.interval))).await;
-    let polls = join_all(pollers.iter_mut().map(Poller::poll)).await;
-    let clients = Vec::from_iter(pollers.iter().filter_map(Poller::client));
-    let problems = Vec::from_iter(polls.iter().flat_map(|it| it.problems.clone()));
-    let client = clients
-        .first()
-        .ok_or(ConnectError::new(problems.join("; ")))?;
-    let metrics = Vec::from_iter(pollers.into_iter().map(Poller::into_metrics));
-    let peers = || {
-        metrics
-            .iter()
-            .flatten()
-            .flat_map(|it| it.series("etcd_network_active_peers"))
-    };
-    let is_active =
-        |id: u64| peers().any(|(it, up)| up > 0.0 && it.get("Remote") == Some(&format!("{id:x}")));
+    let probes = targets
+        .iter()
+        .zip(&first)
+        .map(|(target, first)| Probes::send(target, first, args.interval));
+    let probes = join_all(probes).await;
+    let last = join_all(
+        targets
+            .iter_mut()
+            .map(|target| Sample::take(dialer, target)),
+    )
+    .await;
+    let states = targets
+        .iter()
+        .zip(&last)
+        .map(|(target, last)| state(&server.args, &target.endpoint, last));
+    let states = join_all(states).await;
 
-    for ((poll, metrics), read_ms) in polls.iter().zip(&metrics).zip(reads) {
-        let url = &poll.member.endpoint;
-        let id = poll.id;
-        let has_responded = |other: &Poll| other.id == id && other.status.is_some();
-        if poll.status.is_none() && (id.is_some_and(is_active) || polls.iter().any(has_responded)) {
+    let revision = first
+        .iter()
+        .filter_map(Sample::revision)
+        .max()
+        .unwrap_or_default();
+    let mut listed = Vec::from_iter(survey.members.iter().map(|member| &member.listed));
+    let mut usable = Vec::new();
+    let mut fallback = None;
+    for (index, (target, probes)) in targets.iter().zip(probes).enumerate() {
+        let (state, expiry) = states[index];
+        let url = target.endpoint.url();
+        let id = target.id.map(|id| id.member);
+        if state == State::Unreachable
+            && !dialer.is_given(url)
+            && id.is_some_and(|id| is_seen(id, &last))
+        {
             continue;
         }
-        let place = listed
-            .iter()
-            .position(|it| id.map_or(it.client_ur_ls.contains(url), |id| id == it.id));
+        let place = listed.iter().position(|member| Some(member.id) == id);
         let mut member = Member {
             id,
-            name: place.map_or(url.clone(), |it| listed.remove(it).name),
-            endpoint: url.clone(),
-            role: poll.member.role,
-            lag_revisions: poll.member.revision.map(|it| (revision - it).max(0)),
-            read_ms,
+            name: place
+                .map_or(url, |place| &listed.remove(place).name)
+                .to_owned(),
+            endpoint: url.to_owned(),
+            state,
+            lag_revisions: last[index].revision().map(|own| (revision - own).max(0)),
+            probes,
             ..Member::default()
         };
-        match &poll.status {
-            Some(status) => member.fill(poll, status, metrics.as_ref(), report),
-            None => member.errors.clone_from(&poll.problems),
+        add_certificate(url.to_owned(), expiry, report);
+        member.fill(&first[index], &last[index], report);
+        match &last[index].server {
+            Ok(server) if member.probes.reads.succeed() => {
+                usable.push((member.name.clone(), server.clone()))
+            }
+            Ok(server) if member.probes.foundationdb.is_none() && !member.has_stalled() => {
+                fallback = fallback.or(Some(server));
+            }
+            _ => {}
         }
         report.members.push(member);
     }
+    if survey.members.is_empty() {
+        report
+            .not_checked
+            .push("any other members, because the server did not list them".to_owned());
+    }
     for member in listed {
-        let (name, endpoint) = (format!("{:x}", member.id), member.client_ur_ls.join(","));
-        if endpoint.is_empty() {
-            let errors = vec!["it was added, but has never started".to_owned()];
-            report.members.push(Member {
-                name,
-                role: DOWN,
-                errors,
-                ..Member::default()
-            });
-        } else {
-            let text = format!(
-                "member {name}, which was not reached at {endpoint}: add it to --endpoints"
-            );
-            report.not_checked.push(text);
-        }
+        report.add_unreached(member.id, &member.client_ur_ls);
     }
     report.members.sort_by(|a, b| a.name.cmp(&b.name));
-    add_certificates(&server.args, clients.iter().map(Client::endpoint), report).await;
-    Ok(client.clone())
+    add_own_certificates(&server.args, report);
+    // The servers of kine, and those on FoundationDB, share one copy of the data.
+    usable.dedup_by_key(|(_, server)| server.id);
+    if usable.len() > 1
+        && report
+            .members
+            .iter()
+            .all(|member| member.probes.foundationdb.is_none())
+    {
+        let hash_time = (!args.no_keys).then_some(server.args.command_timeout);
+        agreement::compare(&usable, hash_time, report).await;
+    }
+    let best = usable.first().map(|(_, server)| server).or(fallback);
+    Ok(best.map(|server| server.client.clone()))
 }
 
-/// Probes a member for `interval`, and returns its [`Member::read_ms`].
-async fn probe(client: Option<Client>, interval: Duration) -> Option<f64> {
-    let (mut client, mut fastest) = (client?, None::<f64>);
-    let probes = async {
-        loop {
-            let started = Instant::now();
-            let (status, sent) = (client.status().await, Instant::now());
-            if status.is_ok() && header(&mut client, HEALTH_KEY).await.is_ok() {
-                let ms = milliseconds(sent.elapsed().saturating_sub(sent - started).as_secs_f64());
-                fastest = Some(fastest.map_or(ms, |it| it.min(ms)));
-            }
-            // etcd lists its alarms through its log, so that even an idle cluster has syncs to judge.
-            let _ = client.maintenance.alarm(AlarmRequest::default()).await;
-            sleep(interval / PROBES).await;
-        }
+/// Returns whether a member has responded at any URL, or has a connection to one of its peers.
+fn is_seen(id: u64, samples: &[Sample]) -> bool {
+    samples.iter().any(|sample| {
+        let mut peers = sample.metrics.iter().flat_map(active_peers);
+        peers.any(|peer| *peer == format!("{id:x}"))
+            || sample.server.iter().any(|server| server.id.member == id)
+    })
+}
+
+/// Returns the state of the member at `endpoint`, and when its certificate expires.
+async fn state(args: &ClientArgs, endpoint: &Endpoint, last: &Sample) -> (State, Option<i64>) {
+    let expiry = async |endpoint: &Endpoint| {
+        timeout(STEP_TIMEOUT, endpoint.certificate_expiry())
+            .await
+            .ok()?
     };
-    let _: Result<(), _> = timeout(interval, probes).await;
-    fastest
+    let error = match &last.server {
+        Ok(server) => return (State::Up(role(server)), expiry(endpoint).await),
+        Err(error) if error.is::<Problem>() => return (State::Unreachable, None),
+        Err(error) => error,
+    };
+    let is_failure = |status| !broken_connection(status) && !is_denial(status);
+    if (error.is::<Late>() || error.downcast_ref().is_some_and(is_failure))
+        && let Ok(Ok(_)) = timeout(STEP_TIMEOUT, endpoint.stream()).await
+    {
+        return (State::Unresponsive, None);
+    }
+    // This connection ends after its handshake, so the unverified server gets no secret.
+    let mut trusting = args.clone();
+    trusting.insecure_skip_tls_verify = true;
+    if let Ok(endpoint) = trusting.endpoint(endpoint.url())
+        && let Some(end) = expiry(&endpoint).await.filter(|end| *end < now())
+    {
+        return (State::Expired, Some(end));
+    }
+    (State::Unreachable, None)
 }
 
 impl Member {
-    fn fill(
-        &mut self,
-        poll: &Poll,
-        status: &StatusResponse,
-        metrics: Option<&Metrics>,
-        report: &mut Report,
-    ) {
+    /// Returns whether the requests to an etcd fail while it waits for a sync.
+    pub fn has_stalled(&self) -> bool {
+        self.measures.recent.is_log_stuck
+            && (self.state == State::Unresponsive || !self.probes.writes.failures.is_empty())
+    }
+
+    fn fill(&mut self, first: &Sample, last: &Sample, report: &mut Report) {
+        let name = &self.name;
+        let reads = &self.probes.reads;
+        let late = reads
+            .failures
+            .first()
+            .map(|_| milliseconds(STEP_TIMEOUT.as_secs_f64()));
+        self.read_ms = reads.ms.first().map(|ms| round(*ms, 3)).or(late);
+        if let (None, State::Up(Role::Leader | Role::Follower)) = (self.read_ms, self.state) {
+            report.not_checked.push(format!(
+                "the requests to {name}, which has only just begun to serve"
+            ));
+        }
+        self.kept_leading = [first.role(), last.role()] == [Some(Role::Leader); 2];
+        if let Some((before, all)) = first.metrics.as_ref().zip(last.metrics.as_ref()) {
+            self.measures = Measures::new(before, all, last.at - first.at);
+            let own = all.series("kvtool_certificate_expiry_timestamp_seconds");
+            let own =
+                own.filter(|(labels, _)| labels.get("port").is_some_and(|port| port == "peer"));
+            let expiry = own.map(|(_, end)| end as i64).min();
+            add_certificate(format!("the peer port of {name}"), expiry, report);
+        } else if last.server.is_ok() {
+            report.not_checked.push(format!(
+                "the syncs, round trips, elections and load of {name}: see --metrics-urls"
+            ));
+        }
+        let server = match &last.server {
+            Ok(server) => server,
+            Err(error) => return self.errors.push(error_message(error)),
+        };
         // Without a quorum, only this list has the alarms, as `memberID:1 alarm:NOSPACE`.
-        for error in &status.errors {
+        for error in server
+            .status
+            .errors
+            .iter()
+            .chain(&self.probes.standby_errors)
+        {
             match error.rsplit_once("alarm:").map(|(_, alarm)| alarm.trim()) {
                 Some(alarm @ ("NOSPACE" | "CORRUPT")) => report.alarms.extend([alarm.to_owned()]),
                 _ => self.errors.push(error.clone()),
             }
         }
-        if !poll.has_read && status.leader != 0 && !status.is_learner {
-            self.read_ms = Some(milliseconds(STEP_TIMEOUT.as_secs_f64()));
-        }
-        let used = status.db_size_in_use.max(0) as u64;
-        // kvtool returns free space by itself, and does not count it against its quota.
-        let is_kvtool = metrics.is_some_and(|it| it.sum("kvtool_build_info").is_some());
-        let size_bytes = if is_kvtool {
-            used
+        report.add_database(self, server, last.metrics.as_ref());
+    }
+}
+
+impl Report {
+    fn add_unreached(&mut self, id: u64, urls: &[String]) {
+        if urls.is_empty() {
+            self.members.push(Member {
+                name: format!("{id:x}"),
+                errors: vec!["it was added, but has never started".to_owned()],
+                ..Member::default()
+            });
         } else {
-            status.db_size.max(0) as u64
-        };
-        let database = Database {
-            size_bytes,
-            free_bytes: if used == 0 {
-                0
-            } else {
-                size_bytes.saturating_sub(used)
-            },
-            quota_bytes: metrics.map_or(poll.member.quota_bytes, Metrics::quota_bytes),
-        };
-        let known = report.database.into_iter().chain([database]);
-        report.database = known.max_by_key(|it| (it.quota_percent(), it.size_bytes));
+            let urls = urls.join(",");
+            self.not_checked.push(format!(
+                "member {id:x}, which was not reached at {urls}: add it to --endpoints"
+            ));
+        }
+    }
 
-        let Some((all, recent)) = metrics.zip(poll.growth.as_ref()) else {
-            let text = format!(
-                "the syncs, round trips and elections of {}: see --metrics-urls",
-                self.name
-            );
-            return report.not_checked.push(text);
+    /// Keeps the size of the member that is closest to its quota.
+    fn add_database(&mut self, member: &Member, server: &Reached, metrics: Option<&Metrics>) {
+        let status = &server.status;
+        let used = status.db_size_in_use.max(0) as u64;
+        let reported = u64::try_from(status.db_size_quota)
+            .ok()
+            .filter(|quota| *quota > 0);
+        let measured = metrics.and_then(Metrics::quota_bytes);
+        let mut database = Database::default();
+        let is_quota_unknown = if member.probes.is_kvtool {
+            // kvtool returns free space by itself, and does not count it against its quota.
+            database.size_bytes = used;
+            // Only the status has the quota of a tenant.
+            let is_real = reported != Some(DEFAULT_QUOTA_BYTES)
+                || reported == measured
+                || self.alarms.contains("NOSPACE");
+            database.quota_bytes = reported.filter(|_| is_real);
+            !is_real && (DEFAULT_QUOTA_BYTES / 5 * 4..DEFAULT_QUOTA_BYTES).contains(&used)
+        } else {
+            database.size_bytes = status.db_size.max(0) as u64;
+            database.quota_bytes = measured.or(reported);
+            metrics.is_none() && status.db_size_quota == 0 && server.id.cluster != 0
         };
-        self.reports_slow_disk = all.sum("kvtool_disk_slow") == Some(1.0);
-        self.sync = latency("etcd_disk_wal_fsync_duration_seconds", None, all, recent);
-        let peers = all
-            .series("etcd_network_active_peers")
-            .filter(|it| it.1 > 0.0);
-        let trip = |to| latency("etcd_network_peer_round_trip_time_seconds", to, all, recent);
-        let trips = peers.filter_map(|(labels, _)| trip(labels.get("Remote")));
-        self.round_trip = trips.min_by(|a, b| a.p50_ms.total_cmp(&b.p50_ms));
-        let changes = |it: &Metrics| {
-            it.sum("etcd_server_leader_changes_seen_total")
-                .map(|it| it as u64)
-        };
-        // The counter includes the first leader.
-        self.leader_changes = changes(all).map(|it| it.saturating_sub(1));
-        self.new_leaders = changes(recent).min(self.leader_changes).unwrap_or_default();
-        self.uptime_seconds = all
-            .sum("process_start_time_seconds")
-            .map(|it| (now() as f64 - it) as u64);
-        let own = all.series("kvtool_certificate_expiry_timestamp_seconds");
-        let own = own.filter(|(labels, _)| labels.get("port").is_some_and(|it| it == "peer"));
-        add_certificate(
-            format!("the peer port of {}", self.name),
-            own.map(|it| it.1 as i64).min(),
-            report,
-        );
+        if is_quota_unknown {
+            let name = &member.name;
+            self.not_checked.push(format!(
+                "the quota of {name}: compare DB SIZE with its --quota-backend-bytes"
+            ));
+        }
+        if used > 0 {
+            database.free_bytes = database.size_bytes.saturating_sub(used);
+        }
+        let known = self.database.into_iter().chain([database]);
+        self.database = known.max_by_key(|known| (known.quota_percent(), known.size_bytes));
     }
 }
 
-/// Summarizes the series of a histogram for the peer `to`, or the one that is for no peer.
-fn latency(name: &str, to: Option<&String>, all: &Metrics, recent: &Metrics) -> Option<Latency> {
-    let counter = format!("{name}_count");
-    let quantile = |metrics: &Metrics, quantile, least| {
-        metrics
-            .series(&counter)
-            .find(|(it, count)| it.get("To") == to && *count >= least)?;
-        metrics
-            .quantile(name, quantile, |it| it.get("To") == to)
-            .map(milliseconds)
-    };
-    let periods = [("during the interval", recent), ("since its start", all)];
-    periods.into_iter().find_map(|(period, metrics)| {
-        let stall = quantile(metrics, 0.5, 1.0).filter(|ms| *ms > STALL_MS);
-        Some(Latency {
-            period,
-            p50_ms: quantile(metrics, 0.5, MEDIAN_COUNT_MIN).or(stall)?,
-            p99_ms: quantile(all, 0.99, P99_COUNT_MIN),
-        })
-    })
-}
-
-async fn add_certificates(
-    args: &ClientArgs,
-    endpoints: impl Iterator<Item = &Endpoint>,
-    report: &mut Report,
-) {
-    for endpoint in endpoints {
-        let expiry = in_time(async { Ok(endpoint.certificate_expiry().await) }).await;
-        add_certificate(endpoint.url().to_owned(), expiry.ok().flatten(), report);
-    }
+fn add_own_certificates(args: &ClientArgs, report: &mut Report) {
     let expiries = |path: &Option<PathBuf>| {
         // A pipe cannot be read again.
         let file = path
@@ -298,8 +352,4 @@ fn add_certificate(name: String, expiry: Option<i64>, report: &mut Report) {
             name,
             expires_in_seconds,
         }));
-}
-
-fn now() -> i64 {
-    UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() as i64
 }

@@ -1,14 +1,19 @@
 //! `kvtool doctor`: says why a cluster is full or slow.
 //!
-//! `members` observes a running cluster, and `space` reads what fills a database. `findings` judges
-//! those facts, and `text` draws the report.
+//! `members` observes a running cluster with `probe`, `measures` and `agreement`, and `space` reads
+//! what fills a database. `findings` and `health` judge those facts, and `text` draws the report.
 
+mod agreement;
 mod findings;
+mod health;
+mod measures;
 mod members;
+mod probe;
 mod space;
 mod text;
 
 use super::top;
+use crate::client::ConnectError;
 use crate::client::errors::error_message;
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::OutputArgs;
@@ -22,8 +27,9 @@ use std::time::Duration;
 /// Find out why a cluster is full or slow
 ///
 /// Shows the live, history and free bytes, the resources and keys behind them, and who writes those.
-/// It judges the quorum, alarms, syncs, round trips between members, elections, lag and the expiry
-/// of certificates. Each finding has its evidence and the next command. It changes nothing. The
+/// It reports slow and failing requests, members that are down or differ, alarms and expiring
+/// certificates. It names a disk, the network, expensive lists or FoundationDB as the cause only
+/// with evidence. Each finding has the next command. It changes nothing. The
 /// keys of a running etcd are read from a snapshot in TMPDIR.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -33,7 +39,8 @@ Examples:
   kvtool doctor --snapshot backup.db.gz
   kvtool doctor -o json | jq -r '.findings[].kind'
 
-The exit code is 0 without findings, 1 with findings, and 3 if no member responds.
+The exit code is 0 without findings, 1 with findings, and 3 if no member responds. If anything
+could not be checked, the last line begins with \"incomplete\".
 
 JSON and YAML fields (null if unknown):
   source, findings, not_checked, alarms, members, certificates, database, space
@@ -48,7 +55,7 @@ pub struct DoctorArgs {
     /// How long to observe a running cluster
     #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = top::interval)]
     interval: Duration,
-    /// Do not read the keys and their history
+    /// Do not read or hash the keys and their history
     #[arg(long, conflicts_with_all = ["snapshot", "data_dir", "store"])]
     no_keys: bool,
     /// Number of resources and of keys to show
@@ -79,6 +86,8 @@ struct Report {
     certificates: Vec<members::Certificate>,
     database: Option<Database>,
     space: Option<space::Space>,
+    #[serde(skip)]
+    difference: Option<agreement::Difference>,
 }
 
 #[derive(Clone, Copy, Default, Serialize)]
@@ -104,17 +113,22 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         source: location.to_string(),
         ..Report::default()
     };
+    let is_running = matches!(source, Source::Server(_));
     let mut client = None;
     if let Source::Server(server) = &source {
         // This comes first, so that the reading of the keys does not affect the measurements.
-        client = Some(members::observe(server, &args, &mut report).await?);
+        client = Box::pin(members::observe(server, &args, &mut report)).await?;
     } else if let Source::Snapshot(snapshot) = &source {
         let alarms = snapshot.reader.alarms()?;
         report
             .alarms
             .extend(alarms.iter().map(|it| it.alarm().as_str_name().to_owned()));
     }
-    if !args.no_keys {
+    if !args.no_keys && is_running && client.is_none() {
+        report
+            .not_checked
+            .push("the keys: no member can serve them".to_owned());
+    } else if !args.no_keys {
         match space::read(&source, client.as_ref(), &args).await {
             Ok(space) => report.space = Some(space),
             Err(error) if client.is_none() => return Err(error),
@@ -129,18 +143,10 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         database.size_bytes = database.size_bytes.max(size_bytes);
         database.free_bytes = database.size_bytes.saturating_sub(used);
     }
-    // The metrics have the server's quota, by which a full tenant would seem to have room.
-    if report.alarms.contains("NOSPACE")
-        && let Some((client, database)) = client.as_ref().zip(report.database.as_mut())
-        && let Ok(Some(_)) = client.selection().await
-        && let Ok((status, _)) = client.status().await
-    {
-        database.quota_bytes = u64::try_from(status.db_size_quota).ok();
-    }
     report.findings = findings::judge(&report);
     // A pasted command must not compact whichever server has the default endpoint. A file does not
     // say where its cluster is, so its commands get a placeholder that a shell rejects.
-    let flags = if client.is_some() {
+    let flags = if is_running {
         connection_flags
     } else {
         vec!["<connection flags>".to_owned()]
@@ -149,9 +155,16 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         finding.add_flags(&flags);
     }
     let printed = args.output.print(&report, text::draw);
-    let kinds = Vec::from_iter(BTreeSet::from_iter(
-        report.findings.iter().map(|it| it.kind),
-    ));
+    let is_up = |member: &members::Member| matches!(member.state, members::State::Up(_));
+    if is_running && !report.members.iter().any(is_up) {
+        let errors = report
+            .members
+            .iter()
+            .map(|member| format!("{}: {}", member.name, member.errors.join("; ")));
+        return Err(ConnectError::new(Vec::from_iter(errors).join("; ")).into());
+    }
+    let mut kinds = Vec::from_iter(report.findings.iter().map(|found| found.kind.to_string()));
+    kinds.dedup();
     ensure!(kinds.is_empty(), "found: {}", kinds.join(", "));
     printed
 }

@@ -40,6 +40,33 @@ pub struct Space {
     /// For a snapshot, the size of all pages and of those in use.
     #[serde(skip)]
     pub page_bytes: Option<(u64, u64)>,
+    /// For a snapshot, an estimate of its size after a defragmentation.
+    #[serde(skip)]
+    pub packed_bytes: Option<u64>,
+}
+
+/// Fills pages as etcd's defragmentation does: to 90%, and with at least two versions each.
+#[derive(Default)]
+struct Packing {
+    bytes: u64,
+    leaf_bytes: u64,
+    leaf_versions: usize,
+}
+
+impl Packing {
+    const PAGE_BYTES: u64 = 4096;
+    /// The header of an element, and the revision that is its key.
+    const ELEMENT_BYTES: u64 = 33;
+
+    fn add(&mut self, kv: &KeyValue) {
+        let size = prost::Message::encoded_len(kv) as u64 + Self::ELEMENT_BYTES;
+        if self.leaf_versions >= 2 && self.leaf_bytes + size > Self::PAGE_BYTES * 9 / 10 {
+            self.bytes += std::mem::take(&mut self.leaf_bytes).next_multiple_of(Self::PAGE_BYTES);
+            self.leaf_versions = 0;
+        }
+        self.leaf_bytes += size;
+        self.leaf_versions += 1;
+    }
 }
 
 /// A resource or a key. Its texts are escaped.
@@ -157,9 +184,11 @@ impl Tally<'_> {
         let last = self.args.rev.map(|it| reader.resolve(it)).transpose()?;
         let (bar, mut revision) = (progress::sized("reading"), reader.compacted.max(1));
         bar.set_length(file.metadata()?.len());
+        let mut packing = Packing::default();
         reader.changes::<Error>(|change| {
             let change = change?;
             let (mut kv, main) = (change.kv, change.at.main);
+            packing.add(&kv);
             kv.version = i64::from(!change.is_deletion);
             if last.is_none_or(|last| main <= last) && !kv.key.is_empty() {
                 revision = revision.max(main);
@@ -168,7 +197,9 @@ impl Tally<'_> {
             }
             Ok(())
         })?;
-        Ok(self.finish(revision, reader.database.usage()))
+        let mut space = self.finish(revision, reader.database.usage());
+        space.packed_bytes = Some(packing.bytes + packing.leaf_bytes);
+        Ok(space)
     }
 
     fn finish(self, revision: i64, page_bytes: Option<(u64, u64)>) -> Space {
@@ -200,6 +231,7 @@ impl Tally<'_> {
             resources: largest(Vec::from_iter(self.resources)),
             keys: largest(self.keys),
             page_bytes,
+            packed_bytes: None,
         }
     }
 }

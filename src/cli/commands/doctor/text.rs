@@ -20,11 +20,11 @@ pub fn draw(report: &Report) -> String {
     for member in &report.members {
         members.add_row([
             shown(&member.name),
-            member.role.to_owned(),
-            latency(member.sync.map(|it| it.p50_ms)),
-            latency(member.round_trip.map(|it| it.p50_ms)),
+            <&str>::from(member.state).to_owned(),
+            latency(member.measures.sync.map(|it| it.p50_ms)),
+            latency(member.measures.round_trip.map(|it| it.p50_ms)),
             or_dash(member.lag_revisions.map(|it| it.to_string())),
-            or_dash(member.leader_changes.map(|it| it.to_string())),
+            or_dash(member.measures.leader_changes.map(|it| it.to_string())),
         ]);
     }
     parts.extend((!report.members.is_empty()).then(|| members.draw()));
@@ -71,14 +71,22 @@ pub fn draw(report: &Report) -> String {
             .iter()
             .map(|it| format!("not checked: {}", shown(it))),
     );
-    for alike in report.findings.chunk_by(|a, b| a.kind == b.kind) {
-        let evidence = Vec::from_iter(alike.iter().map(|it| shown(&it.evidence)));
-        let (it, evidence) = (&alike[0], evidence.join(" ").replace(". ", ".\n  "));
+    for alike in report
+        .findings
+        .chunk_by(|a, b| (a.kind, a.advice) == (b.kind, b.advice))
+    {
+        let lines = alike.iter().flat_map(|finding| &finding.evidence);
+        let evidence = Vec::from_iter(lines.map(|line| shown(line))).join("\n  ");
+        let first = &alike[0];
         parts.push(format!(
             "{}: {evidence}\n  {}\n  next: {}",
-            it.kind, it.advice, it.command
+            first.kind, first.advice, first.command
         ));
     }
-    parts.extend(report.findings.is_empty().then(|| "no findings".to_owned()));
+    match report.not_checked.len() {
+        0 => parts.extend(report.findings.is_empty().then(|| "no findings".to_owned())),
+        1 => parts.push("incomplete: 1 item was not checked".to_owned()),
+        count => parts.push(format!("incomplete: {count} items were not checked")),
+    }
     parts.join("\n\n")
 }

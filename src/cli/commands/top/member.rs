@@ -5,15 +5,13 @@ use super::clients::Totals;
 use crate::cli::commands::tenant_load::{Load, alarm_texts};
 use crate::client::endpoint::Endpoint;
 use crate::client::errors::error_message;
-use crate::client::kine;
+use crate::client::foundationdb::State;
 use crate::client::metrics::Metrics;
-use crate::client::survey::{self, Identity, Problem, Reached, Role, Survey};
+use crate::client::survey::{self, Identity, Problem, Reached, Survey, Target};
 use crate::client::{Client, Dialer, header};
 use crate::output::round;
-use crate::pb::etcdserverpb::StatusResponse;
 use crate::pb::kvtool::admin::v1::{ListClientsRequest, Tenant};
-use anyhow::{Result, anyhow, ensure};
-use futures_util::future::OptionFuture;
+use anyhow::Result;
 use serde::Serialize;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
@@ -21,8 +19,6 @@ use tonic::Code;
 
 /// How long each step of a poll may take. An endpoint that hangs delays the whole view.
 pub const STEP_TIMEOUT: Duration = Duration::from_secs(2);
-/// The number of further members that are shown.
-const MEMBERS_MAX: usize = 64;
 
 /// The state of one endpoint. The command's help describes the fields.
 #[derive(Debug, Default, Serialize)]
@@ -53,9 +49,6 @@ pub struct Member {
 #[derive(Default)]
 pub struct Poll {
     pub member: Member,
-    /// The member that has responded, or else the one that was expected.
-    pub id: Option<u64>,
-    pub status: Option<StatusResponse>,
     /// The growth of the metrics since the previous poll, if both have fetched them.
     pub growth: Option<Metrics>,
     /// Whether the poll's own read has completed, and so is part of the metrics.
@@ -69,16 +62,14 @@ pub struct Poll {
 /// Polls one endpoint, reconnecting after a failure.
 pub struct Poller<'a> {
     dialer: &'a Dialer,
-    endpoint: Endpoint,
-    metrics_url: Endpoint,
-    client: Option<Client>,
+    target: Target,
     previous: Option<(Metrics, Instant)>,
     previous_clients: Option<Totals>,
     previous_tenants: Option<(Vec<Tenant>, Instant)>,
     /// Whether the server has said that it does not list tenants for this client.
     lacks_tenants: bool,
-    /// The member, if the endpoint comes from the member list.
-    expected: Option<Identity>,
+    /// Whether the server has not reported on FoundationDB when it was asked during this outage.
+    lacks_foundationdb: bool,
     /// The server that has responded last.
     last: Option<Identity>,
 }
@@ -92,60 +83,61 @@ pub async fn discover(dialer: &Dialer, client: &Client) -> Survey {
 impl<'a> Poller<'a> {
     /// Returns pollers for the given endpoints, and then for the other members in `survey`.
     pub fn all(dialer: &'a Dialer, survey: &Survey, metrics_urls: Vec<Endpoint>) -> Vec<Self> {
-        let new = |endpoint: &Endpoint, metrics_url, server: Option<&Reached>, expected| Self {
+        let new = |target| Self {
             dialer,
-            endpoint: endpoint.clone(),
-            metrics_url,
-            client: server.map(|server| server.client.clone()),
+            target,
             previous: None,
             previous_clients: None,
             previous_tenants: None,
             lacks_tenants: false,
-            expected,
+            lacks_foundationdb: false,
             last: None,
         };
-        let has_member = survey.members.iter().any(|member| member.reached.is_ok());
-        let given = dialer.endpoints().iter().zip(metrics_urls).enumerate();
-        let given = given.filter_map(|(index, (url, metrics))| match survey.given.get(index) {
-            // A load balancer would show one of the members twice.
-            Some(Err(Problem::Balanced(_))) if has_member => None,
-            server => Some(new(url, metrics, server.into_iter().flatten().next(), None)),
-        });
-        let has_tls = dialer.endpoints().iter().any(Endpoint::is_encrypted);
-        let others = survey.members.iter().filter_map(|member| {
-            let server = member.reached.as_ref().ok();
-            let urls = survey::advertised(dialer, &member.listed.client_ur_ls).ok()?;
-            let is_given = (survey.given.iter().flatten()).any(|given| given.id == member.id)
-                || (server.is_none() && urls.iter().any(|url| dialer.is_given(url.url())));
-            // A member must not seem to be down just because this client has no certificates.
-            let alike = urls.iter().find(|url| url.is_encrypted() == has_tls);
-            let url = server.map(|server| server.client.endpoint()).or(alike)?;
-            (!is_given && survey.members.len() > 1)
-                .then(|| new(url, url.clone(), server, Some(member.id)))
-        });
-        given.chain(others.take(MEMBERS_MAX)).collect()
+        survey
+            .targets(dialer, metrics_urls)
+            .into_iter()
+            .map(new)
+            .collect()
     }
 
-    /// Returns the connection, if the last poll has succeeded.
-    pub fn client(&self) -> Option<Client> {
-        self.client.clone()
-    }
-
-    /// Returns the metrics of the last poll.
-    pub fn into_metrics(self) -> Option<Metrics> {
-        self.previous.map(|(metrics, _)| metrics)
+    /// Polls the server, and FoundationDB too if that may explain a problem.
+    pub async fn poll(&mut self) -> Poll {
+        let mut poll = self.poll_server().await;
+        let is_throttled = self
+            .previous
+            .as_ref()
+            .is_some_and(|(page, _)| page.sum("kvtool_fdb_throttling") == Some(1.0));
+        if poll.member.read_ms.is_some() && !is_throttled {
+            self.lacks_foundationdb = false;
+        } else if let Some(client) = self
+            .target
+            .client
+            .as_ref()
+            .filter(|_| !self.lacks_foundationdb)
+        {
+            let state = State::ask(client.transport.clone()).await;
+            self.lacks_foundationdb = state.is_none();
+            if let Some(problem) = state.and_then(|state| state.problem(false)) {
+                poll.problems
+                    .insert(0, format!("{}: {problem}", client.url()));
+            }
+        }
+        // A connection on which a request hangs may be dead.
+        self.target
+            .client
+            .take_if(|_| poll.member.revision.is_none());
+        poll
     }
 
     /// Requests the status, times a read and fetches the metrics.
-    pub async fn poll(&mut self) -> Poll {
-        let url = &self.endpoint.url().to_owned();
+    async fn poll_server(&mut self) -> Poll {
+        let url = &self.target.endpoint.url().to_owned();
         let mut poll = Poll::default();
         poll.member.endpoint = url.to_owned();
         poll.member.role = "unreachable";
-        poll.id = self.expected.map(|id| id.member);
         let (mut previous, mut previous_clients) =
             (self.previous.take(), self.previous_clients.take());
-        let server = match in_time(self.status()).await {
+        let server = match in_time(self.target.reach(self.dialer)).await {
             Ok(found) => found,
             Err(error) => {
                 let message = error_message(&error);
@@ -159,7 +151,6 @@ impl<'a> Poller<'a> {
         poll.member.set_status(&server);
         let Reached { id, status, .. } = server;
         let mut client = server.client;
-        poll.id = Some(id.member);
         if self.last.replace(id).is_some_and(|last| last != id) {
             (previous, previous_clients, self.previous_tenants) = Default::default();
             poll.problems
@@ -193,7 +184,7 @@ impl<'a> Poller<'a> {
                 .map(|it| format!("{url}: {it}")),
         );
         let (mut is_kvtool, mut metrics_problem) = (false, None);
-        match in_time(Metrics::of_member(&self.metrics_url, id.member)).await {
+        match in_time(Metrics::of_member(&self.target.metrics_url, id.member)).await {
             Ok(metrics) => {
                 poll.member.set_gauges(&metrics);
                 is_kvtool = metrics.sum("kvtool_build_info").is_some();
@@ -205,7 +196,7 @@ impl<'a> Poller<'a> {
                 self.previous = Some((metrics, Instant::now()));
             }
             Err(error) => {
-                let url = self.metrics_url.url();
+                let url = self.target.metrics_url.url();
                 let problem = format!("cannot fetch {url}/metrics ({error}): see --metrics-urls");
                 metrics_problem = Some(problem);
             }
@@ -223,7 +214,7 @@ impl<'a> Poller<'a> {
                 }
                 Ok(Err(status)) if status.code() == Code::PermissionDenied => {
                     let reason = if is_tenant(&client).await {
-                        metrics_problem.take_if(|_| self.metrics_url.url() == url);
+                        metrics_problem.take_if(|_| self.target.metrics_url.url() == url);
                         "a tenant cannot see the server's clients, nor its metrics on this port"
                     } else {
                         "only a user with the root role sees the clients"
@@ -235,7 +226,6 @@ impl<'a> Poller<'a> {
             }
         }
         poll.problems.extend(metrics_problem);
-        (self.client, poll.status) = (Some(client), Some(status));
         poll
     }
 
@@ -262,18 +252,6 @@ impl<'a> Poller<'a> {
         };
         now.iter().filter(|it| !it.is_own).map(row).collect()
     }
-
-    /// Takes the connection, so that it is dropped if the request fails or the token has expired.
-    async fn status(&mut self) -> Result<Reached> {
-        let mut server = match OptionFuture::from(self.client.take().map(Reached::over)).await {
-            Some(Ok(server)) => server,
-            _ => Reached::over(self.dialer.connect_to(&self.endpoint).await?).await?,
-        };
-        let is_meant = self.expected.is_none_or(|id| id == server.id);
-        ensure!(is_meant, Problem::OtherServer(self.endpoint.url().into()));
-        kine::correct_status(&mut server.client, &mut server.status).await?;
-        Ok(server)
-    }
 }
 
 /// Returns whether the server has tenants, and the client is not one of its operators.
@@ -282,10 +260,13 @@ async fn is_tenant(client: &Client) -> bool {
     matches!(selection, Ok(Ok(Some(selection))) if !selection.is_operator)
 }
 
+#[derive(Debug, thiserror::Error)]
+#[error("no response within {} s", STEP_TIMEOUT.as_secs())]
+pub struct Late;
+
 /// Waits for one step of a poll.
 pub async fn in_time<T>(step: impl Future<Output = Result<T>>) -> Result<T> {
-    let late = |_| Err(anyhow!("no response within {} s", STEP_TIMEOUT.as_secs()));
-    timeout(STEP_TIMEOUT, step).await.unwrap_or_else(late)
+    timeout(STEP_TIMEOUT, step).await.map_err(|_| Late)?
 }
 
 /// Converts seconds to milliseconds.
@@ -297,12 +278,7 @@ impl Member {
     fn set_status(&mut self, server: &Reached) {
         let status = &server.status;
         let header = status.header.unwrap_or_default();
-        self.role = match server.role() {
-            Role::Leaderless => "no leader",
-            Role::Leader => "leader",
-            Role::Learner => "learner",
-            Role::Follower => "follower",
-        };
+        self.role = server.role().name();
         self.cluster = header.cluster_id;
         self.version = Some(status.version.clone());
         self.revision = Some(header.revision);

@@ -7,7 +7,7 @@
 
 mod clients;
 pub(super) mod member;
-mod requests;
+pub(super) mod requests;
 mod screen;
 mod tables;
 mod writes;

@@ -31,7 +31,9 @@ pub fn summarize(growth: &Metrics, own: &Own, seconds: f64) -> Vec<Method> {
         ("Range", (-own.ranges, 0.0)),
     ]);
     for (labels, count) in growth.series("grpc_server_handled_total") {
-        let method = labels.get("grpc_method").filter(|it| *it != "ListClients");
+        let method = labels
+            .get("grpc_method")
+            .filter(|name| !["ListClients", "GetFoundationDb"].contains(&name.as_str()));
         if let (Some(method), Some(code)) = (method, labels.get("grpc_code")) {
             let (calls, errors) = counts.entry(method.as_str()).or_default();
             *calls += count;
@@ -57,7 +59,7 @@ pub fn summarize(growth: &Metrics, own: &Own, seconds: f64) -> Vec<Method> {
 
 /// Returns a quantile of a method's latency. etcd has the gRPC histogram only with
 /// `--metrics=extensive`, but since 3.7 it always has one by request type.
-fn latency(growth: &Metrics, method: &str, quantile: f64) -> Option<f64> {
+pub fn latency(growth: &Metrics, method: &str, quantile: f64) -> Option<f64> {
     let of = |name: &str, label: &str, texts: &[&str]| {
         growth.quantile(name, quantile, |labels| {
             labels

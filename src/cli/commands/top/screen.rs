@@ -11,7 +11,7 @@ use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Rect};
 use ratatui::style::{Color, Style, Stylize};
 use ratatui::text::Line;
-use ratatui::widgets::{Block, LineGauge, Paragraph, RenderDirection, Row, Sparkline, Table};
+use ratatui::widgets::{Block, LineGauge, Paragraph, RenderDirection, Row, Sparkline, Table, Wrap};
 use std::collections::VecDeque;
 use std::pin::pin;
 use std::time::Duration;
@@ -85,6 +85,12 @@ fn read_input() -> mpsc::Receiver<Event> {
 fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: usize) {
     let problems = tables::problems(sample).take(PROBLEMS_MAX);
     let problems: Vec<_> = problems.map(|problem| Line::from(problem).red()).collect();
+    // Lines break between words, so a row is not always filled.
+    let row_width = usize::from(frame.area().width) * 4 / 5 + 1;
+    let problem_rows: usize = problems
+        .iter()
+        .map(|line| line.width().div_ceil(row_width))
+        .sum();
     let clients_height = match sample.clients.len() as u16 {
         0 => 0,
         rows => (rows + 3).min(frame.area().height / 4),
@@ -92,7 +98,7 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
     let [members, size, trouble, graph, details, clients, help] = Layout::vertical([
         Length(sample.members.len() as u16 + 3),
         Length(1),
-        Length(problems.len() as u16),
+        Length(problem_rows.min(usize::from(frame.area().height / 2)) as u16),
         Length((frame.area().height / 5).min(8)),
         Fill(1),
         Length(clients_height),
@@ -101,7 +107,7 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
     .areas(frame.area());
     draw_grid(frame, members, " Members ", tables::members(sample));
     draw_size(frame, size, sample);
-    frame.render_widget(Paragraph::new(problems), trouble);
+    frame.render_widget(Paragraph::new(problems).wrap(Wrap { trim: true }), trouble);
     draw_graph(frame, graph, sample, history);
     let [requests, prefixes] = match details.width >= WIDE {
         true => Layout::horizontal([Length(56), Fill(1)]).areas(details),

@@ -6,7 +6,8 @@ use crate::output::encoding::printable;
 use crate::output::{bytes, or_dash, table, time};
 
 const NAME_CHARS_MAX: usize = 60;
-const PROBLEM_CHARS_MAX: usize = 300;
+/// A server's advice must fit, because it ends with commands and what they discard.
+const PROBLEM_CHARS_MAX: usize = 8192;
 
 /// A table whose first `names` columns hold text, and whose other columns hold numbers.
 pub struct Grid {

@@ -1,0 +1,64 @@
+//! Finds out whether the members have the same data.
+
+use super::Report;
+use crate::cli::commands::check::cluster::hash;
+use crate::cli::commands::top::member::STEP_TIMEOUT;
+use crate::client::header;
+use crate::client::kine::HEALTH_KEY;
+use crate::client::survey::Reached;
+use std::time::Duration;
+use tokio::time::timeout;
+
+pub enum Difference {
+    /// The revisions of two linearizable reads, of which the later one is lower.
+    Revisions([(String, i64); 2]),
+    /// The hash of each member at a revision.
+    Hashes(i64, Vec<(String, u32)>),
+}
+
+/// Compares the revisions of the named servers and, if there is a time limit for them, their hashes.
+pub async fn compare(
+    servers: &[(String, Reached)],
+    hash_time: Option<Duration>,
+    report: &mut Report,
+) {
+    let mut reads = Vec::<(String, i64)>::new();
+    for (name, server) in servers.iter().chain(servers) {
+        let read = timeout(STEP_TIMEOUT, header(&mut server.client.clone(), HEALTH_KEY)).await;
+        reads.extend(
+            read.into_iter()
+                .flatten()
+                .map(|header| (name.clone(), header.revision)),
+        );
+    }
+    if let Some([earlier, later]) = reads.windows(2).find(|pair| pair[1].1 < pair[0].1) {
+        report.difference = Some(Difference::Revisions([earlier.clone(), later.clone()]));
+        return;
+    }
+    let unchecked = "whether the members have the same data: see `kvtool check`".to_owned();
+    if reads.len() < 2 * servers.len() {
+        return report.not_checked.push(unchecked);
+    }
+    let (Some(limit), Some(&(_, revision))) = (hash_time, reads.first()) else {
+        return;
+    };
+    let mut hashes = Vec::new();
+    let mut basis = None;
+    // The members take turns, because each reads all of its data.
+    for (name, server) in servers {
+        let Ok(Ok(found)) = timeout(limit, hash(server, revision)).await else {
+            return report.not_checked.push(unchecked);
+        };
+        let own = (found.compact_revision, &server.status.version);
+        // A compacted revision may have been hashed as the latest one.
+        let has_moved = found.compact_revision >= revision
+            && found.header.unwrap_or_default().revision != revision;
+        if has_moved || *basis.get_or_insert(own) != own {
+            return report.not_checked.push(unchecked);
+        }
+        hashes.push((name.clone(), found.hash));
+    }
+    if hashes.iter().any(|(_, hash)| *hash != hashes[0].1) {
+        report.difference = Some(Difference::Hashes(revision, hashes));
+    }
+}

@@ -1,0 +1,202 @@
+//! Sends requests to one member, and records how it responds.
+
+use crate::cli::commands::top::member::{Late, STEP_TIMEOUT, in_time, milliseconds};
+use crate::client::errors::status_message;
+use crate::client::foundationdb::State;
+use crate::client::kine::HEALTH_KEY;
+use crate::client::metrics::{self, Metrics};
+use crate::client::survey::{Reached, Role, Target};
+use crate::client::{Client, Dialer, header, is_learner};
+use crate::pb::etcdserverpb::AlarmRequest;
+use anyhow::Result;
+use hyper::StatusCode;
+use std::time::{Duration, Instant};
+use tokio::time::{sleep, timeout};
+use tonic::{Code, Status};
+
+/// The number of rounds of requests during the interval, and the fewest that give a median.
+const ROUNDS: u32 = 5;
+const ROUNDS_MIN: usize = 3;
+
+/// What a member reports at the start or the end of the interval.
+pub struct Sample {
+    pub server: Result<Reached>,
+    /// An etcd whose disk has stalled may report no status, but still serves these.
+    pub metrics: Option<Metrics>,
+    pub at: Instant,
+}
+
+impl Sample {
+    pub async fn take(dialer: &Dialer, target: &mut Target) -> Self {
+        let url = target.metrics_url.clone();
+        let id = target.id.map(|id| id.member);
+        let metrics = async {
+            let page = in_time(Metrics::of_member(&url, id.unwrap_or_default())).await;
+            (page.ok(), Instant::now())
+        };
+        let (server, (metrics, at)) = tokio::join!(in_time(target.reach(dialer)), metrics);
+        Self {
+            server,
+            metrics,
+            at,
+        }
+    }
+
+    pub fn role(&self) -> Option<Role> {
+        self.server.as_ref().ok().map(role)
+    }
+
+    pub fn revision(&self) -> Option<i64> {
+        Some(self.server.as_ref().ok()?.status.header?.revision)
+    }
+}
+
+/// kine, which has no cluster ID, serves without electing a leader.
+pub fn role(server: &Reached) -> Role {
+    if server.id.cluster == 0 {
+        Role::Leader
+    } else {
+        server.role()
+    }
+}
+
+/// The outcomes of one kind of request.
+#[derive(Default)]
+pub struct Requests {
+    /// The times of the responses, fastest first.
+    pub ms: Vec<f64>,
+    pub failures: Vec<String>,
+}
+
+impl Requests {
+    /// Sends rounds of `burst` requests for `interval`.
+    async fn repeat<T>(
+        interval: Duration,
+        burst: usize,
+        send: impl AsyncFn() -> Result<T, Status>,
+    ) -> Self {
+        let mut all = Self::default();
+        let end = Instant::now() + interval;
+        while Instant::now() < end || (all.failures.is_empty() && all.ms.len() < ROUNDS_MIN * burst)
+        {
+            for _ in 0..burst {
+                let sent = Instant::now();
+                match timeout(STEP_TIMEOUT, send()).await {
+                    Ok(Err(status)) if !is_denial(&status) => {
+                        all.failures.push(status_message(&status))
+                    }
+                    Ok(_) => all.ms.push(milliseconds(sent.elapsed().as_secs_f64())),
+                    Err(_) => all.failures.push(Late.to_string()),
+                }
+            }
+            sleep(interval / ROUNDS).await;
+        }
+        all.ms.sort_by(f64::total_cmp);
+        all
+    }
+
+    pub fn succeed(&self) -> bool {
+        self.failures.is_empty() && !self.ms.is_empty()
+    }
+}
+
+/// Returns whether an error concerns the request or its user, and not the server's health.
+pub fn is_denial(status: &Status) -> bool {
+    use Code::{InvalidArgument, PermissionDenied, Unauthenticated, Unimplemented};
+    is_learner(status)
+        || [
+            InvalidArgument,
+            PermissionDenied,
+            Unauthenticated,
+            Unimplemented,
+        ]
+        .contains(&status.code())
+}
+
+#[derive(Default)]
+pub struct Probes {
+    /// Requests for the status, which involve no peer.
+    pub pings: Requests,
+    /// Linearizable reads and, on etcd, requests that pass through the log. Their times exclude the
+    /// round trip from this command.
+    pub reads: Requests,
+    pub writes: Requests,
+    /// The failing checks of `/readyz`.
+    pub unready: Option<String>,
+    pub is_kvtool: bool,
+    pub standby_errors: Vec<String>,
+    pub warnings: Vec<String>,
+    pub foundationdb: Option<State>,
+}
+
+impl Probes {
+    pub async fn send(target: &Target, first: &Sample, interval: Duration) -> Self {
+        let mut found = Self::default();
+        let Some(client) = &target.client else {
+            return found;
+        };
+        let standby = timeout(STEP_TIMEOUT, client.standby_status()).await;
+        found.is_kvtool = match &first.metrics {
+            Some(page) => page.sum("kvtool_build_info").is_some(),
+            None => !matches!(standby, Ok(Ok(None))),
+        };
+        if let Ok(Ok(Some(standby))) = standby {
+            found.standby_errors = standby.errors;
+        }
+        let requests = async {
+            if let Some(Role::Learner | Role::Leaderless) = first.role() {
+                return sleep(interval).await;
+            }
+            // etcd lists its alarms through its log, so that even an idle cluster has syncs to judge.
+            let write = async || {
+                client
+                    .maintenance
+                    .clone()
+                    .alarm(AlarmRequest::default())
+                    .await
+            };
+            let is_etcd = !found.is_kvtool && target.id.is_none_or(|id| id.cluster != 0);
+            let writes = async {
+                if is_etcd {
+                    found.writes = Requests::repeat(interval, 1, write).await;
+                }
+            };
+            (found.pings, found.reads, found.unready, ()) = tokio::join!(
+                // A process that runs only now and then delays the first of two pings, whereas a
+                // long link delays both.
+                Requests::repeat(interval, 2, async || client.status().await),
+                Requests::repeat(interval, 1, async || header(
+                    &mut client.clone(),
+                    HEALTH_KEY
+                )
+                .await),
+                unready(target),
+                writes,
+            );
+        };
+        let store = State::ask(client.transport.clone());
+        (found.foundationdb, found.warnings, ()) = tokio::join!(store, warnings(client), requests);
+        let round_trip = found.pings.ms.first().copied().unwrap_or_default();
+        for ms in found.reads.ms.iter_mut().chain(&mut found.writes.ms) {
+            *ms = (*ms - round_trip).max(0.0);
+        }
+        found
+    }
+}
+
+async fn warnings(client: &Client) -> Vec<String> {
+    match timeout(STEP_TIMEOUT, client.status()).await {
+        Ok(Ok((_, Some(summary)))) => summary.warnings,
+        _ => Vec::new(),
+    }
+}
+
+async fn unready(target: &Target) -> Option<String> {
+    let (code, page) = in_time(metrics::get(&target.metrics_url, "/readyz"))
+        .await
+        .ok()?;
+    let failing = page
+        .lines()
+        .filter(|line| !line.is_empty() && !line.starts_with("[+]"));
+    (code == StatusCode::SERVICE_UNAVAILABLE).then(|| Vec::from_iter(failing.take(5)).join("; "))
+}
