@@ -373,3 +373,24 @@ fn status_shows_the_last_figures_of_a_cluster_that_does_not_respond() {
     assert_eq!(status["foundationdb"]["available"], false, "{status}");
     assert!(status["foundationdb"]["free_bytes"].is_u64(), "{status}");
 }
+
+#[tokio::test]
+async fn commands_name_foundationdb_and_no_quorum_if_it_does_not_respond() {
+    let Some(site) = super::Testbed::new("faults commands") else {
+        return;
+    };
+    site.cluster.signal("STOP");
+    for args in [&["doctor"][..], &["top"], &["defrag"], &["put", "a", "b"]] {
+        eventually(args[0], async || {
+            let mut command = support::kvtool();
+            command.args(args).arg("--command-timeout=5s");
+            let output = command
+                .args(["--endpoints", &site.servers[0].endpoint()])
+                .output();
+            let text = format!("{:?}", output.expect("runs"));
+            text.contains("FoundationDB is unavailable") && !text.contains("quorum")
+        })
+        .await;
+    }
+    site.cluster.signal("CONT");
+}

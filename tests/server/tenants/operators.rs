@@ -309,6 +309,13 @@ async fn alarm_ends_when_the_operator_raises_the_limit_that_caused_it() {
             },
         ]);
         let mut one = site.client("one").await;
+        eventually("the tenant's own quota", async || {
+            let mut doctor =
+                site.operator(&["doctor", "--interval=100ms", "-ojson", "--tenant", &name]);
+            let report = serde_json::from_slice::<Value>(&doctor.output().unwrap().stdout);
+            report.is_ok_and(|report| report["database"]["quota_bytes"] == QUOTA_BYTES)
+        })
+        .await;
         let has_alarm = |site: &TenantServer| site.listed("one")["alarms"][0] == "NOSPACE";
         eventually("the alarm", async || {
             fill(&mut one, 50).await.1.is_some() && has_alarm(&site)

@@ -8,23 +8,23 @@ use crate::support::client::Client;
 use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Etcd, Server, free_port};
-use crate::support::skip;
-use crate::support::sync_fault::SyncFault;
 use crate::support::wait::retry;
-use kvtool::pb::etcdserverpb::{MoveLeaderRequest, StatusRequest};
+use crate::support::{needs, skip};
 use serde_json::{Value, json};
 use std::process::Command;
-use std::time::Duration;
 use tempfile::TempDir;
 
-const TEST: &str = "doctor";
+pub(super) const TEST: &str = "doctor";
 
 /// Returns the report of `doctor`, and checks that the exit code agrees with it.
-fn report(args: &[&str]) -> Result<Value, String> {
+pub(super) fn report(args: &[&str]) -> Result<Value, String> {
     let mut command = kvtool(&["doctor", "-o=json", "--interval=1s"]);
     let output = command.args(args).output().unwrap();
     let report: Value =
         serde_json::from_slice(&output.stdout).map_err(|_| format!("{output:?}"))?;
+    if output.status.code() == Some(3) {
+        return Err(report.to_string());
+    }
     assert_eq!(
         output.status.code(),
         Some(i32::from(report["findings"] != json!([])))
@@ -52,32 +52,42 @@ fn start(etcd: &Etcd, count: usize, scheme: &str, flags: &[&str]) -> (RaftCluste
         TempDir::new_in("/dev/shm").unwrap(),
     );
     for number in 0..count {
-        let (name, peer) = (format!("m{number}"), cluster.peer_url(number));
-        let client = cluster.endpoint(number).replace("http", scheme);
-        let mut command = Command::new(&etcd.path);
-        command.args(["--name", &name, "--data-dir", &path_in(&data, &name)]);
-        command.args([
-            "--listen-client-urls",
-            &client,
-            "--advertise-client-urls",
-            &client,
-        ]);
-        command.args([
-            "--listen-peer-urls",
-            peer,
-            "--initial-advertise-peer-urls",
-            peer,
-        ]);
-        command
-            .args(["--initial-cluster", &cluster.initial_cluster()])
-            .args(flags);
+        let mut command = etcd_member(etcd, &cluster, &data, number, scheme);
+        command.args(flags);
         cluster.start_as(number, command);
     }
     (cluster, data)
 }
 
+pub(super) fn etcd_member(
+    etcd: &Etcd,
+    cluster: &RaftCluster,
+    data: &TempDir,
+    number: usize,
+    scheme: &str,
+) -> Command {
+    let (name, peer) = (format!("m{number}"), cluster.peer_url(number));
+    let client = cluster.endpoint(number).replace("http", scheme);
+    let mut command = Command::new(&etcd.path);
+    command.args(["--name", &name, "--data-dir", &path_in(data, &name)]);
+    command.args([
+        "--listen-client-urls",
+        &client,
+        "--advertise-client-urls",
+        &client,
+    ]);
+    command.args([
+        "--listen-peer-urls",
+        peer,
+        "--initial-advertise-peer-urls",
+        peer,
+    ]);
+    command.args(["--initial-cluster", &cluster.initial_cluster()]);
+    command
+}
+
 /// Like [`Etcd::reference`], but also needs memory for the logs, which etcd allocates in advance.
-fn reference() -> Option<Etcd> {
+pub(super) fn reference() -> Option<Etcd> {
     if !rustix::fs::statvfs("/dev/shm").is_ok_and(|it| it.f_blocks * it.f_frsize >= 2 << 30) {
         skip(TEST, "/dev/shm is smaller than 2 GiB");
         return None;
@@ -86,27 +96,14 @@ fn reference() -> Option<Etcd> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn slow_disk_lost_member_and_lost_quorum_are_named() {
+async fn commands_work_or_name_the_cause_without_a_quorum() {
     let Some(etcd) = reference() else { return };
     let (mut cluster, _data) = start(&etcd, 3, "http", &[]);
     let leader = cluster.leader(&[0, 1, 2]).await;
     let (victim, endpoint) = ((leader + 1) % 3, cluster.endpoint(leader));
     let at = ["--endpoints", &endpoint];
     finds(&at, &[]).await;
-    match SyncFault::delay(cluster.server(victim).pid(), Duration::from_millis(60)).await {
-        Some(_fault) => assert!(
-            finds(&at, &["slow-disk"])
-                .await
-                .contains(&format!("of m{victim} "))
-        ),
-        None => skip(TEST, "strace cannot attach"),
-    }
     cluster.kill(victim);
-    assert!(
-        finds(&at, &["member-down"])
-            .await
-            .contains(&format!("m{victim} is down"))
-    );
     cluster.kill((leader + 2) % 3);
     finds(&at, &["no-quorum"]).await;
     assert_eq!(report(&at).unwrap()["space"]["revision"], 1);
@@ -126,21 +123,50 @@ async fn slow_disk_lost_member_and_lost_quorum_are_named() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn frequent_elections_are_named() {
-    let Some(etcd) = reference() else { return };
-    let (cluster, _data) = start(&etcd, 2, "http", &[]);
-    for _ in 0..5 {
+async fn advice_of_a_server_is_passed_on_whole() {
+    let mut cluster = RaftCluster::new(3, &["--cluster-size=3", "--unsafe-no-fsync"]);
+    cluster.start_all();
+    let all = [0, 1, 2].map(|number| cluster.endpoint(number)).join(",");
+    succeeded(kvtool(&["status", "--wait=3m", "--endpoints", &all]));
+    let at = ["--endpoints", &cluster.endpoint(0)];
+    assert!(
+        finds(&at, &["member-warning"; 3])
+            .await
+            .contains("no-fsync")
+    );
+    (1..3).for_each(|number| cluster.kill(number));
+    for args in [["doctor", "--no-keys"], ["top", "--no-watch"]] {
         retry(async || {
-            let leader = cluster.leader(&[0, 1]).await;
-            let mut other = cluster.client(1 - leader).await.maintenance;
-            let status = other.status(StatusRequest {}).await?.into_inner();
-            let target_id = status.header.unwrap().member_id;
-            let mut leader = cluster.client(leader).await.maintenance;
-            leader.move_leader(MoveLeaderRequest { target_id }).await
+            let output = kvtool(&[args, at].concat()).output().unwrap();
+            let text = String::from_utf8(output.stdout).unwrap();
+            let is_whole = |line: &str| {
+                line.contains("force-new-cluster --online") && line.contains("This discards")
+            };
+            text.lines().any(is_whole).then_some(()).ok_or(text)
         })
         .await;
     }
-    finds(&["--endpoints", &cluster.endpoint(0)], &["elections"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unknown_quota_is_named_and_does_not_keep_the_alarm() {
+    needs("slow build");
+    let Some(etcd) = Etcd::at("etcd35".as_ref()) else {
+        return skip(TEST, "etcd35 is not installed");
+    };
+    let http = format!("--listen-client-http-urls=http://127.0.0.1:{}", free_port());
+    let (cluster, _data) = start(&etcd, 1, "http", &["--quota-backend-bytes=4194304", &http]);
+    let mut client = cluster.client(cluster.leader(&[0]).await).await;
+    let at = ["--endpoints", &cluster.endpoint(0)];
+    let mut put = async || client.kv.put(put_request("hot", vec![7; 20_000])).await;
+    while put().await.is_ok() {}
+    let unchecked = retry(async || report(&at)).await["not_checked"].to_string();
+    assert!(unchecked.contains("the quota of m0"), "{unchecked}");
+    for args in [["compact", "--keep-last=0"], ["defrag", "-o=json"]] {
+        let output = kvtool(&[args, at].concat()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+    put().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

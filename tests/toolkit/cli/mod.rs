@@ -7,6 +7,7 @@ mod config;
 mod defrag;
 mod diff;
 mod doctor;
+mod doctor_faults;
 mod dump;
 mod endpoints;
 mod etcd_files;

@@ -26,6 +26,7 @@ refuses "found no etcd" get a --node
 k3s=/var/lib/rancher/k3s/server
 mkdir -p $k3s
 "$kvtool" serve --store memory --cert-file "$certificate" --key-file "$key" --trusted-ca-file "$ca" \
+  --listen-client-http-urls https://127.0.0.1:2382 --listen-metrics-urls http://127.0.0.1:2381 \
   --listen-client-urls https://127.0.0.1:2379,https://127.0.0.1:3379,unix://$k3s/kine.sock &
 until "$kvtool" --node put a -- -1; do
   [ $SECONDS -lt 120 ]
@@ -36,6 +37,9 @@ for name in k3s rke2; do
   mkdir -p /var/lib/rancher/$name/server/db/etcd/member
   certificates /var/lib/rancher/$name/server/tls/etcd server-ca client
   [ "$("$kvtool" get --node=$name a --print-value-only)" = -1 ]
+done
+until [[ $("$kvtool" doctor --node=k3s --interval 100ms -o json) = *'"not_checked": []'* ]]; do
+  [ $SECONDS -lt 120 ]
 done
 echo wanted | "$kvtool" put b --node k3s
 [ "$("$kvtool" --node rke2 get b --print-value-only)" = wanted ]
