@@ -152,7 +152,6 @@ HEADLINES = {
         RARE_LIST.named("The same, 250 ms after the last"),
     ],
     "One member": [POD_WRITES.named("Updates of pods, 64 clients"), IDLE, ANONYMOUS],
-    "On FoundationDB": [PUTS.on_foundationdb().named("Puts of 256 bytes, 64 clients")],
 }
 # The advantage over etcd that ADR 18 aims for.
 GOALS = {
