@@ -5,6 +5,7 @@ use crate::api::forward::ForwardReceiver;
 use crate::api::origin::{HeldInstance, Origin};
 use crate::error::{Error, Result};
 use crate::memory::Share;
+use crate::mvcc::instance::open::{Found, repeat_if_deleted};
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::mvcc::tenant::{catalog, replace, wanted};
 use crate::mvcc::{Instance, Options, Resources, TenantLimits};
@@ -329,7 +330,8 @@ impl CertificateTenancy {
         // Run in a separate task because the client may cancel. A half-closed instance would keep
         // running, and an interrupted open would restart on every retry.
         let opening = crate::task::spawn(async move {
-            let opened = tenants.open_locked(&name, is_operator).await;
+            let opened =
+                repeat_if_deleted(|| tenants.open_locked(&name, is_operator).boxed()).await;
             drop(changing);
             opened.inspect_err(|error| tenants.0.warn(&name, error))
         });
@@ -359,23 +361,29 @@ impl CertificateTenancy {
                     let own = &self.0.operators;
                     let found = store.find_instance(own.name()).await?;
                     return match found.as_ref() == Some(own.layout().prefix()) {
-                        true => Ok((turn, creating, false)),
+                        true => Ok((turn, creating, None, false)),
                         false => Err(Error::Stopped),
                     };
                 }
                 layout => layout?,
             };
             let view = store.view(Consistency::Linearizable).await?;
-            let suspension = Suspension::load(&view, &layout).await?;
-            Ok((turn, None, suspension.is_some()))
+            let (found, suspension) = tokio::try_join!(
+                Found::in_view(&view, &layout),
+                Suspension::load(&view, &layout)
+            )?;
+            Ok((turn, None, Some(found), suspension.is_some()))
         };
-        let (_turn, _creating, is_suspended) = self.0.unless_closing(checking).await?;
+        let (_turn, _creating, found, is_suspended) = self.0.unless_closing(checking).await?;
         if is_suspended && !is_operator {
             return Err(Error::InstanceSuspended);
         }
         let slot = self.free_slot().await?;
         let resources = self.0.resources.clone();
-        let opening = Instance::open_if(store, name, options, resources, may_create);
+        let opening = match found {
+            Some(found) => Instance::open_found(store, name, found, options, resources).boxed(),
+            None => Instance::open_with(store, name, options, resources).boxed(),
+        };
         let instance = self.0.unless_closing(opening).await?;
         self.0.receiver.begin(&instance);
         crate::task::spawn(self.clone().close_when_over(instance.clone()));

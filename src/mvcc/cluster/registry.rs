@@ -9,7 +9,7 @@ use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::{Layout, PeerRecord, successor};
 use crate::store::version::{UNANNOUNCED, VERSION};
 use crate::store::{
-    ApplyError, Batch, Consistency, Direction, Guard, Op, PageLimit, StoreError, View,
+    ApplyError, Batch, Consistency, Direction, Guard, Op, PageLimit, Store, StoreError, View,
 };
 use bytes::{Buf, Bytes};
 use std::time::Duration;
@@ -46,19 +46,20 @@ impl Registration {
         self.job.layout.peer(self.member_id)
     }
 
-    /// Writes the record, replacing any left by an earlier open.
-    pub async fn write(&self) -> Result<()> {
+    /// Writes the record, replacing any left by an earlier open. `found` is a result of [`stored`],
+    /// which may be out of date.
+    pub async fn write(&self, mut found: Option<Bytes>) -> Result<()> {
         let key = self.key();
         for _ in 0..MAX_ATTEMPTS {
-            let found = get(&self.job, &key).await?;
-            if found.as_ref() == Some(&encode(&self.record)) {
-                return Ok(());
-            }
             match replace(&self.job, &key, found, Some(&self.record)).await {
                 Ok(()) => return Ok(()),
                 // The guard prevents a delayed attempt from overwriting a later one.
                 Err(ApplyError::Conflict | ApplyError::Unknown) => {}
                 Err(error) => return Err(error.into()),
+            }
+            found = get(&self.job, &key).await?;
+            if found.as_ref() == Some(&encode(&self.record)) {
+                return Ok(());
             }
         }
         Err(Error::Store(StoreError::Unavailable(
@@ -149,6 +150,17 @@ pub async fn server_older_than(
         }
     }
     Ok(None)
+}
+
+/// Returns a server's encoded record. A commit that it guards need not read it again.
+pub(crate) async fn stored(
+    store: &Store,
+    layout: &Layout,
+    member_id: u64,
+) -> Result<Option<Bytes>> {
+    let key = layout.peer(member_id);
+    let (_, record) = store.view_and_get(&key, Consistency::Linearizable).await?;
+    Ok(record)
 }
 
 /// Returns a server's record.

@@ -7,7 +7,7 @@
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, with_shutdown_timeout};
 use crate::mvcc::keyspace::blob::STALE_AGE_MS;
-use crate::mvcc::keyspace::identity::get_or_create;
+use crate::mvcc::keyspace::identity::{get_or_create, try_create};
 use crate::mvcc::keyspace::lease_clock::Stamp;
 use crate::mvcc::keyspace::{Layout, State, WriterRecord, successor};
 use crate::store::{
@@ -27,8 +27,11 @@ pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64
     // The highest IDs are reserved; see `keyspace::partial`.
     let writer = crate::random::random::<u64>() >> 1;
     let key = layout.writer(writer);
-    let none_yet = unwritten(0, now_ms);
-    get_or_create(store, &key, || vec![mark(layout, writer, &none_yet)]).await?;
+    let first = || vec![mark(layout, writer, &unwritten(0, now_ms))];
+    // The ID is new, but only a guard keeps a delayed attempt from overwriting a later stamp.
+    if !try_create(store, &key, first()).await? {
+        get_or_create(store, &key, first).await?;
+    }
     Ok(writer)
 }
 
@@ -71,10 +74,9 @@ pub async fn last(view: &View, layout: &Layout, writer: u64) -> Result<Option<St
 
 /// Like [`last`], but falls back to the stamp saved on a clean shutdown.
 pub async fn last_known(view: &View, layout: &Layout, writer: u64) -> Result<Option<Stamp>> {
-    if let Some(last) = last(view, layout, writer).await? {
-        return Ok(Some(last));
-    }
-    saved(view, layout).await
+    let keys = [layout.writer(writer), layout.meta(META_CLOCK)];
+    let record = view.get_many(&keys).await?.into_iter().flatten().next();
+    record.map(Stamp::decode).transpose()
 }
 
 /// Returns the stamp of the most recent writer that has shut down.

@@ -19,8 +19,8 @@ use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
-use crate::store::directory::FLOOR_KEY;
 use crate::store::{Consistency, Leadership, Progress, Replica, Usage, View};
+use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use std::fs::File;
 use std::time::Duration;
@@ -448,15 +448,10 @@ impl Instance {
 
     /// Raises the revision if `force-new-cluster` has run, or FoundationDB was restored, since the
     /// instance was last open. Clients may have seen further revisions. A standby's revisions are its source's.
-    pub(super) async fn pass_revision_floor(&self) -> Result<()> {
+    pub(super) async fn pass_revision_floor(&self, record: Option<Bytes>) -> Result<()> {
         let inner = &self.inner;
         let is_copy = (self.standby_record()).is_some_and(|it| !it.borrow().is_promoted());
-        if !inner.store.is_shared() || is_copy {
-            return Ok(());
-        }
-        let view = inner.store.view(Consistency::Serializable).await?;
-        let key = [inner.layout.prefix(), FLOOR_KEY].concat();
-        let Some(record) = view.get(&key).await? else {
+        let Some(record) = record.filter(|_| inner.store.is_shared() && !is_copy) else {
             return Ok(());
         };
         let floor = i64::from_be_bytes(identity::fixed(record, "floor")?);

@@ -2,17 +2,22 @@
 //! determines its cluster and member IDs. The IDs come from Raft, or are generated on first use.
 
 use crate::error::{Error, Result};
+use crate::mvcc::Resources;
 use crate::mvcc::keyspace::identity::{
     MAX_ATTEMPTS, META_DENSE_UNTIL, META_FORMAT, RESTORED, UNFINISHED, first_records, fixed,
     format, format_guard, get_or_create, newest_format, number, random_id, starts_compressed,
 };
 use crate::mvcc::keyspace::{DENSE_FORMAT, Layout, State, check_format, lookup, retention};
 use crate::mvcc::snapshot::initialize_restored;
+use crate::mvcc::tenant::catalog;
 use crate::store::{ApplyError, Batch, BatchId, Consistency, Op, Store, StoreError, View};
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 
 /// Maximum length of a member name.
 const NAME_BYTES_MAX: usize = 255;
+/// Attempts to open an instance that is being deleted concurrently.
+const OPEN_ATTEMPTS: u32 = 10;
 
 /// The IDs of an instance and of this server.
 pub struct Identity {
@@ -22,46 +27,118 @@ pub struct Identity {
     pub member_id: u64,
 }
 
-/// Returns the identity of the server `name`, creating its record and upgrading the format
-/// if necessary.
-pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Identity> {
-    if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
-        let length = name.len();
+/// An instance whose name has been looked up, with the records that an open needs first.
+pub(crate) struct Found {
+    pub(super) layout: Layout,
+    format: Option<Bytes>,
+    cluster_id: Option<Bytes>,
+}
+
+impl Found {
+    pub(crate) async fn in_view(view: &View, layout: &Layout) -> Result<Self> {
+        let keys = [layout.meta(META_FORMAT), layout.meta("cluster")];
+        let mut records = view.get_many(&keys).await?.into_iter();
+        Ok(Self {
+            layout: layout.clone(),
+            format: records.next().flatten(),
+            cluster_id: records.next().flatten(),
+        })
+    }
+
+    /// Looks up the instance `name`. Fails for a missing one unless `may_create`.
+    pub(super) async fn by_name(store: &Store, name: &str, may_create: bool) -> Result<Self> {
+        let layout = if may_create {
+            Layout::new(store.instance_prefix(name).await?)
+        } else {
+            catalog::layout(store, name).await?
+        };
+        Self::read(store, &layout).await
+    }
+
+    async fn read(store: &Store, layout: &Layout) -> Result<Self> {
+        Self::in_view(&store.view(Consistency::Linearizable).await?, layout).await
+    }
+
+    fn format(&self) -> Result<u32> {
+        number(self.format.clone().ok_or(Error::InstanceDeleted)?)
+    }
+}
+
+/// Runs `open` again if its instance is deleted meanwhile, because another may now have the name.
+pub(crate) async fn repeat_if_deleted<'a, T>(
+    open: impl Fn() -> BoxFuture<'a, Result<T>>,
+) -> Result<T> {
+    for _ in 0..OPEN_ATTEMPTS {
+        match open().await {
+            Err(Error::InstanceDeleted) => {}
+            opened => return opened,
+        }
+    }
+    Err(Error::InstanceDeleted)
+}
+
+/// Returns the identity of the server `member` in the instance `name`. Creates the first records of
+/// both, and upgrades the format, if necessary.
+pub(super) async fn establish(
+    store: &Store,
+    name: &str,
+    mut found: Found,
+    member: &str,
+    resources: &Resources,
+) -> Result<Identity> {
+    if !(1..=NAME_BYTES_MAX).contains(&member.len()) {
+        let length = member.len();
         let message = format!(
             "the member name (--name) must be 1 to {NAME_BYTES_MAX} bytes long, but is \
                  {length}"
         );
         return Err(StoreError::Fatal(message.into()).into());
     }
-    let (mut view, mut found) = read_format(store, layout).await?;
+    let layout = &found.layout.clone();
+    if found.format.is_none() {
+        let compresses = match &resources.host {
+            Some(host) => Some(host.compresses()),
+            None => (!resources.compresses).then_some(false),
+        };
+        create(store, name, layout, compresses).await?;
+        found = Found::read(store, layout).await?;
+    }
     for _ in 0..MAX_ATTEMPTS {
-        match found {
+        match found.format()? {
             RESTORED => initialize_restored(store, layout).await?,
-            older if older < newest_format(store) => upgrade(store, layout, &view, older).await?,
+            older if older < newest_format(store) => upgrade(store, layout, older).await?,
             _ => break,
         }
-        (view, found) = read_format(store, layout).await?;
+        found = Found::read(store, layout).await?;
     }
-    if found == UNFINISHED {
+    if found.format()? == UNFINISHED {
         let message = "a restore into this keyspace is in progress or was interrupted; wait for it to \
              finish or run it again";
         return Err(StoreError::Unreadable(message.into()).into());
     }
-    check_format(found)?;
+    check_format(found.format()?)?;
     if let Some(member) = store.member() {
         return Ok(Identity {
             cluster_id: member.cluster_id(),
             member_id: member.id(),
         });
     }
-    let cluster_id = view.get(&layout.meta("cluster")).await?.unwrap_or_default();
-    let member_key = layout.member(name);
-    let first_record = || vec![Op::Set(member_key.clone(), random_id())];
-    let (_, member_id) = get_or_create(store, &member_key, first_record).await?;
+    let cluster_id = found.cluster_id.unwrap_or_default();
     Ok(Identity {
         cluster_id: fixed(cluster_id, "cluster id").map(u64::from_be_bytes)?,
-        member_id: fixed(member_id, "member id").map(u64::from_be_bytes)?,
+        member_id: match &resources.host {
+            Some(host) => host.member_id,
+            None => member_id(store, layout, member).await?,
+        },
     })
+}
+
+/// Returns the stored ID of the server `member`, which is generated on first use.
+async fn member_id(store: &Store, layout: &Layout, member: &str) -> Result<u64> {
+    let key = layout.member(member);
+    let first_record = || vec![Op::Set(key.clone(), random_id())];
+    let (_, id) = get_or_create(store, &key, first_record).await?;
+    fixed(id, "member id").map(u64::from_be_bytes)
 }
 
 /// Writes the first records of the instance `name`, unless it has any. If `compresses` is `None`, the
@@ -73,14 +150,6 @@ pub(crate) async fn create(
     compresses: Option<bool>,
 ) -> Result<()> {
     let key = layout.meta(META_FORMAT);
-    if store
-        .view_and_get(&key, Consistency::Linearizable)
-        .await?
-        .1
-        .is_some()
-    {
-        return Ok(());
-    }
     let state = State::initial(match compresses {
         Some(compresses) => compresses,
         None => starts_compressed(store, name).await?,
@@ -91,13 +160,6 @@ pub(crate) async fn create(
         records
     };
     get_or_create(store, &key, first).await.map(drop)
-}
-
-/// Returns a view and the format in it.
-async fn read_format(store: &Store, layout: &Layout) -> Result<(View, u32)> {
-    let key = layout.meta(META_FORMAT);
-    let (view, record) = store.view_and_get(&key, Consistency::Linearizable).await?;
-    Ok((view, number(record.ok_or(Error::InstanceDeleted)?)?))
 }
 
 /// Returns whether the instance `name` has all its records, so that an open would not make it up.
@@ -115,11 +177,11 @@ pub(crate) async fn is_stored(store: &Store, name: &str) -> Result<bool> {
 
 /// Marks a keyspace from before the first release as having the format of a new one, because older
 /// builds would not find the versions written from now on. Later formats are set by `write::format`.
-async fn upgrade(store: &Store, layout: &Layout, view: &View, older: u32) -> Result<()> {
+async fn upgrade(store: &Store, layout: &Layout, older: u32) -> Result<()> {
     let mut ops = vec![format(layout, newest_format(store))];
     if older == DENSE_FORMAT {
-        let revision = lookup::state(view, layout).await?.revision;
-        let until = Bytes::copy_from_slice(&revision.to_be_bytes());
+        let (_, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
+        let until = Bytes::copy_from_slice(&state.revision.to_be_bytes());
         ops.push(Op::Set(layout.meta(META_DENSE_UNTIL), until));
     }
     let batch = Batch {

@@ -1,13 +1,13 @@
 //! Opens an instance: loads its state, connects its parts and starts its background tasks.
 
-use super::open::{self, Identity};
+use super::open::{self, Found, Identity};
 use super::options::SNAPSHOTS_MAX;
 use super::standby::Standby;
 use super::{ELECTION_GRACE, Inner, Instance, Options, corruption_check, members, observe};
 use crate::error::{Error, Result};
 use crate::mvcc::Resources;
 use crate::mvcc::auth::{Caller, Passwords, Tokens};
-use crate::mvcc::cluster::registry::Registration;
+use crate::mvcc::cluster::registry::{self, Registration};
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::standby::StandbyRecord;
@@ -31,10 +31,13 @@ use crate::mvcc::watch::Hub;
 use crate::mvcc::write::forward::{self, Link};
 use crate::mvcc::write::renew::{self, Renewer};
 use crate::mvcc::write::{queue, sequencer};
+use crate::store::directory::FLOOR_KEY;
 use crate::store::{Consistency, Leadership, Store};
-use futures_util::future::{FutureExt, OptionFuture};
+use bytes::Bytes;
+use futures_util::future::{FutureExt, OptionFuture, TryFutureExt};
 use std::sync::Arc;
 use tokio::sync::{Semaphore, mpsc, watch};
+use tokio::try_join;
 
 /// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
 /// server's permits.
@@ -44,8 +47,6 @@ const TENANT_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX / 4;
 /// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
 /// keys. A tenant also gets at most a quarter of the server's memory for clients.
 pub(super) const TENANT_WATCH_BYTES: usize = 256 << 20;
-/// Attempts to open an instance that is being deleted concurrently.
-const OPEN_ATTEMPTS: u32 = 10;
 
 /// What an instance reads from its store before it starts.
 struct Loaded {
@@ -54,6 +55,8 @@ struct Loaded {
     deletion: Deletion,
     overrides: Overrides,
     standby: Option<StandbyRecord>,
+    /// The record of the least revision that the instance may serve.
+    floor: Option<Bytes>,
     resources: Resources,
 }
 
@@ -96,8 +99,31 @@ impl Instance {
         resources: Resources,
         may_create: bool,
     ) -> Result<Self> {
-        let instance = Self::start(store, name, options, resources, may_create).await?;
-        if let Err(error) = instance.pass_revision_floor().await {
+        let attempt = || async {
+            let found = Found::by_name(&store, name, may_create).await?;
+            Self::open_found(
+                store.clone(),
+                name,
+                found,
+                options.clone(),
+                resources.clone(),
+            )
+            .await
+        };
+        open::repeat_if_deleted(|| attempt().boxed()).await
+    }
+
+    /// Opens an instance that the caller has looked up. Fails with [`Error::InstanceDeleted`] if it
+    /// has been deleted or replaced since.
+    pub(crate) async fn open_found(
+        store: Store,
+        name: &str,
+        found: Found,
+        options: Options,
+        resources: Resources,
+    ) -> Result<Self> {
+        let (instance, floor) = Self::start(store, name, found, options, resources).await?;
+        if let Err(error) = instance.pass_revision_floor(floor).await {
             instance.close().await;
             return Err(error);
         }
@@ -118,26 +144,34 @@ impl Instance {
         name: &str,
         options: Options,
     ) -> Result<Self> {
-        Self::start(store, name, options, Resources::default(), true).await
+        let found = Found::by_name(&store, name, true).await?;
+        let starting = Self::start(store, name, found, options, Resources::default());
+        let (instance, _) = starting.boxed().await?;
+        Ok(instance)
     }
 
+    /// Returns the running instance, and the record of its revision floor.
     async fn start(
         store: Store,
         name: &str,
+        found: Found,
         options: Options,
         resources: Resources,
-        may_create: bool,
-    ) -> Result<Self> {
-        let (layout, mut identity) =
-            find_or_create(&store, name, &options.name, may_create, &resources).await?;
-        let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
-        let loaded = load(&store, &layout, &options, resources).await?;
+    ) -> Result<(Self, Option<Bytes>)> {
+        let layout = found.layout.clone();
+        store.begin_use(layout.prefix());
+        let identity = open::establish(&store, name, found, &options.name, &resources).await?;
+        let ((), registered, (writer, mut loaded)) = try_join!(
+            // Any server may have written the first records after the instance was deleted, and later
+            // writes under that prefix would be lost.
+            catalog::check_not_deleted(&store, name, &layout),
+            registry::stored(&store, &layout, identity.member_id),
+            load_as_writer(&store, &layout, &options, resources).boxed(),
+        )?;
+        let floor = loaded.floor.take();
         let host = loaded.resources.host.as_ref();
         let leadership = match host {
-            Some(host) => {
-                identity.member_id = host.member_id;
-                host.leadership.clone()
-            }
+            Some(host) => host.leadership.clone(),
             None => wait_for_leader(&store, &layout, identity.member_id).await,
         };
         let job = Job {
@@ -147,7 +181,7 @@ impl Instance {
             layout,
             writer,
         };
-        let registration = register(job, identity.member_id, &options).await?;
+        let registration = register(job, identity.member_id, &options, registered).await?;
         let (inner, channels) = Inner::new(name, options, identity, registration, loaded);
         inner.start_tasks(channels);
         let instance = Self {
@@ -170,7 +204,7 @@ impl Instance {
         if let Some(check) = inner.options.audit.clone() {
             inner.spawn(corruption_check::check_forever(instance.clone(), check));
         }
-        Ok(instance)
+        Ok((instance, floor))
     }
 }
 
@@ -368,42 +402,20 @@ impl Inner {
     }
 }
 
-/// Looks up or creates the instance `name`. Returns its layout and the identity of the server
-/// `member`.
-///
-/// The instance can be deleted before its first records are written, and later writes under that
-/// prefix would be lost. So the name is looked up again afterwards.
-async fn find_or_create(
+/// Creates the record of a new writer, and loads the instance. Returns the writer's ID too.
+async fn load_as_writer(
     store: &Store,
-    name: &str,
-    member: &str,
-    may_create: bool,
-    resources: &Resources,
-) -> Result<(Layout, Identity)> {
-    let compresses = match &resources.host {
-        Some(host) => Some(host.compresses()),
-        None => (!resources.compresses).then_some(false),
-    };
-    for _ in 0..OPEN_ATTEMPTS {
-        let layout = match may_create {
-            true => Layout::new(store.instance_prefix(name).await?),
-            false => {
-                (catalog::layout(store, name).await).inspect(|it| store.begin_use(it.prefix()))?
-            }
-        };
-        let established = async {
-            open::create(store, name, &layout, compresses).await?;
-            open::establish(store, &layout, member).await
-        };
-        let identity = match established.await {
-            Err(Error::InstanceDeleted) => continue,
-            established => established?,
-        };
-        if store.find_instance(name).await?.as_ref() == Some(layout.prefix()) {
-            return Ok((layout, identity));
-        }
+    layout: &Layout,
+    options: &Options,
+    resources: Resources,
+) -> Result<(u64, Loaded)> {
+    let writer = writer_record::register(store, layout, clock::now_ms());
+    let loaded = load(store, layout, options, resources);
+    if store.is_on_disk() {
+        // The commit waits for any batch that an earlier open has left in the store's queue.
+        return Ok((writer.await?, loaded.await?));
     }
-    Err(Error::InstanceDeleted)
+    try_join!(writer, loaded)
 }
 
 /// Reads the newest state, and creates an empty cache and watch hub at it.
@@ -414,13 +426,25 @@ async fn load(
     resources: Resources,
 ) -> Result<Loaded> {
     let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
-    let complete = retention::complete(&view, layout).await?;
-    let size = Size::load(&view, layout, &state, complete).await?;
-    let overrides = Overrides::load(&view, layout).await?;
+    let floor_key = [layout.prefix(), FLOOR_KEY].concat();
+    let standby = async {
+        if !state.may_be_standby() {
+            return Ok(None);
+        }
+        StandbyRecord::load(&view, layout).await
+    };
+    let (complete, size, overrides, last, standby, floor) = try_join!(
+        retention::complete(&view, layout),
+        Size::load(&view, layout, &state),
+        Overrides::load(&view, layout),
+        writer_record::last_known(&view, layout, state.batch.writer),
+        standby,
+        view.get(&floor_key).map_err(Error::from),
+    )?;
     let hub = Arc::new(Hub::of(state, store, layout, &resources));
     let cache = resources.caches.open(options.cache_bytes, state.revision);
     let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
-    if let Some(last) = writer_record::last_known(&view, layout, state.batch.writer).await? {
+    if let Some(last) = last {
         publisher.clock.resume(&last.record);
         // A stamp that was saved before the last batch can be arbitrarily old.
         if last.record.sequence == state.batch.sequence {
@@ -435,10 +459,8 @@ async fn load(
             failure: None,
         },
         overrides,
-        standby: match state.may_be_standby() {
-            true => StandbyRecord::load(&view, layout).await?,
-            false => None,
-        },
+        standby,
+        floor,
         resources,
     })
 }
@@ -456,8 +478,14 @@ async fn wait_for_leader(
     leadership
 }
 
-/// Creates this server's registry record, and writes it if other servers share the store.
-async fn register(job: Job, member_id: u64, options: &Options) -> Result<Registration> {
+/// Creates this server's registry record, and writes it if other servers share the store. `stored`
+/// is the record that it replaces.
+async fn register(
+    job: Job,
+    member_id: u64,
+    options: &Options,
+    stored: Option<Bytes>,
+) -> Result<Registration> {
     let registration = Registration {
         job,
         member_id,
@@ -470,7 +498,7 @@ async fn register(job: Job, member_id: u64, options: &Options) -> Result<Registr
         },
     };
     if registration.job.store.is_shared() {
-        registration.write().await?;
+        registration.write(stored).await?;
     }
     Ok(registration)
 }

@@ -132,23 +132,29 @@ pub async fn get_or_create(
         if let Some(record) = view.get(key).await? {
             return Ok((view, record));
         }
-        let batch = Batch {
-            id: BatchId::NOBODY,
-            guard: Some(Guard {
-                key: key.clone(),
-                expected: None,
-            }),
-            ops: make(),
-        };
-        match store.apply(batch).await {
-            // The next iteration reads the record of whichever server won.
-            Ok(()) | Err(ApplyError::Conflict | ApplyError::Unknown) => {}
-            Err(error) => return Err(error.into()),
-        }
+        // The next iteration reads the record of whichever server won.
+        try_create(store, key, make()).await?;
     }
     Err(Error::Store(StoreError::Unavailable(
         "could not write the instance's initial records".into(),
     )))
+}
+
+/// Applies `ops` if the record at `key` is missing. Returns whether they are known to be applied.
+pub(crate) async fn try_create(store: &Store, key: &Bytes, ops: Vec<Op>) -> Result<bool> {
+    let batch = Batch {
+        id: BatchId::NOBODY,
+        guard: Some(Guard {
+            key: key.clone(),
+            expected: None,
+        }),
+        ops,
+    };
+    match store.apply(batch).await {
+        Ok(()) => Ok(true),
+        Err(ApplyError::Conflict | ApplyError::Unknown) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
 }
 
 pub(crate) fn fixed<const N: usize>(record: Bytes, name: &'static str) -> Result<[u8; N]> {

@@ -130,6 +130,14 @@ pub(crate) async fn layout(store: &Store, name: &str) -> Result<Layout> {
     Ok(Layout::new(prefix.ok_or(Error::InstanceNotFound)?))
 }
 
+/// Fails with [`Error::InstanceDeleted`] unless `name` still is the instance with `layout`.
+pub(crate) async fn check_not_deleted(store: &Store, name: &str, layout: &Layout) -> Result<()> {
+    if store.find_instance(name).await?.as_ref() != Some(layout.prefix()) {
+        return Err(Error::InstanceDeleted);
+    }
+    Ok(())
+}
+
 async fn entry(store: &Store, name: &str, layout: Layout) -> Result<Entry> {
     Ok(details(store, name, layout).await?.entry)
 }

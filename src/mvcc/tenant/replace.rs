@@ -4,7 +4,7 @@
 //! record, and a promotion empties it, so a copy that finishes late has no effect.
 
 use super::catalog;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::standby::META_NEW_COPY;
 use crate::store::{Batch, BatchId, Guard, Op, Store};
@@ -46,9 +46,7 @@ impl Original<'_> {
         };
         self.store.apply(batch).await?;
         // Once the keyspace has been replaced, the listed copies may be those of its successor.
-        if self.store.find_instance(self.name).await?.as_ref() != Some(self.layout.prefix()) {
-            return Err(Error::InstanceDeleted);
-        }
+        catalog::check_not_deleted(self.store, self.name, self.layout).await?;
         for copy in earlier {
             self.store.remove_instance(&copy).await?;
         }

@@ -14,7 +14,7 @@
 use crate::error::{Error, Result};
 use crate::mvcc::commit::{Committed, NO_REVISION};
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::{Current, Layout, State};
+use crate::mvcc::keyspace::{Current, Layout, State, retention};
 use crate::store::{ApplyError, Batch, Guard, Op, Store, View};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use parking_lot::Mutex;
@@ -79,23 +79,27 @@ impl Known {
 }
 
 impl Size {
-    /// Loads the size saved by the last server, unless the instance was written since. `deleted` is
-    /// the revision up to which compaction has deleted.
-    pub async fn load(view: &View, layout: &Layout, state: &State, deleted: i64) -> Result<Self> {
-        let record = view.get(&layout.meta(META)).await?;
-        let bytes = record.map(decode).transpose()?;
-        let bytes =
-            bytes.and_then(|(bytes, sequence)| (sequence == state.batch.sequence).then_some(bytes));
-        let before = view.get(&layout.meta(META_DELETED)).await?;
-        let before = before.and_then(|mut record| record.try_get_i64().ok());
+    /// Loads the size saved by the last server, unless the instance was written since.
+    pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Self> {
+        let keys = [layout.meta(META), layout.meta(META_DELETED)];
+        let mut records = view.get_many(&keys).await?.into_iter();
+        let saved = records.next().flatten().map(decode).transpose()?;
         let size = Self::default();
-        size.sum.lock().known = bytes.map(|bytes| Known {
+        let Some((bytes, _)) = saved.filter(|(_, sequence)| *sequence == state.batch.sequence)
+        else {
+            return Ok(size);
+        };
+        let deleted = match records.next().flatten().unwrap_or_default().try_get_i64() {
+            Ok(deleted) => deleted,
+            // Older builds did not save this. Assume that it is current, so that an upgrade does
+            // not trigger a measurement of every instance.
+            Err(_) => retention::complete(view, layout).await?,
+        };
+        size.sum.lock().known = Some(Known {
             bytes,
             measured: None,
             is_exact: false,
-            // Older builds did not save this. Assume that it is current, so that an upgrade does
-            // not trigger a measurement of every instance.
-            deleted: before.unwrap_or(deleted),
+            deleted,
         });
         Ok(size)
     }

@@ -15,6 +15,8 @@ const ROOT: &str = "kvtool";
 /// The directory layer's node subspace, keyed by prefix, and the entry that every node has.
 const DIRECTORIES: &[u8] = b"\xfe";
 const LAYER: &[u8] = b"layer";
+/// The entry of a node under which the prefixes of its subdirectories are stored, by name.
+const SUBDIRECTORIES: i64 = 0;
 /// Maximum attempts to create or delete an instance's directory.
 const ATTEMPTS: u32 = 20;
 /// Number of directories opened concurrently. Each needs a few sequential reads.
@@ -55,6 +57,11 @@ impl Fdb {
     /// Fails if the cluster is unavailable or the directory layer reports an error.
     pub async fn find_instance(&self, name: &str) -> Result<Option<Bytes>, StoreError> {
         let (transaction, ..) = self.0.begin(Mode::Buffered, None).await?;
+        let plain = self.0.plain_prefix_of(&transaction, name).await;
+        if let Some(prefix) = plain.map_err(errors::read)? {
+            self.0.prefixes.add(&prefix);
+            return Ok(Some(prefix));
+        }
         let prefix = self.0.prefix_of(&transaction, name).await;
         prefix.map_err(read_error)
     }
@@ -160,6 +167,34 @@ impl Fdb {
 }
 
 impl Shared {
+    /// Returns the prefix of an instance's directory in two round trips, where the directory layer
+    /// takes five. Returns `None` if that layer must decide, because the directory is missing, a
+    /// partition is involved, or the parent has changed since the last call.
+    pub(super) async fn plain_prefix_of(
+        &self,
+        transaction: &Transaction,
+        name: &str,
+    ) -> Result<Option<Bytes>, FdbError> {
+        let nodes = Subspace::from_bytes(DIRECTORIES);
+        let get = |key: Vec<u8>| async move {
+            let value = transaction.get(&key, false).await?;
+            Ok::<_, FdbError>(value.as_deref().map(Bytes::copy_from_slice))
+        };
+        let expected = self.root.lock().clone();
+        let (root, prefix) = tokio::try_join!(
+            get(nodes.pack(&(DIRECTORIES, SUBDIRECTORIES, ROOT))),
+            get(nodes.pack(&(&expected[..], SUBDIRECTORIES, name))),
+        )?;
+        let Some(prefix) = prefix.filter(|_| root.as_ref() == Some(&expected)) else {
+            *self.root.lock() = root.unwrap_or_default();
+            return Ok(None);
+        };
+        let layer = get(nodes.pack(&(&prefix[..], LAYER))).await?;
+        Ok(layer
+            .is_some_and(|layer| layer.is_empty())
+            .then_some(prefix))
+    }
+
     /// Returns the prefix of an instance's directory, if it exists.
     async fn prefix_of(
         &self,

@@ -92,6 +92,8 @@ struct Shared {
     admission: Throttle,
     guards: GuardCache,
     prefixes: Prefixes,
+    /// The prefix that the parent directory of the instances had when it was last read.
+    root: Mutex<Bytes>,
     disk_cache: OnceLock<Arc<DiskCache>>,
     notices: Watches,
     elections: election::Elections,
@@ -401,6 +403,7 @@ impl Fdb {
             admission: Throttle::default(),
             guards: GuardCache::default(),
             prefixes: Prefixes::default(),
+            root: Mutex::default(),
             disk_cache: OnceLock::new(),
             notices: Watches::default(),
             elections: election::Elections::default(),

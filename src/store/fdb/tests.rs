@@ -648,6 +648,42 @@ async fn instances_are_directories() {
     assert_eq!(store.find_instance("directories-5").await, Ok(None));
 }
 
+#[tokio::test]
+async fn look_up_notices_a_replaced_instance_or_parent() {
+    let Some(cluster) = Cluster::own("fdb look-ups") else {
+        return;
+    };
+    let store = Fdb::of(&cluster).await;
+    let other = Fdb::of(&cluster).await;
+    let root = ["kvtool".to_owned()];
+    let directories = DirectoryLayer::default();
+    for (round, layer) in ["", "", "partition"].into_iter().enumerate() {
+        let transaction = other.0.transaction(Mode::Buffered).unwrap();
+        if round > 0 {
+            // The old parent keeps its instance.
+            let aside = [round.to_string()];
+            directories
+                .move_to(&transaction, &root, &aside)
+                .await
+                .unwrap();
+        }
+        let made = directories.create(&transaction, &root, None, Some(layer.as_bytes()));
+        made.await.unwrap();
+        transaction.commit().await.unwrap();
+        for removes in [true, false] {
+            assert_eq!(store.find_instance("one").await, Ok(None));
+            let prefix = Some(other.instance_prefix("one").await.unwrap());
+            assert_eq!(store.find_instance("one").await.unwrap(), prefix);
+            let transaction = store.0.transaction(Mode::Buffered).unwrap();
+            let plain = store.0.plain_prefix_of(&transaction, "one").await.unwrap();
+            assert_eq!(plain, prefix.filter(|_| layer.is_empty()));
+            if removes {
+                assert_eq!(other.remove_instance("one").await, Ok(true));
+            }
+        }
+    }
+}
+
 /// An administrator may have made the parent directory of the instances a partition.
 #[tokio::test]
 async fn instance_in_a_partition_is_writable_until_deleted() {

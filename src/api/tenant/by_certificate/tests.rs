@@ -1,9 +1,12 @@
 use super::*;
 use crate::api::tls::CertificateNames;
 use crate::mvcc::Overrides;
+use crate::mvcc::instance::open;
+use crate::mvcc::keyspace::{PeerRecord, WriterRecord};
 use crate::pb::etcdserverpb::PutRequest;
 use crate::store::memory::Memory;
-use crate::store::testing::faulty::{Faulty, Rates};
+use crate::store::testing::faulty::{Fault, Faulty, Rates};
+use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use std::pin::pin;
 
@@ -70,6 +73,175 @@ async fn tenants_of(store: Store, open_max: usize) -> CertificateTenancy {
         operators,
         ForwardReceiver::default(),
     )
+}
+
+const ROUND_TRIP: Duration = Duration::from_millis(10);
+/// The name and the format take two each, the state three, and the registry one.
+const ROUND_TRIPS_OF_AN_OPEN: u32 = 8;
+
+/// A server with a distant store, in which another server has written to the tenant "one".
+struct Distant {
+    tenants: CertificateTenancy,
+    faulty: Faulty,
+    /// The same store without a delay.
+    store: Store,
+}
+
+impl Distant {
+    async fn new() -> Self {
+        let store = Store::Memory(Memory::shared());
+        let other = tenants_of(store.clone(), 1).await;
+        write(&other.enter(&origin("one")).await.unwrap()).await;
+        other.close().await;
+        other.0.operators.close().await;
+        let faulty = Faulty::new(store.clone(), 0, Rates::default());
+        let tenants = tenants_of(Store::Faulty(faulty.clone()), 1).await;
+        faulty.delay_reads(ROUND_TRIP);
+        faulty.delay_commits(ROUND_TRIP);
+        faulty.slow_down(ROUND_TRIP);
+        Self {
+            tenants,
+            faulty,
+            store,
+        }
+    }
+
+    /// Opens the tenant, and runs `change` during the given round trip.
+    async fn open_during(&self, round_trip: u32, change: impl Future) -> Result<Instance> {
+        let changing = sleep(ROUND_TRIP * round_trip + ROUND_TRIP / 2).then(|()| change);
+        let origin = origin("one");
+        let (opened, _) = tokio::join!(self.tenants.enter(&origin), changing);
+        // A change after the last read is left to the instance's own tasks.
+        sleep(20 * ROUND_TRIP).await;
+        opened
+    }
+
+    async fn close(self) {
+        self.tenants.close().await;
+        self.tenants.0.operators.close().await;
+    }
+}
+
+async fn write(tenant: &Instance) {
+    let put = PutRequest {
+        key: "k".into(),
+        ..PutRequest::default()
+    };
+    tenant.put(put).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn tenant_opens_in_few_round_trips() {
+    let server = Distant::new().await;
+    for is_operator in [false, true] {
+        let begun = Instant::now();
+        let (tenant, _) = server.tenants.open("one", is_operator).await.unwrap();
+        assert_eq!(begun.elapsed(), ROUND_TRIP * ROUND_TRIPS_OF_AN_OPEN);
+        assert_eq!(tenant.state().revision, 2);
+        server.tenants.release("one").await;
+    }
+    server.close().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn tenant_that_is_deleted_while_it_opens_is_not_served() {
+    for round_trip in 0..ROUND_TRIPS_OF_AN_OPEN {
+        for is_recreated in [false, true] {
+            let server = Distant::new().await;
+            let store = &server.store;
+            let change = async {
+                catalog::delete(store, "one").await.unwrap();
+                if is_recreated {
+                    store.instance_prefix("one").await.unwrap();
+                }
+            };
+            let first = server.open_during(round_trip, change).await.unwrap();
+            let second = server.tenants.enter(&origin("one")).await.unwrap();
+            // The state is read in the view that the fifth round trip opens.
+            assert_eq!(first.is_closed(), round_trip >= 5, "{round_trip}");
+            assert_eq!(second.state().revision, 1, "{round_trip}");
+            catalog::check_not_deleted(store, "one", second.layout())
+                .await
+                .unwrap();
+            server.close().await;
+        }
+    }
+}
+
+/// A server that has not noticed the deletion writes the first records again.
+#[tokio::test(start_paused = true)]
+async fn records_under_a_deleted_prefix_are_not_served() {
+    let server = Distant::new().await;
+    let store = &server.store;
+    let old = catalog::layout(store, "one").await.unwrap();
+    let change = async {
+        catalog::delete(store, "one").await.unwrap();
+        store.sweep().await.unwrap();
+        open::create(store, "one", &old, None).await.unwrap();
+    };
+    let tenant = server.open_during(1, change).await.unwrap();
+    assert_ne!(tenant.layout().prefix(), old.prefix());
+}
+
+#[tokio::test(start_paused = true)]
+async fn tenant_that_is_suspended_while_it_opens_is_not_served() {
+    for round_trip in 0..ROUND_TRIPS_OF_AN_OPEN {
+        for is_recreated in [false, true] {
+            let server = Distant::new().await;
+            let store = &server.store;
+            let old = catalog::layout(store, "one").await.unwrap();
+            let change = async {
+                if is_recreated {
+                    catalog::delete(store, "one").await.unwrap();
+                    store.instance_prefix("one").await.unwrap();
+                }
+                let layout = catalog::layout(store, "one").await.unwrap();
+                Suspension::save(Some(Suspension::ByOperator), store, &layout)
+                    .await
+                    .unwrap();
+            };
+            match server.open_during(round_trip, change).await {
+                Ok(first) => {
+                    assert!(first.is_closed(), "{round_trip}");
+                    assert_eq!(first.layout().prefix(), old.prefix(), "{round_trip}");
+                }
+                Err(error) => assert_eq!(error, Error::InstanceSuspended),
+            }
+            let second = server.tenants.enter(&origin("one")).await;
+            assert_eq!(second.err(), Some(Error::InstanceSuspended));
+            server.close().await;
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn open_writes_its_records_whatever_happens_to_its_commits() {
+    use Fault::*;
+    let faults = [
+        None,
+        Some(Conflict),
+        Some(UnknownApplied),
+        Some(UnknownLost),
+        Some(Zombie),
+    ];
+    for script in faults
+        .map(|first| faults.map(|second| [first, second]))
+        .concat()
+    {
+        let server = Distant::new().await;
+        server.faulty.script(script);
+        let tenant = server.tenants.enter(&origin("one")).await.unwrap();
+        write(&tenant).await;
+        let view = server.store.view(Consistency::Linearizable).await.unwrap();
+        let batch = tenant.state().batch;
+        let record = async |key: Bytes| view.get(&key).await.unwrap().unwrap();
+        let writer = WriterRecord::decode(record(tenant.layout().writer(batch.writer)).await);
+        assert_eq!(writer.unwrap().sequence, batch.sequence, "{script:?}");
+        let host = server.tenants.0.resources.host.clone().unwrap();
+        let peer = PeerRecord::decode(record(tenant.layout().peer(host.member_id)).await);
+        assert_eq!(peer.unwrap().token, tenant.open_id(), "{script:?}");
+        server.close().await;
+    }
 }
 
 #[tokio::test]

@@ -174,7 +174,9 @@ async fn deleted_revision_is_saved_with_size() {
     let layout = Layout::new(store.instance_prefix("test").await.unwrap());
     let looked = lookup::open_view(&store, &layout, Consistency::Linearizable).await;
     let (view, state) = looked.unwrap();
-    let size = Size::load(&view, &layout, &state, -1).await.unwrap();
+    let saved = view.get(&layout.meta(META_DELETED)).await.unwrap();
+    assert!(saved.is_some());
+    let size = Size::load(&view, &layout, &state).await.unwrap();
     let known = size.sum.lock().known.unwrap();
     assert_eq!(known.deleted, compact.revision);
 }
