@@ -2,8 +2,9 @@
 
 use super::network::Network;
 use super::testbed::SERVERS;
+use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
-use crate::support::cluster::programs;
+use crate::support::cluster::{Tls, programs};
 use crate::support::drill::{Deployment, Drill};
 use crate::support::mount::Mount;
 use crate::support::server::Server;
@@ -47,6 +48,7 @@ struct Replicated {
     files: tempfile::TempDir,
     programs: (PathBuf, PathBuf),
     network: Network,
+    tls: Option<Tls>,
 }
 
 impl Deployment for Replicated {
@@ -64,7 +66,7 @@ impl Deployment for Replicated {
 }
 
 impl Replicated {
-    async fn start() -> Option<Self> {
+    async fn start(tls: Option<Tls>) -> Option<Self> {
         let mut site = Self {
             programs: programs(TEST)?,
             network: Network::new(TEST)?,
@@ -74,6 +76,7 @@ impl Replicated {
             files: tempfile::tempdir().expect("a temporary directory"),
             servers: Vec::new(),
             processes: Vec::new(),
+            tls,
         };
         site.processes = (0..PROCESSES).map(|it| site.start_process(it)).collect();
         site.fdbcli("configure new double ssd logs=2 commit_proxies=1");
@@ -85,7 +88,12 @@ impl Replicated {
     }
 
     fn address(&self, process: usize) -> String {
-        format!("{}:{}", self.network.cluster().1, FIRST_PORT + process)
+        let suffix = if self.tls.is_some() { ":tls" } else { "" };
+        format!(
+            "{}:{}{suffix}",
+            self.network.cluster().1,
+            FIRST_PORT + process
+        )
     }
 
     fn cluster_file(&self, owner: &str) -> PathBuf {
@@ -112,6 +120,7 @@ impl Replicated {
         // Without this, FoundationDB 7.3 has quotas instead of the command `throttle`.
         command.arg("--knob-global-tag-throttling=false");
         command.arg("--knob-enforce-tag-throttling-on-proxies=false");
+        command.args(self.tls.iter().flat_map(|tls| tls.flags("")));
         command.arg("--logdir").arg(self.files.path());
         command
             .arg("--cluster-file")
@@ -132,6 +141,7 @@ impl Replicated {
         command
             .arg("--fdb-cluster-file")
             .arg(self.cluster_file(&format!("server-{number}")));
+        command.args(self.tls.iter().flat_map(|tls| tls.flags("fdb-")));
         Server::launch(command, address)
     }
 
@@ -140,6 +150,7 @@ impl Replicated {
         command
             .arg(&self.programs.1)
             .args(["--no-status", "--timeout", "300", "--exec", line]);
+        command.args(self.tls.iter().flat_map(|tls| tls.flags("")));
         command.arg("-C").arg(self.cluster_file("fdbcli"));
         let output = block_in_place(|| command.output().expect("runs"));
         assert!(output.status.success(), "{line}: {output:?}");
@@ -261,7 +272,7 @@ fn process_of(cluster: &Value, role: &str) -> Option<usize> {
         roles.any(|it| it["role"] == role)
     };
     let process = cluster["processes"].as_object()?.values().find(has_role)?;
-    let (_, port) = process["address"].as_str()?.rsplit_once(':')?;
+    let port = process["address"].as_str()?.split(':').nth(1)?;
     Some(port.parse::<usize>().ok()? - FIRST_PORT)
 }
 
@@ -298,7 +309,7 @@ async fn a_replicated_cluster_survives_each_fault() {
     if !long() {
         return skip(TEST, "it takes minutes; set KVTOOL_TEST_LONG=1");
     }
-    let Some(mut drill) = Drill::begin(TEST, Replicated::start()).await else {
+    let Some(mut drill) = Drill::begin(TEST, Replicated::start(None)).await else {
         return;
     };
     drill
@@ -335,6 +346,38 @@ async fn a_replicated_cluster_survives_each_fault() {
         assert!(!holder.is_finished(), "the lease expired after: {fault}");
     }
     holder.abort();
+    drill.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_with_tls_serves_without_a_lost_process() {
+    crate::support::needs("all cores");
+    if !long() {
+        return skip(TEST, "it takes minutes; set KVTOOL_TEST_LONG=1");
+    }
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let tls = CertificateAuthority::new().issue_files(directory.path());
+    let Some(mut drill) = Drill::begin(TEST, Replicated::start(Some(tls))).await else {
+        return;
+    };
+    let site = &mut drill.site;
+    site.wait_for_status("fault_tolerance", |count| count == 1)
+        .await;
+    site.wait_for_status("limited_by", |reason| reason == "workload")
+        .await;
+    site.wait_for_status("commit_seconds", |time| time.as_f64() > Some(0.0))
+        .await;
+    // Data is copied again, but a coordinator is not replaced, so the fault tolerance stays lower.
+    site.processes[0].kill();
+    let begin = Instant::now();
+    site.fdbcli("getversion");
+    drill.cluster_recovered(begin.elapsed());
+    drill.resume().await;
+    let site = &drill.site;
+    site.wait_for_status("fault_tolerance", |count| count == 0)
+        .await;
+    site.wait_for_status("available", |value| value == true)
+        .await;
     drill.end().await;
 }
 
