@@ -163,6 +163,10 @@ async fn no_value_is_compressed_before_the_format_says_so() {
                 ..Rates::default()
             });
         }
+        if seed == 0 {
+            // The operator gives up before any attempt can succeed.
+            one.store.script([Some(Fault::Conflict); 3]);
+        }
         let write = async |server: &Server, key| {
             for number in 0..8 {
                 server.instance.put(put(key, pod(number))).await.unwrap();
