@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use tonic::Code;
 
 /// The server waits for FoundationDB for three seconds.
-const TIMEOUT: Duration = Duration::from_secs(4);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum State {

@@ -422,6 +422,10 @@ async fn commands_name_foundationdb_and_no_quorum_if_it_does_not_respond() {
     let Some(site) = super::Testbed::new("faults commands") else {
         return;
     };
+    eventually("a status", async || {
+        status_of(&site.servers[0])["error"].is_null()
+    })
+    .await;
     site.cluster.signal("STOP");
     for args in [&["doctor"][..], &["top"], &["defrag"], &["put", "a", "b"]] {
         eventually(args[0], async || {

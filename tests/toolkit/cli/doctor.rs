@@ -129,11 +129,13 @@ async fn advice_of_a_server_is_passed_on_whole() {
     let all = [0, 1, 2].map(|number| cluster.endpoint(number)).join(",");
     succeeded(kvtool(&["status", "--wait=3m", "--endpoints", &all]));
     let at = ["--endpoints", &cluster.endpoint(0)];
-    assert!(
-        finds(&at, &["member-warning"; 3])
-            .await
-            .contains("no-fsync")
-    );
+    retry(async || {
+        let text = report(&at)?.to_string();
+        text.contains("m2 warns: --unsafe-no-fsync")
+            .then_some(())
+            .ok_or(text)
+    })
+    .await;
     (1..3).for_each(|number| cluster.kill(number));
     for args in [["doctor", "--no-keys"], ["top", "--no-watch"]] {
         retry(async || {

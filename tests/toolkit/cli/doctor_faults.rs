@@ -221,6 +221,11 @@ impl<'a> Site<'a> {
                 self.cluster.server(2).terminate();
                 let mut command = self.member(2, "http");
                 command.arg("--force-new-cluster");
+                // The others would exit if they learned that it has removed them.
+                command.arg(format!(
+                    "--listen-peer-urls=http://127.0.0.1:{}",
+                    free_port()
+                ));
                 self.cluster.start_as(2, command);
             }
             Elections => {

@@ -88,11 +88,9 @@ pub fn judge(report: &Report) -> Vec<Finding> {
     // A member that lacks CPU time lengthens the round trips too, but it also delays some pings.
     let is_steady = members.iter().all(|member| {
         let pings = &member.probes.pings;
+        let upper_quartile = pings.ms.get(pings.ms.len() * 3 / 4);
         pings.failures.is_empty()
-            && pings
-                .ms
-                .iter()
-                .all(|ms| ms - pings.ms[0] < HEARTBEAT_MS / 2.0)
+            && upper_quartile.is_none_or(|ms| ms - pings.ms[0] < HEARTBEAT_MS / 2.0)
     });
     let causes = Vec::from_iter(members.iter().map(|member| causes(member, is_steady)));
     let sick = || {
@@ -108,8 +106,12 @@ pub fn judge(report: &Report) -> Vec<Finding> {
     for (member, causes) in members.iter().zip(causes) {
         let reports = reports(member);
         if has_quorum && causes.is_empty() {
-            let is_explained = delays_all || is_corrupt;
-            found.extend(absence(member).or_else(|| symptom(member).filter(|_| !is_explained)));
+            // The revisions of members that differ say nothing about their lag.
+            let is_explained = |kind: Kind| {
+                delays_all || is_corrupt || (kind == Kind::Lag && report.difference.is_some())
+            };
+            let symptom = symptom(member).filter(|symptom| !is_explained(symptom.kind));
+            found.extend(absence(member).or(symptom));
         }
         found.extend(causes.into_iter().chain(reports));
     }

@@ -154,8 +154,18 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
     for finding in &mut report.findings {
         finding.add_flags(&flags);
     }
-    let printed = args.output.print(&report, text::draw);
-    let is_up = |member: &members::Member| matches!(member.state, members::State::Up(_));
+    // If no server has accepted this client, its flags may be wrong, and the cluster healthy.
+    let is_unreached = |member: &members::Member| member.state == members::State::Unreachable;
+    let printed = if is_running && report.members.iter().all(is_unreached) {
+        Ok(())
+    } else {
+        args.output.print(&report, text::draw)
+    };
+    let is_up = |member: &members::Member| match member.state {
+        members::State::Up(_) => true,
+        members::State::Unresponsive => member.probes.foundationdb.is_some(),
+        _ => false,
+    };
     if is_running && !report.members.iter().any(is_up) {
         let errors = report
             .members

@@ -17,6 +17,8 @@ use tonic::{Code, Status};
 /// The number of rounds of requests during the interval, and the fewest that give a median.
 const ROUNDS: u32 = 5;
 const ROUNDS_MIN: usize = 3;
+/// The metrics show the causes, and a sick member is slow to serve them.
+const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What a member reports at the start or the end of the interval.
 pub struct Sample {
@@ -31,8 +33,12 @@ impl Sample {
         let url = target.metrics_url.clone();
         let id = target.id.map(|id| id.member);
         let metrics = async {
-            let page = in_time(Metrics::of_member(&url, id.unwrap_or_default())).await;
-            (page.ok(), Instant::now())
+            let page = timeout(
+                METRICS_TIMEOUT,
+                Metrics::of_member(&url, id.unwrap_or_default()),
+            )
+            .await;
+            (page.ok().and_then(Result::ok), Instant::now())
         };
         let (server, (metrics, at)) = tokio::join!(in_time(target.reach(dialer)), metrics);
         Self {
