@@ -45,6 +45,28 @@ async fn a_full_etcd_cluster_accepts_writes_after_compact_and_defrag() {
     run(&["compact", "--keep-last=0"]);
     assert_eq!(run(&["defrag"])[0].matches("defragmented").count(), 3);
 
+    let urls = servers.each_ref().map(Server::endpoint).join(",");
+    let json = |args: &[&str], urls: &str| {
+        let output = kvtool(args)
+            .args(["-o=json", "--endpoints", urls])
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{args:?}: {output:?}");
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()
+    };
+    let leader = || {
+        let status = json(&["status", "--wait=1m"], &urls);
+        let mut rows = status.as_array().unwrap().iter();
+        let row = rows.find(|row| row["leader"] == true).unwrap();
+        row["endpoint"].as_str().unwrap().to_owned()
+    };
+    for (given, count) in [(leader(), 1), (urls.clone(), 3)] {
+        let report = json(&["compact", "--keep-last=0", "--defrag"], &given);
+        let done = report["defragmented"].as_array().unwrap();
+        assert_eq!(done.len(), count);
+        assert_ne!(done[count - 1]["endpoint"], leader(), "the leader paused");
+    }
+
     // At first, a defragmentation alone may free enough.
     eventually("an alarm that stays", async || {
         while client
@@ -87,6 +109,8 @@ async fn a_full_etcd_cluster_accepts_writes_after_compact_and_defrag() {
     assert!(code == 4 && error.contains("m2 is unhealthy"), "{error}");
     let [table, _] = run(&["defrag", "--min-gain=0", "--force"]);
     assert_eq!(table.matches("defragmented").count(), 2);
+    let [_, notes] = run(&["compact", "--keep-last=0", "--defrag"]);
+    assert!(notes.contains("m2 is not known to be healthy"), "{notes}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,9 +5,11 @@ mod samples;
 
 use super::alarm;
 use super::all_tenants::{self, AllTenantsArgs, Reported};
+use super::defrag::steps;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
+use crate::client::survey::{Reached, Role};
 use crate::client::{Client, Dialer, is_compacted, is_learner};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::clock_warning;
@@ -16,8 +18,7 @@ use crate::mvcc::snapshot::BUMP_MAX;
 use crate::mvcc::watch::JUMP_MIN;
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{
-    AlarmType, CompactionRequest, DefragmentRequest, LeaseGrantRequest, LeaseRevokeRequest,
-    StatusRequest,
+    AlarmType, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest, StatusRequest,
 };
 use crate::pb::kvtool::admin::v1::BumpRevisionRequest;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
@@ -97,9 +98,10 @@ pub struct CompactArgs {
     no_wait: bool,
     /// Defragment every endpoint afterwards
     ///
-    /// Endpoints are defragmented one at a time, with the leader last, and the first failure stops
-    /// the process. An etcd server serves no requests while it defragments. `kvtool defrag` also
-    /// covers the other members, and clears NOSPACE.
+    /// Each endpoint catches up before the next one begins, and the first failure stops the process.
+    /// An etcd server serves no requests while it defragments, so its leader comes last and
+    /// transfers its leadership first. `kvtool defrag` also covers the other members, stops if one
+    /// of them is unhealthy, and clears NOSPACE.
     #[arg(long, conflicts_with = "no_wait")]
     defrag: bool,
     /// Estimate the space freed, without compacting
@@ -229,8 +231,10 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
     if args.defrag && !args.dry_run {
         let endpoints = leader_last(&dialer).await;
         let all = endpoints.len();
+        let mut previous = None;
         for endpoint in endpoints {
-            match defragment(&dialer, endpoint, &mut size_result).await {
+            let previous = previous.replace(endpoint);
+            match defragment(&dialer, endpoint, previous, &mut size_result).await {
                 Ok(done) => defragmented.push(done),
                 Err(error) => {
                     let left = all - defragmented.len();
@@ -446,11 +450,8 @@ async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<O
 /// unreachable endpoint comes first and stops the run, because the others may be needed for quorum.
 async fn leader_last(dialer: &Dialer) -> Vec<&Endpoint> {
     let queries = dialer.endpoints().iter().map(async |endpoint| {
-        let mut client = dialer.connect_to(endpoint).await?;
-        let request = client.request(StatusRequest {});
-        let status = client.maintenance.status(request).await?.into_inner();
-        let leads = status.header.unwrap_or_default().member_id == status.leader;
-        anyhow::Ok((leads, status.is_learner))
+        let server = Reached::over(dialer.connect_to(endpoint).await?).await?;
+        anyhow::Ok((server.role() == Role::Leader, server.status.is_learner))
     });
     let roles = join_all(queries).await;
     let mut endpoints: Vec<_> = roles.iter().zip(dialer.endpoints()).collect();
@@ -469,19 +470,25 @@ async fn leader_last(dialer: &Dialer) -> Vec<&Endpoint> {
 async fn defragment(
     dialer: &Dialer,
     endpoint: &Endpoint,
+    previous: Option<&Endpoint>,
     size_result: &mut Result<()>,
 ) -> Result<Defragmented> {
+    if let Some(previous) = previous {
+        steps::wait_for(dialer, previous).await?;
+    }
+    let url = endpoint.url();
     let mut client = dialer.connect_to(endpoint).await?;
     let before = server_state(&mut client).await?.size;
-    let started = Instant::now();
-    let what = format!("defragmenting {}", client.url());
-    let mut maintenance = client.maintenance.clone();
-    progress::waiting(what, &client, maintenance.defragment(DefragmentRequest {}))
-        .await
-        .with_context(|| format!("cannot defragment {}", client.url()))?;
+    if client.is_etcd().await
+        && let Err(error) = steps::prepare(dialer, &client).await
+    {
+        let cause = error_message(&error);
+        progress::warn(format_args!("the cluster may pause with {url}: {cause}"));
+    }
+    let seconds = steps::defragment(&client, url).await;
     Ok(Defragmented {
-        endpoint: client.url().to_owned(),
-        seconds: round(started.elapsed().as_secs_f64(), 3),
+        endpoint: url.to_owned(),
+        seconds: seconds.with_context(|| format!("cannot defragment {url}"))?,
         before,
         after: size_after(dialer, &client, size_result).await,
     })

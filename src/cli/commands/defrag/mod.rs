@@ -1,6 +1,7 @@
 //! `kvtool defrag`: defragments a cluster. `survey` gathers the facts, and `plan` decides.
 
 mod plan;
+pub(super) mod steps;
 mod survey;
 
 use super::member::Common;
@@ -8,17 +9,12 @@ use super::{alarm, refusal};
 use crate::client::Dialer;
 use crate::client::errors::error_message;
 use crate::client::survey::Reached;
-use crate::output::{bytes, or_dash, progress, round, table};
-use crate::pb::etcdserverpb::{DefragmentRequest, MoveLeaderRequest};
+use crate::output::{bytes, or_dash, table};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use plan::{Cluster, Member};
 use serde::Serialize;
-use std::time::{Duration, Instant};
 use survey::survey;
-
-/// How long the cluster may take to be healthy again after a step.
-const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Defragment all members, one at a time, and clear NOSPACE
 ///
@@ -120,17 +116,11 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
             }
             let outcome = defragment(&clients[&member.id], &member, successor, &mut report).await;
             outcome.with_context(|| format!("cannot defragment member {}", member.name))?;
-            let deadline = Instant::now() + RECOVERY_TIMEOUT;
-            step = loop {
-                let step = survey(&dialer).await.and_then(|now| {
-                    (cluster, clients) = now;
-                    next(&cluster, &done)
-                });
-                if step.is_ok() || Instant::now() > deadline {
-                    break step?;
-                }
-                tokio::time::sleep(Duration::from_secs(1)).await;
+            let check = async || {
+                (cluster, clients) = survey(&dialer).await?;
+                next(&cluster, &done)
             };
+            step = steps::until_recovered(check).await?;
         }
         anyhow::Ok(())
     };
@@ -168,18 +158,12 @@ async fn defragment(
     successor: Option<Member>,
     report: &mut Report,
 ) -> Result<()> {
-    let client = &server.client;
-    let mut maintenance = client.maintenance.clone();
-    if let Some(Member { id, name, .. }) = successor {
-        let request = client.request(MoveLeaderRequest { target_id: id });
-        let moved = maintenance.move_leader(request).await;
-        moved.with_context(|| format!("cannot transfer its leadership to {name}"))?;
-        report.leader_moved_to = Some(name);
+    if let Some(successor) = successor {
+        steps::transfer_leadership(&server.client, &successor).await?;
+        report.leader_moved_to = Some(successor.name);
     }
-    let (what, started) = (format!("defragmenting {}", member.name), Instant::now());
-    progress::waiting(what, client, maintenance.defragment(DefragmentRequest {})).await?;
     let mut row = Row::new(member, "defragmented");
-    row.seconds = Some(round(started.elapsed().as_secs_f64(), 3));
+    row.seconds = Some(steps::defragment(&server.client, &member.name).await?);
     // The response names no member, and a proxy may have failed over to another one.
     server.confirm().await?;
     report.members.push(row);

@@ -90,10 +90,18 @@ impl Cluster {
             !done.contains(&it.id) && (gains || !self.alarms.is_empty())
         };
         healthy.sort_by_key(|it| it.is_leader);
-        Ok(healthy.iter().copied().find(is_due).map(|member| {
-            let successor = healthy.iter().find(|it| member.is_leader && !it.is_leader);
-            (member.clone(), successor.copied().cloned())
-        }))
+        let due = healthy.into_iter().find(is_due);
+        Ok(due.map(|member| (member.clone(), self.successor(member.id))))
+    }
+
+    /// Returns a healthy voter that can take over from the member `id`, if that is etcd's leader.
+    pub(super) fn successor(&self, id: u64) -> Option<Member> {
+        let is_fit = |member: &&Member| !member.is_learner && member.problem.is_none();
+        let mut healthy = self.members.iter().filter(is_fit);
+        let own = healthy.clone().find(|member| member.id == id)?;
+        healthy
+            .find(|other| own.is_leader && !other.is_leader)
+            .cloned()
     }
 
     /// Returns why the NOSPACE alarms must stay, unless every member is known to have space.

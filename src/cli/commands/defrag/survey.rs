@@ -5,7 +5,7 @@ use crate::cli::commands::{alarm, refusal};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
 use crate::client::survey::{self, Reached, Role, Survey};
-use crate::client::{Dialer, header};
+use crate::client::{Client, Dialer, header};
 use crate::error::Error;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest};
@@ -66,14 +66,20 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     Ok((Cluster { members, alarms }, clients))
 }
 
+/// Makes a linearizable read, which returns once the member has caught up, even if it is then denied.
+pub(super) async fn catch_up(client: &Client) -> Result<()> {
+    match header(&mut client.clone(), "health".into()).await {
+        Err(error) if is_transient(&error) => Err(error.into()),
+        _ => Ok(()),
+    }
+}
+
 async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     let server = member.reached.clone()?;
     let Reached { id, client, status } = &server;
     ensure!(status.leader != 0, Error::NoLeader);
-    // A linearizable read returns once the member has caught up, even if it is then denied.
-    match header(&mut client.clone(), "health".into()).await {
-        Err(error) if is_transient(&error) && !status.is_learner => return Err(error.into()),
-        _ => {}
+    if !status.is_learner {
+        catch_up(client).await?;
     }
     let mut quota = status.db_size_quota;
     let metrics = Metrics::of_member(client.endpoint(), id.member);
