@@ -118,12 +118,23 @@ pub fn printable(bytes: &[u8], max_chars: usize) -> String {
 
 /// Formats text as one shell argument without control characters.
 pub(crate) fn shell_word(text: &str) -> String {
+    shell_bytes(text.as_bytes())
+}
+
+/// Formats one argument so that a shell passes on exactly its bytes.
+pub(crate) fn shell_bytes(bytes: &[u8]) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.,:/=@".contains(c);
-    if text.chars().all(is_plain) {
-        return text.to_owned();
+    match str::from_utf8(bytes) {
+        Ok(text) if !text.is_empty() && text.chars().all(is_plain) => text.to_owned(),
+        Ok(text) if !text.contains(char::is_control) => {
+            format!("'{}'", text.replace('\'', r"'\''"))
+        }
+        _ => {
+            // An escaped quote would end the argument in a shell that lacks this form.
+            let escaped = bytes.escape_ascii().to_string().replace('\'', "x27");
+            format!("$'{escaped}'")
+        }
     }
-    let text = printable(text.as_bytes(), usize::from(u16::MAX));
-    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Builds the commands that `load` and `undelete` propose, so that they reach the same servers.
 
 use crate::client::endpoint::ClientArgs;
-use crate::output::encoding::shell_word;
+use crate::output::encoding::{shell_bytes, shell_word};
 use crate::source::SourceArgs;
 use bytes::Bytes;
 use clap::parser::ValueSource;
@@ -28,7 +28,7 @@ pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> 
     );
     let mut lines = Vec::from_iter((!is_kine).then_some(snapshot));
     for (key, replaced) in changes {
-        let key = key_word(key);
+        let key = shell_bytes(key);
         lines.push(match replaced {
             None => command("del", connection, &format!("-- {key}")),
             Some(revision) => format!(
@@ -43,14 +43,6 @@ pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> 
         });
     }
     format!("  {}", lines.join(" &&\n  "))
-}
-
-/// Quotes a key so that the shell passes on exactly its bytes.
-fn key_word(key: &[u8]) -> String {
-    match str::from_utf8(key) {
-        Ok(text) if !text.contains(|c: char| c == '\\' || c.is_control()) => shell_word(text),
-        _ => format!("$'{}'", key.escape_ascii()),
-    }
 }
 
 /// Returns the flags with which `dump --rev` reads the same snapshot, store or archive.
