@@ -3,30 +3,35 @@
 //! clap takes the word after a switch for a positional argument. It does the same after a flag whose
 //! value is optional, such as `--node`.
 
-use super::habits::{find_flag, needs_next_word, shared_flags};
+use super::habits::{enabling_variable, find_flag, needs_next_word, shared_flags};
 use crate::error::UsageError;
 use crate::output::encoding::shell_word;
-use clap::{Arg, Command};
+use crate::server::settings::spelling::boolean;
+use clap::{Arg, ArgAction, Command};
+use std::collections::HashMap;
 use std::ffi::OsString;
 
-/// Joins each optional value to its flag with `=`. The first argument is the program name.
+/// Joins each optional value to its flag with `=`, and resolves the value of a switch, as in
+/// `--prefix=true`. The first argument is the program name.
 ///
 /// # Errors
 ///
-/// Fails if a positional argument may have been meant for the flag before it.
+/// Fails if a positional argument may have been meant for the flag before it, or if a switch is
+/// both on and off.
 pub(super) fn attach(
     mut command: &Command,
     args: impl IntoIterator<Item = OsString>,
 ) -> Result<Vec<OsString>, UsageError> {
-    let args = Vec::from_iter(args);
-    let wants_range = args.iter().any(|arg| arg == "--range");
     let shared = shared_flags();
     let mut scopes = vec![&shared, command];
-    let mut args = args.into_iter();
+    let mut args = Vec::from_iter(args).into_iter();
     let mut attached = Vec::from_iter(args.next());
     // The flag directly before the current word, and whether it has got a value.
     let mut previous: Option<(&Arg, bool)> = None;
-    let mut has_positional = false;
+    let mut positionals = 0;
+    let mut switches = HashMap::new();
+    // The error for a word that may turn the delete of one key into that of a range.
+    let mut stray = None;
     while let Some(arg) = args.next() {
         let word = arg.to_string_lossy().into_owned();
         attached.push(arg);
@@ -38,6 +43,14 @@ pub(super) fn attach(
             };
             if needs_next_word(flag) && !has_value {
                 attached.extend(args.next());
+            }
+            if let Some((name, is_on)) = switch(flag, &word)? {
+                if switches.insert(name, is_on) == Some(!is_on) {
+                    let message = format!("--{name} is both true and false: give it only once");
+                    return Err(UsageError::new(message));
+                }
+                attached.pop();
+                attached.extend(is_on.then(|| format!("--{name}").into()));
             }
             previous = Some((flag, has_value || needs_next_word(flag)));
             continue;
@@ -58,21 +71,46 @@ pub(super) fn attach(
                 continue;
             }
             let is_boolean = word.to_lowercase().parse::<bool>().is_ok();
-            let ends_range = has_positional && find_flag(command, "--range").is_some();
-            if is_boolean && !has_value || is_open && has_positional || ends_range && !wants_range {
+            if is_boolean && !has_value || is_open && positionals > 0 {
                 return Err(ambiguous(&word, flag));
             }
+            if positionals > 0 || !has_value && boolean(word.trim_start_matches('=')).is_some() {
+                stray = Some(ambiguous(&word, flag));
+            }
         }
-        has_positional = true;
+        positionals += 1;
     }
+    if attached.last().is_some_and(|last| last == "--") {
+        positionals += args.len();
+    }
+    let deletes_range = positionals > 1 && find_flag(command, "--range").is_some();
     attached.extend(args);
-    Ok(attached)
+    match stray {
+        Some(error) if deletes_range && switches.get("range") != Some(&true) => Err(error),
+        _ => Ok(attached),
+    }
+}
+
+/// Returns the name and the value of `flag`, if it is a switch and `word` has its long form.
+fn switch<'a>(flag: &'a Arg, word: &str) -> Result<Option<(&'a str, bool)>, UsageError> {
+    if !matches!(flag.get_action(), ArgAction::SetTrue) || !word.starts_with("--") {
+        return Ok(None);
+    }
+    let name = flag.get_long().unwrap_or_default();
+    let value = word.split_once('=').map_or("true", |(_, value)| value);
+    let problem = match (boolean(value), enabling_variable(flag)) {
+        (None, _) => format!("--{name} takes true or false, not {}", shell_word(value)),
+        // A switch that is off is left out, so its variable would apply.
+        (Some(false), Some(variable)) => format!("{word} conflicts with {variable}: unset it"),
+        (Some(is_on), _) => return Ok(Some((name, is_on))),
+    };
+    Err(UsageError::new(problem))
 }
 
 fn ambiguous(word: &str, flag: &Arg) -> UsageError {
     let values = flag.get_possible_values();
     let takes = if !flag.get_action().takes_values() {
-        "no value".to_owned()
+        "a value only after =".to_owned()
     } else if flag.is_require_equals_set() {
         let names = Vec::from_iter(values.iter().map(|value| value.get_name()));
         format!("only {}", names.join(", "))

@@ -223,6 +223,14 @@ fn unused_etcdctl_variables() -> Vec<(String, String)> {
         .collect()
 }
 
+/// Returns the name of a variable, of kvtool or of etcdctl, that turns a switch on.
+pub(super) fn enabling_variable(switch: &Arg) -> Option<String> {
+    let own = switch.get_env()?.to_str()?;
+    let is_on = |name: &String| variable(name).and_then(|text| spelling::boolean(&text));
+    let names = [own.to_owned(), own.replacen("KVTOOL_", "ETCDCTL_", 1)];
+    names.into_iter().find(|name| is_on(name) == Some(true))
+}
+
 /// Adds the flags that `--node` stands for, except those that are given. Returns whether it is set.
 pub(super) fn expand_node(
     matches: &ArgMatches,

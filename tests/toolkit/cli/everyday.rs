@@ -1,6 +1,6 @@
 //! Tests of `get`, `put`, `del` and `watch`.
 
-use super::{Keyspace, lines, path_in, piped, programs, succeeded};
+use super::{Keyspace, failed, lines, path_in, piped, programs, succeeded};
 use crate::support::server::{Program, Server, version_of};
 use crate::support::skip;
 use serde_json::json;
@@ -47,6 +47,11 @@ async fn output_equals_that_of_etcdctl() {
             "get k k/0230 --consistency s --limit 210",
             "get k --prefix --sort-by value --order descend --limit 120",
             "get k --print-value-only",
+            "get a --hex",
+            "get k --hex=true --prefix=true --keys-only=1 --limit 3",
+            "get k --prefix=false --from-key=F --hex --print-value-only",
+            "put a 2 --prev-kv=true --ignore-value=false --hex",
+            "del a --from-key=false --prev-kv=True --hex",
         ] {
             let mut args = Vec::from_iter(line.split(' '));
             keyspace.put_leased("a", "1\n\x1b", 0x1f).await;
@@ -139,5 +144,44 @@ async fn a_watch_continues_after_a_restart_without_a_gap_or_a_repeat() {
         keyspace.run(&["compact", "--keep-last=0"]);
         let (code, _, error) = keyspace.fail(&["watch", "a", "--rev=1"]);
         assert!(code == 4 && error.contains("revision is 3"), "{error}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_value_of_a_switch_never_widens_a_delete() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    fill(&keyspace, 3);
+    let command = |line: &str| keyspace.command(&Vec::from_iter(line.split(' ')));
+    for line in [
+        "del k --prefix --prefix=false",
+        "del k --prefix=false --prefix=true",
+        "del k --prefix=",
+        "del k --prefix=flase",
+        "del k --prefix false",
+        "del k --prefix=false z",
+        "del k --range=false z",
+        "del --prev-kv 1 z",
+        "del --prev-kv =true z",
+        "del --prev-kv 1 -- z",
+        "del k --prefix --dry-run=",
+    ] {
+        // The endpoint must precede `--`.
+        let mut refused = keyspace.command(&[]);
+        refused.args(line.split(' '));
+        assert_eq!(failed(refused).0, 2, "{line}");
+    }
+    let mut overruled = command("del k --insecure-skip-tls-verify=false");
+    overruled.env("KVTOOL_INSECURE_SKIP_TLS_VERIFY", "1");
+    assert!(failed(overruled).2.contains("KVTOOL_INSECURE"));
+    for (line, deleted) in [
+        ("del --prev-kv 1", "0\n"),
+        (
+            "del k --prefix=false --insecure-skip-tls-verify=false",
+            "1\n",
+        ),
+        ("del k --range=true k/0001", "1\n"),
+        ("del --prefix=true k/", "2\n"),
+    ] {
+        assert_eq!(succeeded(command(line)), deleted, "{line}");
     }
 }

@@ -20,6 +20,9 @@ pub(super) struct PrintArgs {
     /// Show Kubernetes objects as kubectl does, with Secrets redacted
     #[arg(long, value_name = "FORMAT", value_parser = ["kubernetes"])]
     decode: Option<String>,
+    /// Print keys and values in hexadecimal, except in JSON
+    #[arg(long, conflicts_with = "decode")]
+    hex: bool,
     #[command(flatten)]
     objects: ObjectArgs,
     #[command(flatten)]
@@ -32,6 +35,7 @@ pub(super) struct PrintArgs {
 pub(super) struct Printer {
     pub(super) out: BufWriter<Stdout>,
     pub(super) is_json: bool,
+    is_hex: bool,
     is_terminal: bool,
     objects: Option<ObjectArgs>,
     decryption: Decryption,
@@ -42,6 +46,7 @@ impl Printer {
         Ok(Self {
             out: BufWriter::new(io::stdout()),
             is_json: args.output == "json",
+            is_hex: args.hex,
             is_terminal: io::stdout().is_terminal(),
             objects: args.decode.as_ref().map(|_| args.objects),
             decryption: args.decryption.open()?,
@@ -63,6 +68,17 @@ impl Printer {
         writeln!(self.out)
     }
 
+    /// Writes a key or a value.
+    fn data(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if !self.is_hex {
+            return self.line(bytes);
+        }
+        for byte in bytes {
+            write!(self.out, "\\x{byte:02x}")?;
+        }
+        writeln!(self.out)
+    }
+
     fn decode(&mut self, kv: &KeyValue) -> Option<Decoded> {
         let objects = self.objects.filter(|_| !kv.value.is_empty())?;
         let mut plain = kv.clone();
@@ -77,12 +93,12 @@ impl Printer {
                 write!(self.out, "---\n{comment}{}", manifest::document(object))
             }
             Some(other) => self.line(manifest::comment(&other.summary()).trim_end()),
-            None => self.line(&kv.value),
+            None => self.data(&kv.value),
         }
     }
 
     pub(super) fn pair(&mut self, kv: &KeyValue) -> io::Result<()> {
-        self.line(&kv.key)?;
+        self.data(&kv.key)?;
         self.value(kv)
     }
 
