@@ -29,7 +29,8 @@ pub struct Log(mpsc::Sender<Record>);
 impl Log {
     /// Creates a log in an anonymous temporary file, which disappears when the process exits.
     pub fn open() -> Result<Self> {
-        let mut file = tempfile::tempfile().context("cannot create the log file")?;
+        let file = tempfile::tempfile_in(crate::input::temp_dir());
+        let mut file = file.context("cannot create the log file")?;
         let zeros = vec![0; SYNCED_BYTES_MAX];
         for _ in 0..FILE_BYTES / zeros.len() {
             file.write_all(&zeros)

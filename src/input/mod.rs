@@ -3,7 +3,7 @@
 //! - `compression`: decodes gzip and zstd.
 //! - `forms`: names the forms that kvtool cannot read.
 //! - `password`: reads a password file.
-//! - `temporary`: a temporary file that leaves free space on its disk.
+//! - `temporary`: the directory for temporary files, and a file that leaves free space on its disk.
 //! - `text`: converts the encodings of editors and shells to UTF-8.
 //!
 //! An error has the kind [`ErrorKind::InvalidData`] if the input is corrupt,
@@ -16,7 +16,7 @@ pub(crate) mod password;
 mod temporary;
 mod text;
 
-pub(crate) use temporary::TemporaryFile;
+pub(crate) use temporary::{TemporaryFile, temp_dir};
 
 use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, IsTerminal, Read, Seek};

@@ -1,12 +1,60 @@
-//! An unnamed temporary file that leaves free space on its disk.
+//! Chooses the directory for temporary files, and writes one that leaves free space on its disk.
 
 use rustix::fs::fstatvfs;
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
-use std::path::Path;
+use std::path::{self, Path, PathBuf};
+use std::sync::Once;
+use std::{cmp, env};
 
 /// The disk space that stays free, unless that is over half of the free space.
 const RESERVED_BYTES: u64 = 1 << 30;
+
+/// Returns the directory for the temporary files of any command: `TMPDIR`, or else whichever of `/tmp`
+/// and `/var/tmp` has more space. In a container those may be read-only or tiny, so the last resort
+/// is the working directory, with a warning.
+pub(crate) fn temp_dir() -> PathBuf {
+    temp_dir_or(Path::new("."))
+}
+
+fn temp_dir_or(last_resort: &Path) -> PathBuf {
+    static WARNING: Once = Once::new();
+    let given = env::var_os("TMPDIR").filter(|path| !path.is_empty());
+    let enough = if given.is_some() { 0 } else { RESERVED_BYTES };
+    let usual = given.map_or_else(
+        || {
+            cmp::max_by_key("/var/tmp".into(), "/tmp".into(), |path: &PathBuf| {
+                space(path)
+            })
+        },
+        PathBuf::from,
+    );
+    let free = space(&usual);
+    if free >= Some(enough) || free >= space(last_resort) {
+        return usual;
+    }
+    let chosen = path::absolute(last_resort).unwrap_or_else(|_| last_resort.to_owned());
+    let warning = format!(
+        "{} is {}, so temporary files go to {}: set TMPDIR to choose their directory",
+        usual.display(),
+        free.map_or("not a writable directory", |_| "short of space"),
+        chosen.display()
+    );
+    WARNING.call_once(|| {
+        tracing::warn!("{warning}");
+        // Only servers have a log.
+        if !tracing::enabled!(tracing::Level::ERROR) {
+            let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
+        }
+    });
+    chosen
+}
+
+/// Returns the free bytes of a writable directory. They are rounded, so that those of one disk tie.
+fn space(directory: &Path) -> Option<u64> {
+    let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
+    Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24 << 24)
+}
 
 /// A file that is written from start to end.
 pub(crate) struct TemporaryFile {
@@ -17,11 +65,10 @@ pub(crate) struct TemporaryFile {
 }
 
 impl TemporaryFile {
-    /// Creates a file in the temporary directory. A container image may have none, so the second
-    /// choice is the directory that contains `neighbor`.
+    /// Creates a file in [`temp_dir`], whose last resort is here the directory of `neighbor`.
     pub(crate) fn new(neighbor: &Path) -> io::Result<Self> {
-        let beside = |_| tempfile::tempfile_in(neighbor.with_file_name("."));
-        let file = tempfile::tempfile().or_else(beside).map_err(|error| {
+        let directory = temp_dir_or(&neighbor.with_file_name("."));
+        let file = tempfile::tempfile_in(directory).map_err(|error| {
             let cause = format!("cannot create a temporary file ({error}); set TMPDIR");
             io::Error::new(ErrorKind::StorageFull, cause)
         })?;

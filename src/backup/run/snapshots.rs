@@ -13,23 +13,7 @@ use crate::upstream::Upstream;
 use crate::upstream::changes::held_bytes;
 use crate::upstream::snapshot::database;
 use anyhow::anyhow;
-use rustix::fs::fstatvfs;
-use std::env;
 use std::fs::File;
-use std::path::PathBuf;
-
-/// Returns the directory for large temporary files: `TMPDIR`, or else the usual place that has the
-/// most free space. `/tmp` is often small or read-only in a container.
-pub(super) fn roomiest_directory() -> PathBuf {
-    let free_bytes = |directory: &PathBuf| {
-        let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
-        Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24)
-    };
-    // Free space is compared in units of 16 MiB, and a tie goes to the later directory.
-    let usual = [".", "/var/tmp", "/tmp"].map(PathBuf::from).into_iter();
-    let usual = usual.filter(|_| env::var_os("TMPDIR").is_none());
-    usual.max_by_key(free_bytes).unwrap_or_else(env::temp_dir)
-}
 
 /// Uploads a base of `revision` or a later one, for the segments after `last`. Also returns the
 /// fingerprint of its revision.
@@ -39,7 +23,7 @@ pub(super) async fn store(
     revision: i64,
     last: &Header,
 ) -> Result<(Base, Option<String>)> {
-    let directory = roomiest_directory();
+    let directory = crate::input::temp_dir();
     let (database, bytes) = match source.download(&directory).await? {
         Some(snapshot) => snapshot,
         None => source.list(&directory, revision).await?,

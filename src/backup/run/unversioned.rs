@@ -49,7 +49,7 @@ pub(super) async fn auth_changes(
 ) -> Result<Option<Record>> {
     let (enabled, revision) = *known;
     let state = Some(AuthState { enabled, revision });
-    let directory = super::snapshots::roomiest_directory();
+    let directory = crate::input::temp_dir();
     let Users::Changed(database) = source.users(state, &directory).await? else {
         return Ok(None);
     };

@@ -4,8 +4,8 @@ use super::fdb::foundationdb;
 use super::layers::{Layers, Source};
 use super::{FdbArgs, RawSettings, non_empty, parse};
 use crate::error::UsageError;
+use crate::input::temp_dir;
 use crate::store::fdb;
-use std::env;
 use std::path::{Path, PathBuf};
 
 /// The storage backend.
@@ -33,7 +33,7 @@ impl Backend {
     /// Returns the directory for large temporary files. The data directory is preferred, because
     /// the system's temporary directory may be in memory.
     pub fn temp_dir(&self) -> PathBuf {
-        self.directory().map_or_else(env::temp_dir, Path::to_owned)
+        self.directory().map_or_else(temp_dir, Path::to_owned)
     }
 
     /// Validates the backend flags and their environment variables, for subcommands that take no

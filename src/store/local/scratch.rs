@@ -56,7 +56,7 @@ impl Scratch {
         let directory = tempfile::Builder::new()
             .prefix("kvtool-")
             .permissions(Permissions::from_mode(0o700))
-            .tempdir();
+            .tempdir_in(crate::input::temp_dir());
         Ok(Self {
             directory: directory.map_err(failed)?,
             _lock: lock,

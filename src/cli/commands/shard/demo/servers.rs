@@ -126,7 +126,7 @@ pub(super) struct Servers {
 
 impl Servers {
     pub(super) fn start() -> Result<Self> {
-        let root = tempfile::Builder::new().prefix("kvtool-demo-").tempdir();
+        let root = TempDir::with_prefix_in("kvtool-demo-", crate::input::temp_dir());
         let root = root.context("cannot create a temporary directory")?;
         let first = rand::random_range(PORTS);
         let ports = (first..PORTS.end).chain(PORTS.start..first);
