@@ -119,7 +119,7 @@ pub fn main() -> ExitCode {
 
 /// Returns the complete command tree.
 fn command() -> Command {
-    help::arrange(habits::extend(Cli::command()))
+    help::group(help::arrange(habits::extend(Cli::command())))
 }
 
 /// Returns the parser and the reordered arguments for a command line of `command`.
@@ -200,6 +200,7 @@ pub fn main_for(program: &'static str) -> ExitCode {
 fn runtime() -> Result<Runtime> {
     // mimalloc requests huge pages, which took 19 of an idle server's 34 MiB and made no
     // benchmark measurably faster (ADR 8). The error from a kernel without huge pages is harmless.
+    #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     // A restore or a migration often runs in the same small container as the server.
     if let Some(limit_bytes) = crate::server::memory_limit::detect() {

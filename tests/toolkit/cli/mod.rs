@@ -4,6 +4,7 @@
 mod check;
 mod compact;
 mod config;
+mod conventions;
 mod defrag;
 mod diff;
 mod doctor;

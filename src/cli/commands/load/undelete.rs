@@ -22,7 +22,7 @@ use clap::{ArgMatches, Args};
 use serde_json::json;
 use std::path::Path;
 
-/// Bring back a deleted Kubernetes object
+/// Bring back a deleted Kubernetes object or key
 ///
 /// Finds the last version from before the deletion, in the server's history or in another source,
 /// and writes it to the server at --endpoints. The object keeps its UID, and controllers create its
