@@ -28,6 +28,7 @@ stage all     clients            30 "Builds the sessions of other projects' clie
 stage default tests              60 "Runs all tests" build lints clients
 stage long    tests              60 "Runs all tests without tools" build clients
 stage all     clippy             60 "Runs Clippy and rustdoc, and compares the Rust API with the release"
+stage long    macos              60 "Checks that the programs compile for macOS, without linking them"
 stage long    api-checker         5 "Tests that comparison on a tiny crate"
 stage all     simulation          5 "Simulates 10,000 recoveries" build
 stage all     deploy             15 "Checks the packages and deployment files" build
@@ -101,6 +102,14 @@ stage_clippy() {
     # The example enables the features of the dev-dependencies, so more of Clippy's work is reused.
     cargo clippy --locked --no-default-features --bins --example shard_stage -- -D warnings
     .ci/check-api
+}
+
+# The tests are left out, because they need Linux.
+stage_macos() {
+    fetch_macos_toolchain
+    PATH=$tools/conda/rust/bin:$tools/zig/ziglang:$PATH ZIG_GLOBAL_CACHE_DIR=$tools/macos/zig \
+        CC_aarch64_apple_darwin=$PWD/.ci/lib/macos-cc AR_aarch64_apple_darwin='zig ar' \
+        cargo check --locked --keep-going --target aarch64-apple-darwin --target-dir "$tools/macos"
 }
 
 # --- The tests.

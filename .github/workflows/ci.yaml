@@ -57,6 +57,19 @@ jobs:
           rustup toolchain install "$version" --profile minimal
           cargo "+$version" check --locked
 
+  # The tests need Linux, so this job runs the tutorial instead.
+  macos:
+    if: github.event_name != 'schedule'
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - run: cargo build --locked --bin kvtool
+      - run: |
+          awk '/^```/ { inside = /sh$/; next } inside' docs/guides/tutorial.md >target/tutorial
+          PATH=$PWD/target/debug:$PATH bash -exo pipefail target/tutorial
+
   advisories:
     runs-on: ubuntu-24.04
     timeout-minutes: 20

@@ -34,8 +34,31 @@ jobs:
           path: target/packages
           if-no-files-found: error
 
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      # The dist profile needs more memory to compile, and speed matters little for the toolkit.
+      - run: KVTOOL_COMMIT=${GITHUB_SHA::7} cargo build --locked --release --bin kvtool
+      - run: |
+          name=kvtool-${GITHUB_REF_NAME#v}-macos-aarch64
+          mkdir "$name" target/packages
+          cp -R target/release/kvtool LICENSE completions man "$name"
+          packaging/dependencies.py notices >"$name/THIRD-PARTY-NOTICES"
+          "$name/kvtool" --version
+          tar -czf "target/packages/$name.tar.gz" "$name"
+          cd target/packages
+          shasum -a 256 "$name.tar.gz" >SHA256SUMS-macos
+      - uses: actions/upload-artifact@v4
+        with:
+          name: macos
+          path: target/packages
+          if-no-files-found: error
+
   publish:
-    needs: build
+    needs: [build, macos]
     # This runner has docker, gh, jq and skopeo.
     runs-on: ubuntu-24.04
     timeout-minutes: 30

@@ -11,7 +11,7 @@ use crate::pb::etcdserverpb::StatusRequest;
 use crate::units::duration;
 use anyhow::{Context, Result};
 use clap::Args;
-use rustix::fs::{major, minor};
+use rustix::fs::{Dev, major, minor};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -258,9 +258,9 @@ impl Storage {
 /// Returns the bytes that the block devices of `directories` have received since the machine started,
 /// or `None` if there is no directory or one of them has no such device.
 fn device_bytes(directories: &[PathBuf]) -> Option<u64> {
-    let device = |path: &PathBuf| Some(fs::metadata(path).ok()?.dev());
+    let device = |path: &PathBuf| Some(fs::metadata(path).ok()?.dev() as Dev);
     let devices: BTreeSet<_> = directories.iter().map(device).collect::<Option<_>>()?;
-    let written = |device: &u64| {
+    let written = |device: &Dev| {
         let path = format!("/sys/dev/block/{}:{}/stat", major(*device), minor(*device));
         let numbers = fs::read_to_string(path).ok()?;
         let sectors = numbers.split_whitespace().nth(WRITTEN_SECTORS_FIELD)?;

@@ -9,15 +9,20 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 /// have further ones.
 const RESERVED_DESCRIPTORS: usize = 150;
 
+/// The limit to ask for if there is no hard limit. macOS may reject more than its `OPEN_MAX`.
+const OPEN_MAX: u64 = 10_240;
+
 /// Raises the open file limit to the hard limit and returns it. `None` means unlimited.
 pub(crate) fn raise_file_limit() -> Option<u64> {
     let limit = getrlimit(Resource::Nofile);
     let raised = Rlimit {
-        current: limit.maximum,
+        current: limit
+            .maximum
+            .or(limit.current.map(|files| files.max(OPEN_MAX))),
         maximum: limit.maximum,
     };
     match setrlimit(Resource::Nofile, raised) {
-        Ok(()) => limit.maximum,
+        Ok(()) => raised.current,
         Err(_) => limit.current,
     }
 }

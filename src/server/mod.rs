@@ -211,6 +211,10 @@ async fn serve_store(
         fdb.set_datacenter(id)
             .context("cannot set --fdb-datacenter-id")?;
     }
+    // The Raft log calls `fsync`, which does not flush the drive's cache there.
+    if cfg!(target_os = "macos") && settings.home.directory().is_some() {
+        tracing::warn!("syncs are not durable on macOS: use this server only for development");
+    }
     match (extras.skips_syncs, store.member()) {
         (true, Some(raft)) => raft.skip_syncs(),
         (true, None) => tracing::warn!("--unsafe-no-fsync has an effect only with --store raft"),

@@ -32,8 +32,10 @@ impl OwnedResources {
         let cpus = Handle::current().metrics().num_workers();
         let nice = getpriority_process(None).unwrap_or(0) + LONG_NICENESS;
         let mut long = Builder::new_multi_thread();
-        // Linux sets the priority of the calling thread. If that fails, only the isolation suffers.
-        long.on_thread_start(move || _ = setpriority_process(None, nice));
+        // Only Linux sets the priority of a single thread. If that fails, only the isolation suffers.
+        if cfg!(target_os = "linux") {
+            long.on_thread_start(move || _ = setpriority_process(None, nice));
+        }
         owned.shared.long = owned.start_threads(long.thread_name("kvtool-long"), cpus)?;
         let (mut disk, count) = (Builder::new_multi_thread(), cpus.max(DISK_THREADS_MIN));
         owned.shared.disk = owned.start_threads(disk.thread_name("kvtool-disk"), count)?;

@@ -2,6 +2,7 @@
 
 use std::env;
 use std::ffi::OsStr;
+#[cfg(target_os = "linux")]
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
@@ -31,10 +32,9 @@ pub(crate) fn notify_init(state: &str) {
         return;
     };
     let path = path.as_encoded_bytes();
-    let address = match path.strip_prefix(b"@") {
-        Some(name) => SocketAddr::from_abstract_name(name),
-        None => SocketAddr::from_pathname(OsStr::from_bytes(path)),
-    };
+    let address = SocketAddr::from_pathname(OsStr::from_bytes(path));
+    #[cfg(target_os = "linux")]
+    let address = (path.strip_prefix(b"@")).map_or(address, SocketAddr::from_abstract_name);
     let sent = address
         .and_then(|address| UnixDatagram::unbound()?.send_to_addr(state.as_bytes(), &address));
     if let Err(error) = sent {

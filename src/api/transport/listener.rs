@@ -37,6 +37,7 @@ const TLS_HANDSHAKE: u8 = 0x16;
 const KEEPALIVE: Duration = Duration::from_secs(30);
 /// How much unsent data the kernel takes for one connection. It counts against the memory of the
 /// cgroup, and a short response has to wait behind it.
+#[cfg(target_os = "linux")]
 const UNSENT_BYTES_MAX: u32 = 128 << 10;
 /// Delay after a failed accept, which is usually caused by running out of file descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
@@ -310,8 +311,9 @@ fn tune(stream: &TcpStream) {
         .with_interval(KEEPALIVE);
     let tuned = stream
         .set_nodelay(true)
-        .and_then(|()| SockRef::from(stream).set_tcp_keepalive(&keepalive))
-        .and_then(|()| SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX));
+        .and_then(|()| SockRef::from(stream).set_tcp_keepalive(&keepalive));
+    #[cfg(target_os = "linux")]
+    let tuned = tuned.and_then(|()| SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX));
     if let Err(error) = tuned {
         // This happens if the peer has already disconnected.
         tracing::debug!(%error, "cannot set socket options");
