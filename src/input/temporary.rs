@@ -33,12 +33,12 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
     if free >= Some(enough) || free >= space(last_resort) {
         return usual;
     }
-    let chosen = path::absolute(last_resort).unwrap_or_else(|_| last_resort.to_owned());
+    let shown = path::absolute(last_resort).unwrap_or_else(|_| last_resort.to_owned());
     let warning = format!(
         "{} is {}, so temporary files go to {}: set TMPDIR to choose their directory",
         usual.display(),
         free.map_or("not a writable directory", |_| "short of space"),
-        chosen.display()
+        shown.display()
     );
     WARNING.call_once(|| {
         tracing::warn!("{warning}");
@@ -47,7 +47,7 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
             let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
         }
     });
-    chosen
+    last_resort.to_owned()
 }
 
 /// Returns the free bytes of a writable directory. They are rounded, so that those of one disk tie.
