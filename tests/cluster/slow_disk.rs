@@ -306,11 +306,15 @@ async fn stalled_member_serves_everything_and_is_reported() {
         );
         while Instant::now() < end {
             for (_, operations) in GROUPS.iter().rev() {
-                let times = join_all(operations.iter().map(|it| user.time(*it, TIMEOUT))).await;
+                let served = operations.iter().filter(|operation| **operation != Probes);
+                let times = join_all(served.map(|it| user.time(*it, TIMEOUT))).await;
                 assert!(!times.contains(&None), "{operations:?}: {times:?}");
             }
             sleep(Duration::from_millis(500)).await;
         }
+        let is_unready = async || get(user.port, "/readyz").await.starts_with("HTTP/1.1 503");
+        eventually("/readyz fails", is_unready).await;
+        assert!(get(user.port, "/livez").await.starts_with("HTTP/1.1 200"));
         let metrics = get(user.port, "/metrics").await;
         for sample in [
             "kvtool_disk_slow 1",

@@ -255,7 +255,7 @@ impl Raft {
                 }
             }
         };
-        let view = Box::pin(timeout(READ_TIMEOUT, retrying)).await;
+        let view = Box::pin(timeout(self.quorum_timeout(), retrying)).await;
         view.unwrap_or_else(|_| Err(behind()))
     }
 
