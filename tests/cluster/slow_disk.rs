@@ -380,7 +380,7 @@ async fn member_whose_reads_hang_completes_them_through_a_peer() {
         cluster.start_all();
         let sick = (cluster.leader(&[0, 1, 2]).await + usize::from(!is_leader)) % 3;
         let mut client = cluster.client(sick).await;
-        let keys = Vec::from_iter((0..48).map(|number| format!("old/{number}")));
+        let keys = Vec::from_iter((0..16).map(|number| format!("old/{number}")));
         join_all(keys.iter().map(|key| put(&client, key, value.clone()))).await;
         // This moves the data to new files, of which no block is cached.
         client

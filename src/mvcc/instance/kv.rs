@@ -45,6 +45,8 @@ struct Attempts {
     memory: Reservation,
     /// The number of attempts whose revision was compacted.
     compacted: usize,
+    /// How often the read may still start again because a disk or a peer was given up.
+    moves_left: usize,
 }
 
 impl Attempts {
@@ -55,6 +57,11 @@ impl Attempts {
             Error::MemoryLimit => self.memory.wait().await,
             Error::Compacted if !has_revision && self.compacted < RESTARTS_MAX => {
                 self.compacted += 1;
+                self.memory.restart();
+                Ok(())
+            }
+            Error::Store(StoreError::ViewExpired) if self.moves_left > 0 => {
+                self.moves_left -= 1;
                 self.memory.restart();
                 Ok(())
             }
@@ -229,6 +236,7 @@ impl Instance {
         Attempts {
             memory: Reservation::new(&self.inner.resources.memory, slots),
             compacted: 0,
+            moves_left: RESTARTS_MAX * usize::from(self.inner.store.member().is_some()),
         }
     }
 
