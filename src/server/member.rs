@@ -392,6 +392,22 @@ fn peer_urls_of(member: &Member) -> Vec<HostUrl> {
     urls.filter_map(|url| url.parse().ok()).collect()
 }
 
+/// Returns the URLs of each member in `--initial-cluster`. Only the cluster knows which of the URLs
+/// without a name belong together.
+fn listed_members<'a>(config: &'a ClusterConfig, known: &Members) -> Vec<&'a [HostUrl]> {
+    let owner = |url: &HostUrl| {
+        known
+            .members
+            .values()
+            .position(|member| peer_urls_of(member).contains(url))
+    };
+    let mut listed = Vec::new();
+    for (name, urls) in &config.initial {
+        listed.extend(urls.chunk_by(|url, next| !name.is_empty() || owner(url) == owner(next)));
+    }
+    listed
+}
+
 /// Checks that the fetched membership matches `--initial-cluster` and that this member has not
 /// started before.
 async fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
@@ -408,14 +424,15 @@ async fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Resul
             Vec::from_iter(listed).join(", "),
         ))
     };
-    if config.initial.len() != known.members.len() {
+    let mut listed = listed_members(config, &known);
+    if listed.len() != known.members.len() {
         return Err(mismatch(String::new()).into());
     }
     let members = known.members.values();
     let (mut ids, mut actual): (Vec<_>, Vec<_>) =
         members.map(|it| (it.id, peer_urls_of(it))).unzip();
     // Pair the equal texts first, so that the names of those members need not resolve.
-    let mut listed: Vec<_> = config.initial.values().collect();
+
     listed.sort_by_key(|urls| peer_urls::find_literally(urls, &actual).is_none());
     let mut own_id = 0;
     for urls in listed {

@@ -2,8 +2,8 @@
 
 use super::dead_leader::{IncomingStreams, report_dead_leaders};
 use super::remote::client::use_peers_while_lagging;
-use super::service;
 use super::{Network, Traffic};
+use super::{member_list, service};
 use crate::api::forward::ForwardReceiver;
 use crate::api::limits::Limits;
 use crate::api::shutdown::{SHUTDOWN_GRACE, Stopping};
@@ -59,6 +59,7 @@ impl PeerPort {
         let routes =
             service::routes(raft, &receiver, network, &traffic, &streams).into_axum_router();
         let routes = routes.merge(forward::routes(&receiver, &stopping));
+        let routes = routes.merge(member_list::routes(raft));
         let routes = Routes::from(routes.reset_fallback().fallback(probes::not_found));
         let connections = connections(listeners, LIMITS.max_connections);
         let serving = Transport::new(&LIMITS).serve(routes.prepare(), connections, pending());

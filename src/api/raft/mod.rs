@@ -25,6 +25,7 @@ mod dead_leader;
 mod fork_report;
 mod link;
 mod listener;
+mod member_list;
 mod network;
 mod pull;
 mod remote;

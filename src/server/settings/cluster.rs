@@ -9,11 +9,12 @@ use crate::api::tls::{self, Side};
 use crate::api::transport::listener::ListenAddress;
 use crate::error::UsageError;
 use crate::server::peer_urls;
-use crate::store::raft::Policy;
+use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
+use crate::store::raft::{Policy, Raft};
 use clap::Args;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The maximum election timeout in milliseconds, as in etcd.
@@ -182,7 +183,7 @@ impl InitialMembers {
         if advertised.is_empty() {
             advertised = values::urls(PEER_URL).unwrap_or_default();
         }
-        let (members, unlisted) = Self::validate(&layers, &name, &advertised)?;
+        let (members, unlisted) = Self::validate(&layers, &name, &advertised, false)?;
         let listed = Vec::from_iter(members.initial.get(&name).cloned());
         match (unlisted, peer_urls::find_now(&advertised, &listed)) {
             (Some(unlisted), Ok(None)) => Err(unlisted),
@@ -196,9 +197,16 @@ impl InitialMembers {
         layers: &Layers,
         name: &str,
         advertised: &[HostUrl],
+        is_restart: bool,
     ) -> Result<(Self, Option<UsageError>), UsageError> {
         let cluster = layers.get("initial-cluster");
-        let mut initial = parse(cluster, initial_cluster)?;
+        let mut initial = match parse(cluster, initial_cluster) {
+            Err(error) if is_restart => {
+                tracing::warn!(%error, "ignoring --initial-cluster, because this member has data");
+                BTreeMap::new()
+            }
+            parsed => parsed?,
+        };
         if initial.is_empty() {
             initial.insert(name.to_owned(), advertised.to_vec());
         }
@@ -234,11 +242,19 @@ impl ClusterConfig {
             "existing" => Ok(true),
             _ => Err("the cluster state must be new or existing"),
         })?;
-        let (members, unlisted) = InitialMembers::validate(layers, name, &advertised)?;
+        let (members, unlisted) =
+            InitialMembers::validate(layers, name, &advertised, has_stored_members(layers))?;
         let InitialMembers { initial, token, .. } = members;
         // As in etcd, a joining member uses the URLs that it was added with, regardless of its
         // flags.
         let unlisted = unlisted.filter(|_| !(joins && initial.contains_key(name)));
+        // Such servers find each other by their names.
+        let is_managed =
+            layers.get("store").text == "memory" || !layers.get("cluster-size").text.is_empty();
+        if is_managed && initial.contains_key("") {
+            let problem = "with --cluster-size or --store memory, every member needs a name";
+            return Err(layers.get("initial-cluster").refuse(problem));
+        }
         if initial.len() > 1 && listen.is_empty() {
             let problem =
                 "a cluster of several members needs a peer listener: add --listen-peer-urls";
@@ -329,7 +345,19 @@ impl ClusterConfig {
     }
 }
 
-/// Parses comma-separated `name=url` pairs. A member with several URLs appears once for each.
+/// Returns whether the membership comes from the data directory alone, be it kvtool's or etcd's.
+fn has_stored_members(layers: &Layers) -> bool {
+    let given = Path::new(&layers.get("data-dir").text);
+    let is_member = |store: &Path| store.join(FORMAT).is_file() && Raft::is_member(store);
+    layers.get("store").text == "raft"
+        && layers.get("cluster-size").text.is_empty()
+        && (is_member(given)
+            || is_member(&given.join(TAKEOVER_DIR))
+            || given.join(ETCD_DATABASE).is_file())
+}
+
+/// Parses comma-separated `name=url` pairs. A member with several URLs appears once for each. The
+/// members that have not started yet share the empty name.
 fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String> {
     const FORM: &str =
         "expected a list such as name=http://10.0.0.1:2380,other=http://10.0.0.2:2380";
@@ -339,9 +367,7 @@ fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String>
     // As in etcd, a trailing comma is allowed.
     for part in parts.filter(|part| !part.is_empty()) {
         let (name, url) = part.split_once('=').ok_or(FORM)?;
-        if name.is_empty() {
-            return Err(FORM.to_owned());
-        }
+
         let url: HostUrl = url.parse()?;
         if !seen.insert(url.to_string()) {
             return Err(format!("{url} is given twice"));
