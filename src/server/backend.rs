@@ -4,11 +4,11 @@ use super::discovery::Discovery;
 use super::fdb_wait::Witness;
 use super::listeners::advertised;
 use super::manager::{Manager, check_sole_voter};
-use super::member;
 use super::settings::{ClusterConfig, Settings};
 use super::storage::open_store;
 use super::systemd::extend_start;
 use super::takeover::restore_id;
+use super::{copied_backup, member};
 use crate::api::forward::Links;
 use crate::api::probes::waiting_router;
 use crate::api::raft::{PeerHashClient, PeerPort};
@@ -151,6 +151,7 @@ impl Opener<'_> {
             .directory()
             .context("a member needs a data directory")?
             .to_owned();
+        copied_backup::settle(&path, cluster).await?;
         check_sole_voter(&path, name, cluster, &dialer).await?;
         let cluster = match (restore_id(&path)?, self.discovery) {
             (Some(id), _) => &member::restored(&path, name, cluster, id, &dialer).await?,

@@ -10,6 +10,7 @@
 // - `memory_balance`: divides the memory limit while the server runs.
 // - `memory_limit`: finds the memory that the machine and the cgroups allow.
 // - `member`: starts a Raft member by bootstrapping, joining or restarting.
+// - `copied_backup`: handles a backup that was copied over a member's data directory.
 // - `peer_urls`: compares peer URLs by their addresses.
 // - `manager`: starts the members of a cluster that manages its own membership.
 // - `memory_group`: the data directory of a member in memory.
@@ -28,6 +29,7 @@
 
 mod allocator;
 mod backend;
+mod copied_backup;
 pub(crate) mod discovery;
 pub(crate) mod dns_discovery;
 mod embedded;

@@ -59,6 +59,24 @@ pub(crate) async fn check(
     Ok(state.revision)
 }
 
+/// Returns whether an instance that nobody writes passes the check, and has no later changes than its
+/// state record admits.
+pub(crate) async fn is_sound(reader: &KeyspaceReader) -> Result<bool> {
+    let mut findings = Findings::default();
+    check(reader, &mut findings, &|_| ()).await?;
+    let (view, state) = reader.view().await?;
+    let (_, end) = reader.layout.subspace(b'h');
+    let later = view
+        .scan(
+            &reader.changes_after(last_written(&state)),
+            &end,
+            ONE,
+            Direction::Forward,
+        )
+        .await?;
+    Ok(findings.problem_count == 0 && later.items.is_empty())
+}
+
 /// Returns the highest revision that has records. The steps of an unfinished transaction follow the
 /// same rules as committed changes.
 fn last_written(state: &State) -> i64 {

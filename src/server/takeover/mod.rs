@@ -21,7 +21,7 @@ mod verify;
 mod volume;
 pub(crate) mod wal;
 
-pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id};
+pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id, store_in};
 pub(crate) use replace::{make_way_to_rejoin, mark_as_used};
 pub(crate) use space::check_space_in;
 pub(crate) use verify::verify_member;
@@ -37,7 +37,7 @@ use crate::server;
 use crate::store::local::{BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry};
 use crate::store::raft::{Members, bootstrap_in_term, removed};
 use anyhow::{Context, Result, bail, ensure};
-use neighbor::{Neighbor, Progress, conflict, neighbor, store_in, was_taken_over};
+use neighbor::{Neighbor, Progress, conflict, neighbor, was_taken_over};
 use replace::Replaced;
 use replay::{APPLY_WITH_ETCD, Unapplied};
 use rustix::fs::{FlockOperation, flock};
@@ -96,6 +96,7 @@ pub(crate) async fn resolve_data_dir(
     if let Some(store) = store_in(given) {
         match neighbor(given, &store)? {
             Neighbor::Absent | Neighbor::Copied => {
+                replace::warn_of_ignored_changes(given, &store);
                 if store == own {
                     volume::warn_if_separate(given);
                     replace::retire_etcd(given);

@@ -33,7 +33,7 @@ pub(super) enum Neighbor {
 }
 
 /// Returns the directory of kvtool's data in the data directory `given`, if there is any.
-pub(super) fn store_in(given: &Path) -> Option<PathBuf> {
+pub(crate) fn store_in(given: &Path) -> Option<PathBuf> {
     let mut places = [given.join(TAKEOVER_DIR), given.to_owned()].into_iter();
     places.find(|place| place.join(FORMAT).is_file())
 }

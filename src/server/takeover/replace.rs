@@ -82,6 +82,27 @@ pub(super) fn had_member(store: &Path) -> bool {
     was_taken_over(store) || store.join(HAD_MEMBER).is_file()
 }
 
+/// Says that `store` is served, if an operator has probably meant to reset or replace it.
+pub(super) fn warn_of_ignored_changes(given: &Path, store: &Path) {
+    let member = given.join(MEMBER);
+    if had_member(store) && !has_placeholder(given) && !given.join(ETCD_DATABASE).exists() {
+        tracing::warn!(
+            removed = %member.display(),
+            kept = %store.display(),
+            "etcd's member directory was removed, but the keyspace is not in it and is still \
+             served; to start without the keyspace, move the whole data directory aside"
+        );
+    }
+    if store != given && given.join(FORMAT).is_file() {
+        tracing::warn!(
+            served = %store.display(),
+            ignored = %given.display(),
+            "the data directory holds two stores; if the ignored one is a backup that you want to \
+             use, move the served one away"
+        );
+    }
+}
+
 fn write_placeholder(given: &Path) -> io::Result<()> {
     let member = given.join(MEMBER);
     fs::create_dir_all(&member)?;
@@ -132,14 +153,7 @@ fn try_retire_etcd(given: &Path) -> io::Result<()> {
             "moved etcd's files aside, because they get no more writes; backup jobs must use \
              `etcdctl snapshot save`"
         );
-    } else if was_taken_over(&own) && member.symlink_metadata().is_err() {
-        tracing::warn!(
-            removed = %member.display(),
-            kept = %own.display(),
-            "etcd's member directory was removed, but the keyspace is not in it and is still \
-             served; to start without the keyspace, move the whole data directory aside"
-        );
-    } else {
+    } else if !was_taken_over(&own) || member.symlink_metadata().is_ok() {
         return Ok(());
     }
     File::create(own.join(TAKEN_OVER))?;

@@ -10,9 +10,10 @@
 //! durable, and without an fsync. After a power loss it may therefore be too low, but it is never
 //! too high. A missing or invalid record reads as 0.
 
+use bytes::Buf;
 use crc32c::crc32c;
 use std::fs::{File, OpenOptions};
-use std::io;
+use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
@@ -32,6 +33,11 @@ impl Acknowledged {
         let mut options = OpenOptions::new();
         options.create(true).truncate(false).read(true).write(true);
         options.open(directory.join(ACKNOWLEDGED)).map(Self)
+    }
+
+    /// Opens the file of a data directory for reading.
+    pub(in crate::store) fn inspect(directory: &Path) -> io::Result<Self> {
+        File::open(directory.join(ACKNOWLEDGED)).map(Self)
     }
 
     pub(super) fn commit(&self) -> u64 {
@@ -54,6 +60,21 @@ impl Acknowledged {
     pub(in crate::store) fn log_end(&self) -> (u64, u64) {
         let both = self.read(LOG_END_AT).map_or(0, u128::from_be_bytes);
         ((both >> 64) as u64, both as u64)
+    }
+
+    /// Returns whether the file holds an intact end of the log other than `expected`. Only the log's
+    /// writer may call this, because it moves the cursor. The page is in memory, so this avoids
+    /// `pread`, by which the fault tests recognize reads from the disk.
+    pub(in crate::store) fn has_other_log_end(&self, expected: (u64, u64)) -> bool {
+        let mut file = &self.0;
+        let mut record = [0; 20];
+        let read = file
+            .seek(SeekFrom::Start(LOG_END_AT))
+            .and_then(|_| file.read_exact(&mut record));
+        let mut fields = record.as_slice();
+        read.is_ok()
+            && (fields.get_u64(), fields.get_u64()) != expected
+            && fields.get_u32() == crc32c(&record[..16])
     }
 
     pub(in crate::store) fn set_log_end(&self, (file, offset): (u64, u64)) -> io::Result<()> {

@@ -5,8 +5,8 @@
 //! holds the one that arrives. Each move can be repeated after a crash, and none overwrites a store.
 
 use super::data_dir::{
-    DISCARDED, FORMAT, LOCK, REMOVING, REPLACED, REPLACED_NEW, RESTORE_DONE, RESTORE_NEW, fatal,
-    file_id, is_store_entry, make_directory, remove_tree, try_lock,
+    DISCARDED, FORMAT, LOCK, REMOVING, REPLACED, REPLACED_NEW, RESTORE_DONE, RESTORE_NEW,
+    copy_tree, fatal, file_id, is_store_entry, make_directory, remove_tree, try_lock,
 };
 use super::sync_directory;
 use crate::store::StoreError;
@@ -52,6 +52,17 @@ pub(in crate::store) fn keep(path: &Path, moved: &Path) -> Result<(), StoreError
     rename().map_err(fatal(path, MOVING))
 }
 
+/// Makes a copy of `store` the newest of the [`kept`] stores, and returns where it is.
+pub(in crate::store) fn keep_copy(path: &Path, store: &Path) -> Result<PathBuf, StoreError> {
+    let copy = begin_restore(path)?;
+    if let Err(error) = copy_tree(store, &copy) {
+        // The partial copy may have filled the disk. The first error is the more useful one.
+        let _ = remove_tree(&copy);
+        return Err(fatal(path, "keeping a copy of its newer state")(error));
+    }
+    keep(path, &copy).map(|()| path.join(REPLACED))
+}
+
 /// Returns the stores that were moved out of `path` and kept.
 pub(crate) fn kept(path: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(path).into_iter().flatten().flatten();
@@ -81,7 +92,6 @@ pub(in crate::store) fn delete(path: &Path, store: &Path) -> Result<(), StoreErr
 }
 
 /// Returns an empty directory in which a restore builds a store.
-#[cfg_attr(not(feature = "backup"), allow(dead_code))]
 pub(crate) fn begin_restore(path: &Path) -> Result<PathBuf, StoreError> {
     let private = path.join(RESTORE_NEW);
     remove_tree(&private).map_err(fatal(path, "deleting an unfinished restore"))?;

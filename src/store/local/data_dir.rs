@@ -42,7 +42,7 @@ pub const LOCK: &str = "LOCK";
 /// The file that marks a kvtool data directory and holds its format version.
 pub const FORMAT: &str = "FORMAT";
 const FORMAT_NEW: &str = "FORMAT.new";
-const DATA: &str = "data";
+pub(super) const DATA: &str = "data";
 const DATA_NEW: &str = "data.new";
 const DATA_STAGE: &str = "data.stage";
 const DATA_SNAPSHOT: &str = "data.whole";
@@ -568,7 +568,7 @@ fn write_format(path: &Path, number: u64) -> io::Result<()> {
 }
 
 /// Durably copies the contents of a directory into another one.
-fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
+pub(super) fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let to = to.join(entry.file_name());

@@ -5,6 +5,7 @@
 //! - `log_file`, `journal`: tell a torn write from corruption before an engine replays its log.
 //! - `flushed`: finds the commit at which the journal must begin.
 //! - `integrity`: verifies table lists, tables and blob files, and tracks the corrupt ones.
+//! - `later_lists`: the table lists that remain when a backup is copied over the directory.
 //! - `tree`: the log-structured merge (LSM) tree, its limits and its snapshots.
 //! - `engine`: combines a tree with its data directory.
 //! - `view`: reads a snapshot of the engine.
@@ -23,6 +24,7 @@ mod errors;
 mod flushed;
 mod integrity;
 mod journal;
+pub(super) mod later_lists;
 pub(super) mod log_file;
 mod reads;
 mod reclaimer;

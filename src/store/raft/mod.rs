@@ -30,6 +30,7 @@
 //! - `replaced`: keeps the stores of a server's earlier members.
 //! - `force_new_cluster`: recovers a single-member cluster after quorum loss.
 //! - `offline`: reads the directory of a stopped server without modifying it.
+//! - `mixed`: separates the two states in a directory over which a backup was copied.
 //! - `open`: opens a member and starts its driver.
 //! - `driver`: the thread that drives the node.
 //! - `remote`: uses another member's state while this member's disk lags.
@@ -60,6 +61,7 @@ mod management;
 pub(crate) mod marker;
 mod members;
 mod membership;
+pub(crate) mod mixed;
 mod node;
 pub(crate) mod offline;
 mod open;

@@ -24,7 +24,8 @@ pub(crate) fn open_copy(original: &Path, copy: &Path) -> Result<(Local, u64), St
     Ok((local, bytes))
 }
 
-fn replay(local: &Local, path: &Path) -> Result<(), StoreError> {
+/// Applies the committed entries in memory, and returns the last index of the log.
+pub(super) fn replay(local: &Local, path: &Path) -> Result<u64, StoreError> {
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
     let fault = |error| engine.store_error("replaying the Raft log", &error);
     let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
@@ -33,6 +34,7 @@ fn replay(local: &Local, path: &Path) -> Result<(), StoreError> {
     let wal = Wal::open(&path.join(LOG))?;
     let loaded = DataDir::load(&engine, &wal, &record)?;
     let (log, commit, mut point) = (loaded.log, loaded.hard_state.commit, loaded.point);
+    let commit = commit.max(engine.acknowledged_entry());
     // The stored commit index may lag, but a sole voter commits every entry that it has written.
     let mut is_alone = point.members.voters == [log.owner];
     while point.index < log.last_index() {
@@ -54,7 +56,7 @@ fn replay(local: &Local, path: &Path) -> Result<(), StoreError> {
         engine.apply(outcome.changes, || ()).map_err(fault)?;
         point = outcome.point;
     }
-    Ok(())
+    Ok(log.last_index())
 }
 
 /// Returns whether an entry may give the member `own` another voter. A member also records its own

@@ -3,6 +3,7 @@
 mod recovery;
 mod writer;
 
+pub(super) use recovery::{first_index, later_files};
 pub(super) use writer::{LogWriter, WriterStatus};
 
 use super::Log;
@@ -15,7 +16,7 @@ use protobuf::Message as _;
 use raft::eraftpb::{Entry, HardState};
 use raft_engine::internals::LogQueue;
 use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
-use recovery::SyncedEnd;
+use recovery::{Overwritten, SyncedEnd};
 use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -84,6 +85,9 @@ pub(super) struct LogFiles {
 const FULL: [&str; 3] = ["nospace", "ENOSPC", "No space left"];
 
 fn fault(doing: &str, error: &raft_engine::Error) -> StoreError {
+    if matches!(error, raft_engine::Error::Other(cause) if cause.is::<Overwritten>()) {
+        return StoreError::Fatal(Overwritten.to_string().into());
+    }
     let text = error.to_string();
     let message = match FULL.iter().any(|word| text.contains(word)) {
         true => format!(
@@ -128,7 +132,9 @@ impl Wal {
     fn write(&self, batch: &mut LogBatch, must_sync: bool) -> raft_engine::Result<()> {
         // The engine does not sync for an empty batch.
         if self.0.write(batch, must_sync)? > 0 && must_sync {
-            self.1.advance();
+            self.1
+                .advance()
+                .map_err(|error| raft_engine::Error::Other(error.into()))?;
         }
         Ok(())
     }

@@ -16,6 +16,7 @@ use super::archive::{self, checksum};
 use super::file::{DataFile, Fault};
 use bytes::Buf;
 use lsm_tree::file::{CURRENT_VERSION_FILE, rewrite_atomic};
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
@@ -25,6 +26,8 @@ const CURRENT_BYTES: usize = 25;
 const LIST_BYTES_MAX: u64 = 64 << 20;
 /// The smallest unit that a disk writes.
 const SECTOR_BYTES: usize = 512;
+const OUTDATED: &str = "names an outdated table list; if a backup was copied over this directory, \
+    copy it to an empty one instead";
 
 /// A verified table list.
 pub(super) struct TableList {
@@ -61,7 +64,7 @@ impl TableList {
         Ok(match newest_number(tree)?.saturating_sub(number) {
             0 => Ok(list),
             1 => Ok(list.next()?.unwrap_or(list)),
-            _ => Err(Fault::new(&current, "names an outdated table list")),
+            _ => Err(Fault::new(&current, OUTDATED)),
         })
     }
 
@@ -135,6 +138,35 @@ impl TableList {
     }
 }
 
+/// Returns the lists that are newer than the one in `current`, each with its distance from that one,
+/// and the newest last. The result is empty if that list is missing.
+pub(in crate::store::local) fn later_lists(tree: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
+    let record = read_file(&tree.join(CURRENT_VERSION_FILE))?;
+    let current = record.and_then(|(_, record)| record.as_slice().try_get_u64_le().ok());
+    let Some(current) = current.filter(|number| list_path(tree, *number).is_file()) else {
+        return Ok(Vec::new());
+    };
+    let later = numbers(tree)?
+        .into_iter()
+        .filter(|number| *number > current);
+    Ok(later
+        .map(|number| (number - current, list_path(tree, number)))
+        .collect())
+}
+
+/// Makes the engine open the newest list, whatever `current` says.
+pub(in crate::store::local) fn use_newest_list(tree: &Path) -> io::Result<()> {
+    let number = newest_number(tree)?;
+    let list = TableList {
+        tree: tree.to_owned(),
+        number,
+        checksum: checksum(File::open(list_path(tree, number))?)?,
+        is_ahead: true,
+        files: Vec::new(),
+    };
+    list.make_current()
+}
+
 fn list_path(tree: &Path, number: u64) -> PathBuf {
     tree.join(format!("v{number}"))
 }
@@ -152,7 +184,11 @@ fn read_file(path: &Path) -> io::Result<Option<(File, Vec<u8>)>> {
 
 /// Returns the highest number of a list in the directory.
 fn newest_number(tree: &Path) -> io::Result<u64> {
-    let mut newest = 0;
+    Ok(numbers(tree)?.pop_last().unwrap_or(0))
+}
+
+fn numbers(tree: &Path) -> io::Result<BTreeSet<u64>> {
+    let mut numbers = BTreeSet::new();
     for entry in fs::read_dir(tree)? {
         let entry = entry?;
         let name = entry.file_name();
@@ -160,10 +196,10 @@ fn newest_number(tree: &Path) -> io::Result<u64> {
         if let Some(number) = number.and_then(|it| it.parse().ok())
             && entry.file_type()?.is_file()
         {
-            newest = newest.max(number);
+            numbers.insert(number);
         }
     }
-    Ok(newest)
+    Ok(numbers)
 }
 
 /// Removes the first file from `rest`, and returns its ID and checksum.

@@ -39,7 +39,16 @@ pub(super) struct SyncedEnd {
     pub(super) acknowledged: Acknowledged,
     /// The file number and the offset after the last batch that was written.
     written: Mutex<(u64, u64)>,
+    /// What `ACKNOWLEDGED` must hold, unless another process has written to it.
+    recorded: Mutex<(u64, u64)>,
 }
+
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "another process has overwritten files in the data directory: if a backup is being \
+     copied there, start the server again once the copy is complete"
+)]
+pub(super) struct Overwritten;
 
 impl EventListener for SyncedEnd {
     fn on_append_log_file(&self, batch: FileBlockHandle) {
@@ -50,10 +59,19 @@ impl EventListener for SyncedEnd {
 }
 
 impl SyncedEnd {
-    /// Records that the last batch was synced.
-    pub(super) fn advance(&self) {
+    /// Records that the last batch was synced. Fails if a backup is being copied over the directory,
+    /// because that batch is then not durable, and further writes would damage the copy.
+    pub(super) fn advance(&self) -> Result<(), Overwritten> {
+        let mut recorded = self.recorded.lock();
+        if self.acknowledged.has_other_log_end(*recorded) {
+            return Err(Overwritten);
+        }
+        let written = *self.written.lock();
         // A failure leaves the record too low, as a power loss can.
-        let _ = self.acknowledged.set_log_end(*self.written.lock());
+        if self.acknowledged.set_log_end(written).is_ok() {
+            *recorded = written;
+        }
+        Ok(())
     }
 }
 
@@ -92,6 +110,7 @@ pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
         cut.map_err(failed)?;
     }
     Ok(SyncedEnd {
+        recorded: Mutex::new(acknowledged.log_end()),
         acknowledged,
         written: Mutex::default(),
     })
@@ -123,6 +142,34 @@ fn files(directory: &Path, queue: LogQueue) -> io::Result<Vec<(FileId, PathBuf)>
     }
     files.sort_unstable_by_key(|(id, _)| id.seq);
     Ok(files)
+}
+
+/// Returns the files after the one that `ACKNOWLEDGED` names, or `None` if it names none.
+pub(in crate::store::raft) fn later_files(directory: &Path) -> io::Result<Option<Vec<PathBuf>>> {
+    let (synced, _) = Acknowledged::inspect(directory.parent().unwrap_or(directory))?.log_end();
+    let later = files(directory, LogQueue::Append)?
+        .into_iter()
+        .filter(|(id, _)| id.seq > synced);
+    Ok((synced > 0).then(|| later.map(|(_, path)| path).collect()))
+}
+
+/// Returns the index of the first entry in a log file, if it has an intact one.
+pub(in crate::store::raft) fn first_index(path: &Path) -> Option<u64> {
+    /// The protobuf key of an entry's index, which only other integers precede.
+    const INDEX_KEY: u64 = 3 << 3;
+    let id = FileId::parse_file_name(path.file_name()?.to_str()?)?;
+    let file = LogFile::read(path).ok()?;
+    let mut at = MAGIC.len() + VERSION_2.len();
+    let mut entries: &[u8] = &[];
+    while !matches_crc(entries, 0) {
+        (entries, at) =
+            parse(&file.bytes, at, id.seq as u32, usize::MAX).filter(|_| entries.is_empty())?;
+    }
+    let mut next = || prost::encoding::decode_varint(&mut entries).ok();
+    while next()? != INDEX_KEY {
+        next()?;
+    }
+    next()
 }
 
 /// Returns the files that the engine reads: those after the last gap in the numbers.
