@@ -86,7 +86,14 @@ impl Client {
     }
 
     pub(crate) async fn tenants(&self, only_open: bool) -> Result<ListTenantsResponse, Status> {
-        let mut request = Request::new(ListTenantsRequest { only_open });
+        self.list_tenants(Request::new(ListTenantsRequest { only_open }))
+            .await
+    }
+
+    pub(crate) async fn list_tenants(
+        &self,
+        mut request: Request<ListTenantsRequest>,
+    ) -> Result<ListTenantsResponse, Status> {
         request.set_timeout(self.command_timeout.max(LIST_TIMEOUT));
         let mut service = tenants_client(self.transport.clone());
         Ok(service.list_tenants(request).await?.into_inner())

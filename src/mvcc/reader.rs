@@ -33,7 +33,7 @@ pub(crate) async fn stored_alarms(store: &Store, name: &str) -> Result<Vec<Alarm
 /// Read-only access to one instance.
 pub(crate) struct KeyspaceReader {
     pub(crate) store: Store,
-    pub(super) layout: Layout,
+    pub(crate) layout: Layout,
 }
 
 impl KeyspaceReader {

@@ -1,5 +1,7 @@
 //! Opens the keyspace in an open store, serves it, and shuts it down.
 
+mod leaderless;
+
 use super::fdb_wait::{Interruption, Witness};
 use super::file_limit::raise_connection_limit;
 use super::listeners::urls;
@@ -75,12 +77,7 @@ impl Serving<'_> {
         let limits = self.settings.limits(raise_connection_limit(self.settings));
         loop {
             let starting = self.start(&options, &ports.watched, &limits, &mut stop);
-            let refusing = async {
-                match self.manager {
-                    Some(manager) => manager.refuse(&ports.clients, &limits).await,
-                    None => std::future::pending().await,
-                }
-            };
+            let refusing = Box::pin(self.respond_while_starting(&options, &ports, limits));
             let started = tokio::select! {
                 started = starting => started?,
                 never = refusing => match never {},
@@ -138,6 +135,10 @@ impl Serving<'_> {
         }
         self.memory_plan.into_iter().for_each(log_plan);
         self.set_leader_priority(Some(self.leader_priority));
+        if self.is_named_etcd {
+            // Runbooks and supervisors move files around, so the log shows which state has resulted.
+            tracing::info!(revision = instance.state().revision, "opened the keyspace");
+        }
         log_ready(&ports);
         let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
         (self.host.ready)(&ports.clients);

@@ -176,6 +176,17 @@ pub(super) async fn check(own: &Instance, wish: &Wish) -> Result<Option<String>>
     Err(Error::Timeout)
 }
 
+/// Returns whether this member's copy has a record that agrees with the settings.
+pub(super) async fn agrees_locally(own: &Instance, wish: &Wish) -> Result<bool> {
+    let key = own.layout().meta(META);
+    let (_, record) = own
+        .store()
+        .view_and_get(&key, Consistency::Serializable)
+        .await?;
+    let stored = record.as_deref().map(Record::decode).transpose()?;
+    Ok(decide(stored, wish, false) == Decision::Serve)
+}
+
 /// Gives the restored instance `own` the record that the archive of its tenants has, if any.
 #[cfg(feature = "backup")]
 pub(super) async fn restore(

@@ -102,7 +102,7 @@ pub(crate) struct Stored {
 
 impl Stored {
     /// Opens an instance: the named one, or else the default one or the only one.
-    pub(super) async fn open(
+    pub(crate) async fn open(
         backend: &Backend,
         instance: Option<&str>,
     ) -> Result<(Self, Option<Scratch>)> {

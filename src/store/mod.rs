@@ -551,6 +551,15 @@ impl Store {
         self.member().is_some_and(raft::Raft::has_other_members)
     }
 
+    /// Returns a read-only handle to the state of a Raft member that knows no leader. Its views need no
+    /// quorum, so they may lack the latest writes.
+    pub(crate) fn leaderless_copy(&self) -> Option<Self> {
+        let raft = self
+            .member()
+            .filter(|raft| !raft.leadership().borrow().is_known())?;
+        Some(Store::Local(raft.state().clone()))
+    }
+
     /// Returns whether this is a Raft member whose own copy lacks what it has read from others.
     pub(crate) fn is_own_copy_behind(&self) -> bool {
         self.member().is_some_and(raft::Raft::is_own_copy_behind)

@@ -6,15 +6,19 @@ use super::snapshot::corrupt;
 use crate::client::tenant::explain;
 use crate::client::{Client, Dialer};
 use crate::error::UsageError;
+use crate::mvcc::tenant::catalog::STALE_LIST_HEADER;
 use crate::mvcc::tenant::replace::original_of;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
-use crate::pb::kvtool::admin::v1::{ListTenantsResponse, Tenant, TenantSettings};
+use crate::pb::kvtool::admin::v1::{
+    ListTenantsRequest, ListTenantsResponse, Tenant, TenantSettings,
+};
 use crate::pb::kvtool::control::v1::Allowance;
 use anyhow::{Context, Result, bail, ensure};
 use aws_lc_rs::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tonic::{Code, Request, Status};
 
 /// The name of the [`Manifest`], and of the folder beside it that has the snapshots or archives.
 pub(crate) const MANIFEST: &str = "tenants.json";
@@ -179,8 +183,36 @@ pub(crate) async fn list(client: &Client) -> Result<ListTenantsResponse> {
 pub(crate) async fn list_with_reserved(
     client: &Client,
 ) -> Result<(ListTenantsResponse, Vec<String>)> {
-    let listed = client.tenants(false).await.map_err(explain);
-    let mut listed = listed.context("cannot list the instances")?;
+    without_reserved(client.tenants(false).await)
+}
+
+/// Like [`list`], but falls back to the copy of a member that has no quorum, with a warning.
+pub(crate) async fn list_available(client: &Client) -> Result<ListTenantsResponse> {
+    let mut listed = client.tenants(false).await;
+    if listed
+        .as_ref()
+        .is_err_and(|status| status.code() == Code::Unavailable)
+    {
+        let mut request = Request::new(ListTenantsRequest::default());
+        request
+            .metadata_mut()
+            .insert(STALE_LIST_HEADER, 1_u32.into());
+        listed = client.list_tenants(request).await;
+        if listed.is_ok() {
+            progress::warn(
+                "no quorum has confirmed the list of instances, so it may lack new ones",
+            );
+        }
+    }
+    Ok(without_reserved(listed)?.0)
+}
+
+fn without_reserved(
+    listed: Result<ListTenantsResponse, Status>,
+) -> Result<(ListTenantsResponse, Vec<String>)> {
+    let mut listed = listed
+        .map_err(explain)
+        .context("cannot list the instances")?;
     listed.tenants.retain(|it| original_of(it.name()).is_none());
     let reserved = listed.tenants.extract_if(.., |it| it.version.is_empty());
     let reserved = reserved.map(|it| it.name().to_owned()).collect();

@@ -159,14 +159,13 @@ impl tenants_server::Tenants for Control {
         &self,
         request: Request<ListTenantsRequest>,
     ) -> Result<Response<ListTenantsResponse>, Status> {
+        let accepts_stale = request.metadata().contains_key(catalog::STALE_LIST_HEADER);
+        let copy = self.own.store().leaderless_copy().filter(|_| accepts_stale);
+        let store = copy.as_ref().unwrap_or(self.own.store());
         let (only_open, mut tenancy) = (request.into_inner().only_open, None);
         if !only_open {
             let key = self.own.layout().meta(catalog::META_TENANCY);
-            let read = self
-                .own
-                .store()
-                .view_and_get(&key, Consistency::Linearizable)
-                .await;
+            let read = store.view_and_get(&key, Consistency::Linearizable).await;
             tenancy = read
                 .map_err(Error::from)?
                 .1
@@ -174,7 +173,7 @@ impl tenants_server::Tenants for Control {
         }
         let mut all = match only_open {
             true => Vec::from_iter(self.open().await.values().map(unread)),
-            false => catalog::list_details(self.own.store()).await?,
+            false => catalog::list_details(store).await?,
         };
         all.sort_by(|a, b| a.entry.name.cmp(&b.entry.name));
         let open = self.open().await;

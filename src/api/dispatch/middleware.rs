@@ -1,12 +1,11 @@
 //! Checks and error translation that apply to every gRPC call.
 
+use super::leaderless;
 use super::router::Services;
 use crate::api::grpc::call_metrics::{
     Call, Calls, CountedRequestBody, CountedResponseBody, UNKNOWN,
 };
-use crate::api::grpc::conventions::{
-    CLIENT_API_VERSION, cut_off_error, requires_leader, to_etcd_status,
-};
+use crate::api::grpc::conventions::{CLIENT_API_VERSION, requires_leader, to_etcd_status};
 use crate::api::grpc::unary::Method;
 use crate::api::grpc::{call_metrics, unary};
 use crate::api::origin::Origin;
@@ -34,16 +33,6 @@ use tonic::codegen::http::header::ORIGIN;
 use tonic::codegen::http::{HeaderMap, Request, Response, StatusCode, Version};
 use tonic::{Code, Status};
 
-/// The methods that a member refuses while it is cut off. `etcd/kv.rs` adds the reads and transactions
-/// that are not serializable. An operator's calls are left to report their own errors.
-const REFUSED_WHILE_CUT_OFF: [&str; 6] = [
-    "/etcdserverpb.KV/Put",
-    "/etcdserverpb.KV/DeleteRange",
-    "/etcdserverpb.KV/Compact",
-    "/etcdserverpb.Lease/",
-    "/v3lockpb.Lock/",
-    "/v3electionpb.Election/",
-];
 /// The methods that a learner serves. Ranges must also be serializable, which `etcd/kv.rs` checks
 /// after decoding.
 const SERVED_BY_LEARNERS: [&str; 6] = [
@@ -244,15 +233,8 @@ impl Tenant {
         if let Some(call) = call {
             call.identify(version);
         }
-        let is_refused = || {
-            REFUSED_WHILE_CUT_OFF
-                .iter()
-                .any(|name| path.starts_with(name))
-        };
-        if self.instance.is_cut_off() && is_refused() {
-            return Err(cut_off_error(metadata));
-        }
-        check_leader(metadata, || *self.instance.leadership().borrow())
+        check_leader(metadata, || *self.instance.leadership().borrow())?;
+        leaderless::check(&self.instance, path, metadata)
     }
 }
 
@@ -349,7 +331,22 @@ impl Service<Request<Body>> for Middleware {
             Ok((None, origin)) => (self.clone(), origin),
         };
         let entering = async move {
-            let instance = front.shared.tenancy.enter(&origin).await;
+            let mut instance = front.shared.tenancy.enter(&origin).await;
+            if let Ok(tenant) = &instance
+                && tenant.is_leaderless()
+                && leaderless::check(tenant, request.uri().path(), request.headers()).is_err()
+                && tenant.is_tenant()
+            {
+                // An election must not fail an operator's request.
+                let mut leadership = tenant.leadership();
+                let elected = leadership.wait_for(Leadership::is_known).map(drop);
+                if tokio::time::timeout(tenant.options().request_timeout, elected)
+                    .await
+                    .is_ok()
+                {
+                    instance = front.shared.tenancy.enter(&origin).await;
+                }
+            }
             front.dispatch(instance, request).await
         };
         Either::Right(entering.boxed())

@@ -432,6 +432,25 @@ impl Shared {
         }
     }
 
+    /// Returns this member's copy of the selected instance, if that is not open and no leader is known.
+    async fn open_leaderless(&self, selected: Option<&str>) -> Option<Instance> {
+        let own = &self.operators;
+        let Some(name) = selected.filter(|name| *name != own.name()) else {
+            return own.is_leaderless().then(|| own.clone());
+        };
+        if self.open.lock().contains_key(name) || replace::original_of(name).is_some() {
+            return None;
+        }
+        let opened = Instance::open_leaderless(
+            &self.store,
+            name,
+            self.options.clone(),
+            self.resources.clone(),
+        )
+        .await;
+        opened.inspect_err(|error| self.warn(name, error)).ok()?
+    }
+
     /// Returns the name in a connection's certificate, and whether it is an operator's.
     fn identify<'a>(&self, origin: &'a Origin) -> Option<(&'a str, bool)> {
         let name = self.rule.name(origin.shown.as_deref()?)?;
@@ -537,6 +556,13 @@ impl Tenancy for CertificateTenancy {
             let (name, is_operator) = self.0.identify(origin).ok_or(Error::NoInstance)?;
             self.0.compare_issuer(name, origin.issuer());
             let own = &self.0.operators;
+            if is_operator && let Some(copy) = self.0.open_leaderless(origin.selected()).await {
+                // The connection stays unbound, so that it gets the real instance once there is a leader.
+                return Ok(copy.for_operators());
+            }
+            if own.is_leaderless() {
+                return Err(Error::NoLeader);
+            }
             let schema = match self.0.access.is_kamaji && !is_operator {
                 true => Some(self.0.schema_of(name).await?),
                 false => None,

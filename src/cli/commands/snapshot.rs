@@ -1,11 +1,13 @@
 //! `kvtool snapshot`: saves, inspects and restores snapshots in etcd's file format.
 
+mod stopped;
+
 use super::all_tenants::{self, AllTenantsArgs};
 use super::restore_target::{Target, TargetArgs};
 use crate::bolt::BoltError;
 use crate::cli::{interrupted, interruptible};
-use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
+use crate::client::{Client, Dialer, tenant};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{clock_warning, recovery_term};
 use crate::mvcc::keyspace::clock::now_ms;
@@ -16,9 +18,10 @@ use crate::pb::mvccpb::KeyValue;
 use crate::server::member;
 use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
+use crate::source::EndpointsFlag;
 use crate::store::raft::bootstrap_in_term;
 use crate::upstream::snapshot::{download, open};
-use crate::upstream::tenants::{MANIFEST, path_of, warn_of_others};
+use crate::upstream::tenants::{MANIFEST, Manifest, list_available, path_of, warn_of_others};
 use anyhow::{Context, Result, bail};
 use aws_lc_rs::digest;
 use clap::{Args, Subcommand};
@@ -61,16 +64,20 @@ enum Action {
     Restore(Box<RestoreArgs>),
 }
 
-/// Save a snapshot of a running server
+/// Save a snapshot of a server or of its data directory
+///
+/// A member without a quorum gives its own copy of the data, with a warning.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool snapshot save backup.db
   kvtool snapshot save backup.db.gz --endpoints http://10.0.0.5:2379
   kvtool snapshot save backups/monday --all-tenants
+  kvtool snapshot save last.db --data-dir /var/lib/kvtool
 
 JSON and YAML fields:
-  file, total_size (bytes), warning (only if the snapshot may lack the latest writes)
+  file, total_size (bytes), etcd_quota_bytes (the least --quota-backend-bytes to give an etcd
+  that is restored from it), warning (only if the snapshot may lack the latest writes)
   With --all-tenants: tenants (each with name, error and the fields above)")]
 struct SaveArgs {
     /// Output file, created only when the snapshot is complete
@@ -78,6 +85,17 @@ struct SaveArgs {
     /// A name that ends in .gz or .zst gets a compressed file, which etcdutl cannot read directly.
     /// With --all-tenants, this is a directory. It gets a snapshot of each instance, and their limits.
     file: PathBuf,
+    /// Read the data directory of a stopped kvtool
+    ///
+    /// The snapshot includes the committed writes that are only in the log. The directory is not
+    /// modified. Its logs are copied to TMPDIR while they are read.
+    #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath, conflicts_with = "all_tenants")]
+    data_dir: Option<PathBuf>,
+    /// Instance to read in --data-dir [default: `default`, or the only one]
+    #[arg(long, value_name = "NAME", requires = "data_dir")]
+    instance: Option<String>,
+    #[command(flatten)]
+    endpoints_flag: EndpointsFlag,
     #[command(flatten)]
     all: AllTenantsArgs,
     #[command(flatten)]
@@ -94,7 +112,8 @@ Examples:
 
 JSON and YAML fields:
   hash (of all records, as etcdutl computes it), revision, total_keys (live keys),
-  total_size (bytes), version (storage version)")]
+  total_size (bytes), version (storage version), etcd_quota_bytes (the least
+  --quota-backend-bytes to give an etcd that is restored from it)")]
 struct StatusArgs {
     /// Snapshot file or - for stdin, plain or in gzip, zstd or zip
     file: PathBuf,
@@ -183,18 +202,53 @@ pub(super) fn create_output(output: &Path) -> Result<(NamedTempFile, PathBuf)> {
 struct Saved {
     file: String,
     total_size: u64,
+    etcd_quota_bytes: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<String>,
 }
 
+/// Returns a quota under which etcd has room for writes after it has restored `bytes`. kvtool's quota
+/// counts compressed values, so it may be far too small for etcd.
+fn etcd_quota(bytes: u64) -> u64 {
+    (bytes + bytes / 2).next_multiple_of(64 << 20)
+}
+
+fn quota_advice(quota: u64) -> String {
+    format!(
+        "to restore it to etcd, --quota-backend-bytes should be at least {quota} ({}; etcd's default is 2 GiB)",
+        crate::output::bytes(quota)
+    )
+}
+
 async fn save(args: &SaveArgs) -> Result<()> {
-    let draw = |saved: &Saved| format!("saved {}", saved.file);
+    let draw = |saved: &Saved| {
+        format!(
+            "saved {}\n{}",
+            saved.file,
+            quota_advice(saved.etcd_quota_bytes)
+        )
+    };
+    if let Some(directory) = &args.data_dir {
+        if args.endpoints_flag.0 || tenant::selected().is_some() {
+            bail!(UsageError::new(
+                "--data-dir conflicts with --endpoints and --tenant: give one source"
+            ));
+        }
+        let write = async |file| {
+            stopped::save(directory, args.instance.as_deref(), file)
+                .await
+                .with_context(|| format!("{} was not saved", args.file.display()))
+        };
+        return args
+            .output
+            .print(&save_with(&args.file, write).await?, draw);
+    }
     if !args.all.is_set()? {
         return args
             .output
             .print(&save_to(&args.file, &args.client).await?, draw);
     }
-    let manifest = all_tenants::list(&args.client).await?;
+    let manifest = Manifest::of(&list_available(&Client::connect(&args.client).await?).await?);
     let (directory, shown) = (&args.file, args.file.display());
     // Snapshots of two runs must not get mixed.
     if directory.exists() && !directory.read_dir().is_ok_and(|mut it| it.next().is_none()) {
@@ -224,11 +278,24 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
     let shown = output.display();
     // Ctrl-C at the password prompt kills the process, so no file may exist yet.
     let dialer = Dialer::new(client)?;
+    let write = async |file| {
+        let client = dialer.connect().await?;
+        warn_of_others(&dialer, &client, true).await?;
+        let saved = download(&client, file, crate::store::disk::check_fit).await;
+        saved.with_context(|| format!("{shown} was not saved"))
+    };
+    save_with(output, write).await
+}
+
+/// Creates `output` from what `write` puts into a temporary file. `write` may return a warning.
+async fn save_with(
+    output: &Path,
+    write: impl AsyncFnOnce(File) -> Result<Option<String>>,
+) -> Result<Saved> {
+    let shown = output.display();
     let (mut file, path) = create_output(output)?;
-    let client = dialer.connect().await?;
-    warn_of_others(&dialer, &client, true).await?;
-    let saved = download(&client, file.reopen()?, crate::store::disk::check_fit).await;
-    let warning = saved.with_context(|| format!("{shown} was not saved"))?;
+    let warning = write(file.reopen()?).await?;
+    let etcd_quota_bytes = etcd_quota(file.as_file().metadata()?.len());
     if let Some(extension) = output.extension().filter(|it| *it == "gz" || *it == "zst") {
         let (plain, is_gzip) = (file.reopen()?, extension == "gz");
         file = create_output(output)?.0;
@@ -241,6 +308,7 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
     Ok(Saved {
         file: shown.to_string(),
         total_size: path.metadata()?.len(),
+        etcd_quota_bytes,
         warning,
     })
 }
@@ -270,6 +338,7 @@ struct Status {
     total_keys: usize,
     total_size: u64,
     version: String,
+    etcd_quota_bytes: u64,
 }
 
 fn status(args: &StatusArgs) -> Result<()> {
@@ -279,6 +348,7 @@ fn status(args: &StatusArgs) -> Result<()> {
         revision: 0,
         total_keys: 0,
         total_size: bytes,
+        etcd_quota_bytes: etcd_quota(bytes),
         version: String::new(),
     };
     let mut live = HashSet::new();
@@ -310,8 +380,13 @@ fn status(args: &StatusArgs) -> Result<()> {
     status.total_keys = live.len();
     args.output.print(&status, |status| {
         format!(
-            "hash {:08x}, revision {}, {} keys, {} bytes, storage version {}",
-            status.hash, status.revision, status.total_keys, status.total_size, status.version
+            "hash {:08x}, revision {}, {} keys, {} bytes, storage version {}\n{}",
+            status.hash,
+            status.revision,
+            status.total_keys,
+            status.total_size,
+            status.version,
+            quota_advice(status.etcd_quota_bytes)
         )
     })
 }

@@ -144,7 +144,10 @@ impl Compression {
         (self.stored_bytes < self.value_bytes).then(|| {
             let saved = 100 - 100 * self.stored_bytes / self.value_bytes;
             let sample = bytes(self.value_bytes);
-            format!("compression saves {saved}% of the last {sample} of values")
+            format!(
+                "compression saves {saved}% of the last {sample} of values; etcd would need a \
+                 larger quota, which `kvtool snapshot save` prints"
+            )
         })
     }
 }

@@ -377,6 +377,21 @@ impl Instance {
             publisher,
             ..
         } = &*self.inner;
+        // An operator needs a status and a snapshot most when the quorum is lost. The members that
+        // know of a newer password reject this token, and only they can refuse a login.
+        if self.inner.store.leaderless_copy().is_some()
+            && let Ok(rules) = self.rules().await
+            && let Some(user) = rules.users.get(&name).filter(|_| rules.state.enabled)
+            && !user.options.is_some_and(|options| options.no_password)
+            && passwords
+                .verify(&name, password.clone(), user.password.clone())
+                .await?
+        {
+            return Ok(AuthenticateResponse {
+                header: Some(self.header()),
+                token: tokens.assign(&name, &rules, publisher.clock.now_ms())?,
+            });
+        }
         let mut verified = None;
         loop {
             let (header, rules) = self.newest_rules_unchecked().await?;

@@ -6,6 +6,7 @@ mod auth;
 mod compression;
 pub mod corruption_check;
 mod kv;
+mod leaderless;
 mod lease;
 mod maintenance;
 mod members;
@@ -87,6 +88,8 @@ pub struct Instance {
 
 struct Inner {
     name: String,
+    /// Whether the instance comes from [`Instance::open_leaderless`].
+    is_leaderless: bool,
     store: Store,
     layout: Layout,
     options: Options,

@@ -49,7 +49,7 @@ const TENANT_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX / 4;
 pub(super) const TENANT_WATCH_BYTES: usize = 256 << 20;
 
 /// What an instance reads from its store before it starts.
-struct Loaded {
+pub(super) struct Loaded {
     hub: Arc<Hub>,
     publisher: Arc<Publisher>,
     deletion: Deletion,
@@ -61,7 +61,7 @@ struct Loaded {
 }
 
 /// The ends of an instance's channels that its background tasks own.
-struct TaskChannels {
+pub(super) struct TaskChannels {
     queue: queue::Receiver,
     keep_alives: mpsc::Receiver<renew::Queued>,
     link: watch::Sender<Option<Arc<dyn Link>>>,
@@ -210,7 +210,7 @@ impl Instance {
 
 impl Inner {
     /// Connects the parts of an instance, without starting its tasks.
-    fn new(
+    pub(super) fn new(
         name: &str,
         options: Options,
         identity: Identity,
@@ -260,6 +260,7 @@ impl Inner {
                 false => OWN_SNAPSHOTS_MAX,
             })),
             name: name.to_owned(),
+            is_leaderless: false,
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
             options,
@@ -419,7 +420,7 @@ async fn load_as_writer(
 }
 
 /// Reads the newest state, and creates an empty cache and watch hub at it.
-async fn load(
+pub(super) async fn load(
     store: &Store,
     layout: &Layout,
     options: &Options,

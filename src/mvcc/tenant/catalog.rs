@@ -10,6 +10,9 @@ use futures_util::future::try_join_all;
 
 /// The metadata record, in a server's own instance, of how its cluster selects tenants.
 pub(crate) const META_TENANCY: &str = "tenancy";
+/// The request header with which a client accepts the list of a member that knows no leader. A backup
+/// must not send it, because it takes a missing instance for a deleted one.
+pub(crate) const STALE_LIST_HEADER: &str = "kvtool-accept-stale-list";
 /// Number of instances that are read concurrently.
 const CONCURRENT_READS: usize = 64;
 

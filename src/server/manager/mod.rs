@@ -66,7 +66,7 @@ use tokio::time::{Instant, sleep, timeout};
 /// The pause between two rounds in which a server looks at the others.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a server waits before it reports to its clients and its log what it waits for.
-const REPORT_DELAY: Duration = Duration::from_secs(3);
+pub(super) const REPORT_DELAY: Duration = Duration::from_secs(3);
 /// How often the log repeats that.
 const WARNING_INTERVAL: Duration = Duration::from_secs(15);
 

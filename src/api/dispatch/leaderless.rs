@@ -1,0 +1,57 @@
+//! What an instance serves if it was opened without a leader, or its member is cut off.
+
+use crate::api::grpc::conventions::cut_off_error;
+use crate::error::Error;
+use crate::mvcc::Instance;
+use crate::store::StoreError;
+use tonic::codegen::http::HeaderMap;
+
+/// The beginnings of the paths that an instance serves if it was opened without a leader. No keys are
+/// served, because the member may be far behind.
+const SERVED: [&str; 12] = [
+    "/etcdserverpb.Auth/Authenticate",
+    "/etcdserverpb.Cluster/MemberList",
+    "/etcdserverpb.Maintenance/Snapshot",
+    "/etcdserverpb.Maintenance/Status",
+    "/kvtool.admin.v1.Selection/GetSelection",
+    "/kvtool.admin.v1.Standby/GetStandby",
+    "/kvtool.admin.v1.Tenants/ListTenants",
+    "/health",
+    "/livez",
+    "/metrics",
+    "/readyz",
+    "/version",
+];
+
+/// The methods that a member refuses while it is cut off. `etcd/kv.rs` adds the reads and transactions
+/// that are not serializable. An operator's calls are left to report their own errors.
+const REFUSED_WHILE_CUT_OFF: [&str; 6] = [
+    "/etcdserverpb.KV/Put",
+    "/etcdserverpb.KV/DeleteRange",
+    "/etcdserverpb.KV/Compact",
+    "/etcdserverpb.Lease/",
+    "/v3lockpb.Lock/",
+    "/v3electionpb.Election/",
+];
+
+/// Rejects a call that needs a leader, with the reason that `--cluster-size` has found at the start.
+pub(super) fn check(instance: &Instance, path: &str, metadata: &HeaderMap) -> Result<(), Error> {
+    let is_among = |beginnings: &[&str]| beginnings.iter().any(|name| path.starts_with(name));
+    if !instance.is_leaderless() {
+        if instance.is_cut_off() && is_among(&REFUSED_WHILE_CUT_OFF) {
+            return Err(cut_off_error(metadata));
+        }
+        return Ok(());
+    }
+    if is_among(&SERVED) {
+        return Ok(());
+    }
+    let management = instance.store().member().and_then(|raft| raft.management());
+    match management.and_then(|management| management.problem.lock().clone()) {
+        Some(problem) => Err(StoreError::Unavailable(problem.into()).into()),
+        None if is_among(&REFUSED_WHILE_CUT_OFF) || path == "/etcdserverpb.KV/Txn" => {
+            Err(cut_off_error(metadata))
+        }
+        None => Err(Error::NoLeader),
+    }
+}

@@ -1,0 +1,96 @@
+//! Saves a snapshot of a stopped server's data directory.
+
+use crate::api::version::EtcdVersion;
+use crate::error::{Error, UsageError};
+use crate::memory::Reservation;
+use crate::mvcc::reader::KeyspaceReader;
+use crate::mvcc::snapshot::{Part, SnapshotMeta, UNSENT_PARTS_MAX, send};
+use crate::output::progress;
+use crate::server::settings::{Backend, Layers};
+use crate::server::takeover::store_in;
+use crate::source::store::Stored;
+use crate::store::disk::check_fit;
+use crate::store::local::ETCD_DATABASE;
+use crate::store::raft::{Raft, Stopped, marker};
+use anyhow::{Context, Result, ensure};
+use aws_lc_rs::digest;
+use rustix::fs::fstatvfs;
+use std::fs::File;
+use std::io::Write;
+use std::path::Path;
+use tokio::sync::mpsc;
+
+const MAY_BE_BEHIND: &str = "the snapshot may lack the latest writes, because it has only what this \
+    member knew to be committed: another member or a backup may have newer data";
+
+/// Writes a snapshot of an instance in the directory `given` to `file`. If it may lack acknowledged
+/// writes, this prints and returns a warning.
+pub(super) async fn save(
+    given: &Path,
+    instance: Option<&str>,
+    file: File,
+) -> Result<Option<String>> {
+    let path = store_in(given);
+    ensure!(
+        path.is_some() || !given.join(ETCD_DATABASE).is_file(),
+        UsageError::new(format!(
+            "{} belongs to etcd: copy its {ETCD_DATABASE}, and restore that with --skip-hash-check",
+            given.display()
+        ))
+    );
+    let path = path.unwrap_or_else(|| given.to_owned());
+    let (stored, _scratch) = Stored::open(&Backend::Raft(path.clone()), instance).await?;
+    let KeyspaceReader { store, layout } = &stored.reader;
+    let (view, state) = stored.reader.view().await?;
+    let has_others = store.instances().await.map_err(Error::from)?.len() > 1;
+    ensure!(
+        instance.is_some() || !has_others || state.revision > 1,
+        UsageError::new("the server's own instance is empty: choose another one with --instance")
+    );
+    let version: EtcdVersion = Layers::of(|_| None).get("etcd-version").text.parse()?;
+    // A restore replaces the position and the member.
+    let about = SnapshotMeta {
+        version: version.cluster().storage().to_string(),
+        index: 1,
+        term: 1,
+        member_id: 1,
+    };
+    let (parts, unwritten) = mpsc::channel(UNSENT_PARTS_MAX);
+    let writing = crate::task::spawn_blocking(move || write(unwritten, file));
+    let sent = send(
+        store,
+        layout,
+        view,
+        &about,
+        &parts,
+        Reservation::up_to(usize::MAX),
+    )
+    .await;
+    drop(parts);
+    writing.await?.context("cannot write the snapshot")?;
+    sent.map_err(|error| stored.explain(error.into()))?;
+    let has_peers = Raft::is_member(&path) && !Stopped::was_sole_voter(&path);
+    let may_be_behind = has_peers || marker::is_rolled_back(&path) || marker::is_forked(&path);
+    Ok(may_be_behind
+        .then(|| MAY_BE_BEHIND.to_owned())
+        .inspect(|text| progress::warn(text)))
+}
+
+/// Writes the parts and their hash. This blocks.
+fn write(mut parts: mpsc::Receiver<Result<Part, Error>>, mut file: File) -> Result<()> {
+    let bar = progress::sized("saving");
+    let mut hash = digest::Context::new(&digest::SHA256);
+    while let Some(Part {
+        bytes,
+        remaining_bytes,
+    }) = parts.blocking_recv().transpose()?
+    {
+        check_fit(&fstatvfs(&file)?, remaining_bytes)?;
+        hash.update(&bytes);
+        file.write_all(&bytes)?;
+        let done = bar.position() + bytes.len() as u64;
+        progress::advance(&bar, done, done + remaining_bytes);
+    }
+    file.write_all(hash.finish().as_ref())?;
+    Ok(file.sync_all()?)
+}

@@ -1,0 +1,124 @@
+//! Serves the client ports of a member that has started, but finds no leader. Its operator needs its
+//! status and a snapshot, and its clients must learn that they should go elsewhere.
+
+use super::Serving;
+use crate::api::limits::Limits;
+use crate::api::server::{Ports, Surroundings, run_with};
+use crate::error::Result;
+use crate::mvcc::{Instance, Options};
+use crate::server::manager::REPORT_DELAY;
+use crate::server::tenancy_record;
+use crate::store::Leadership;
+use crate::store::raft::Raft;
+use futures_util::FutureExt;
+use std::convert::Infallible;
+use std::future::pending;
+use tokio::time::timeout;
+
+impl Serving<'_> {
+    /// Responds to clients until the future is dropped. During an ordinary start, they wait in the
+    /// listeners' queues instead.
+    pub(super) async fn respond_while_starting(
+        &self,
+        options: &Options,
+        ports: &Ports,
+        limits: Limits,
+    ) -> Infallible {
+        let Some(raft) = self.store.member() else {
+            return pending().await;
+        };
+        loop {
+            let refusing = async {
+                match self.manager {
+                    Some(manager) => manager.refuse(&ports.clients, &limits).await,
+                    None => pending().await,
+                }
+            };
+            let copy = tokio::select! {
+                biased;
+                copy = self.wait_for_copy(raft, options) => copy,
+                never = refusing => match never {},
+            };
+            tracing::warn!("no leader is known: serving only the status, the probes and snapshots");
+            tokio::select! {
+                biased;
+                () = wait_for(raft, Leadership::is_known) => {}
+                () = self.serve_copy(copy, options, ports, limits) => {}
+            }
+        }
+    }
+
+    /// Returns the member's copy of the keyspace, once a request would have failed for lack of a leader.
+    async fn wait_for_copy(&self, raft: &Raft, options: &Options) -> Instance {
+        let delay = self
+            .manager
+            .map_or(options.request_timeout, |_| REPORT_DELAY);
+        loop {
+            wait_for(raft, |leadership| !leadership.is_known()).await;
+            if timeout(delay, wait_for(raft, Leadership::is_known))
+                .await
+                .is_ok()
+            {
+                continue;
+            }
+            match self.open_copy(options).await {
+                Ok(Some(copy)) => return copy,
+                Ok(None) => {}
+                Err(error) => {
+                    tracing::debug!(%error, "cannot open this member's copy of the keyspace")
+                }
+            }
+        }
+    }
+
+    /// Returns `None` if the copy would admit other clients than the settings do.
+    async fn open_copy(&self, options: &Options) -> Result<Option<Instance>> {
+        let opening = Instance::open_leaderless(
+            &self.store,
+            &self.settings.instance,
+            options.clone(),
+            self.resources.clone(),
+        );
+        let Some(copy) = opening.await? else {
+            return Ok(None);
+        };
+        let is_protected = self.root_password.is_none() || copy.state().auth.enabled;
+        let agrees = tenancy_record::agrees_locally(&copy, &self.wish(options)).await?;
+        Ok((is_protected && agrees).then_some(copy))
+    }
+
+    async fn serve_copy(&self, copy: Instance, options: &Options, ports: &Ports, limits: Limits) {
+        let Some(mut ports) = ports.again() else {
+            return;
+        };
+        // The monitoring ports already report the start.
+        ports.watched.clear();
+        ports.control.clear();
+        let surroundings = Surroundings {
+            shard: None,
+            kamaji: None,
+            grace: self.host.grace,
+            memory: self.resources.memory.clone(),
+        };
+        let metrics = self.metrics();
+        match self.settings.tenants {
+            None => run_with(ports, copy, metrics, limits, surroundings, pending()).await,
+            Some(tenants) => {
+                let tenants = self.tenancy(tenants, options.clone(), copy);
+                run_with(ports, tenants, metrics, limits, surroundings, pending()).await;
+            }
+        }
+    }
+}
+
+/// Completes when the condition holds, and never once the member has stopped.
+async fn wait_for(raft: &Raft, condition: fn(&Leadership) -> bool) {
+    let mut leadership = raft.leadership();
+    if leadership
+        .wait_for(condition)
+        .map(|found| found.is_err())
+        .await
+    {
+        pending().await
+    }
+}
