@@ -2,7 +2,8 @@
 #
 #   docker build -f deploy/Dockerfile -t kvtool .
 #
-# `--target foundationdb` adds FoundationDB's client library, and `--target kubeadm` runs as root.
+# `--target foundationdb` adds FoundationDB's client library.
+# `--target kubeadm` runs as root, and adds etcdctl and etcdutl.
 # `--target foundationdb-upgrade --build-arg FDB_NEXT_VERSION=...` adds a second client library.
 # `--build-arg KVTOOL_COMMIT=...` sets the commit that `kvtool --version` shows.
 
@@ -12,6 +13,7 @@ ARG FDB_IMAGE=foundationdb/foundationdb:${FDB_VERSION}
 ARG FDB_NEXT_VERSION=${FDB_VERSION}
 ARG FDB_NEXT_IMAGE=foundationdb/foundationdb:${FDB_NEXT_VERSION}
 ARG RUST_IMAGE=rust:1.95-bookworm
+ARG GO_IMAGE=golang:1.26-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
 
 FROM ${RUST_IMAGE} AS build
@@ -51,8 +53,14 @@ COPY --from=foundationdb-next-release /usr/lib/libfdb_c.so /usr/lib/
 COPY --from=foundationdb-release /usr/lib/libfdb_c.so /usr/lib/fdb/previous/libfdb_c_previous.so
 ENV FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY=/usr/lib/fdb/previous
 
+FROM ${GO_IMAGE} AS etcd-tools
+COPY tests/etcd /source/tests/etcd
+COPY packaging/etcd-tools /source/packaging/
+RUN /source/packaging/etcd-tools /out
+
 # kubeadm's manifest names no user, and only root can read its keys and its data directory.
 FROM base AS kubeadm
+COPY --from=etcd-tools /out/usr/ /usr/
 USER 0:0
 
 # The last stage is the default target.

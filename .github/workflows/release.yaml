@@ -22,6 +22,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version-file: tests/etcd/go.mod, cache: false}
       - run: >-
           apt-get update && apt-get install --yes --no-install-recommends
           buildah dpkg-dev etcd-client iproute2 jq lintian python3 systemd
