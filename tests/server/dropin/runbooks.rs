@@ -1,5 +1,9 @@
 //! Follows etcd's runbooks, with etcd's own tools, on kvtool's data directories and logs.
 
+mod files;
+mod leaderless;
+mod members;
+
 use super::takeover::refusal;
 use super::{READY, Server, clean_command, etcd};
 use crate::recovery::snapshots::etcdutl;
@@ -71,6 +75,23 @@ impl Site {
 
     fn tool(&self, program: &str) -> Command {
         clean_command(Path::new(program), self.directory.path())
+    }
+
+    /// Runs a script that must succeed, and returns its output. `$K` is kvtool, which connects to the
+    /// first member.
+    fn shell(&self, script: &str) -> String {
+        let mut command = self.tool("sh");
+        command
+            .env("K", support::KVTOOL)
+            .env("KVTOOL_ENDPOINTS", &self.urls[0].0);
+        let output = command.args(["-ec", script]).output().unwrap();
+        assert!(output.status.success(), "{script}: {output:?}");
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    }
+
+    /// Returns the names and checksums of the first member's files.
+    fn files(&self) -> String {
+        self.shell("find m0 -type f -exec cksum {} + | sort")
     }
 
     /// Saves a snapshot of the first member, and returns its path.

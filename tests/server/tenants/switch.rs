@@ -145,3 +145,72 @@ async fn list_covers_every_given_server() {
     let listed = &serde_json::from_str::<Value>(&output).unwrap()["instances"][1];
     assert!(listed["name"] == "tenant" && listed["open"] == true && listed["load"].is_object());
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn member_without_a_quorum_saves_all_tenants() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    let authority = CertificateAuthority::new();
+    let trio = Trio::at(&path("data"));
+    let files = authority.issue_files(directory.path());
+    let ports = [(); 2].map(|()| free_port());
+    let flags = [
+        "--instance-from=client-cert",
+        "--instances-operators=operator",
+    ];
+    let start = |number: usize| start(&trio, number, &files, ports[number], &flags);
+    let (certificate, key) = authority.issue_to("operator", &["operator"], 1);
+    std::fs::write(path("operator.crt"), certificate).unwrap();
+    std::fs::write(path("operator.key"), key).unwrap();
+    let run = |arguments: &str| {
+        let mut command = support::kvtool();
+        command
+            .current_dir(directory.path())
+            .args(arguments.split(' '));
+        command
+            .env(
+                "KVTOOL_ENDPOINTS",
+                format!("https://localhost:{}", ports[0]),
+            )
+            .env("KVTOOL_CACERT", &files.authority);
+        command.envs([
+            ("KVTOOL_CERT", "operator.crt"),
+            ("KVTOOL_KEY", "operator.key"),
+        ]);
+        let output = command.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let save = |name: &str| {
+        run(&format!("snapshot save {name} --all-tenants"));
+        assert!(run(&format!("snapshot status {name}/tenants/one.db")).contains(" 1 keys"));
+    };
+    let mut members = [0, 1].map(start);
+    let mut tenant = connect(&authority, ports[0], "one");
+    eventually("a write", async || {
+        tenant.kv.put(put_request("a", value())).await.is_ok()
+    })
+    .await;
+    // The restart closes the tenant's instance.
+    members[0].kill();
+    members[0] = start(0);
+    assert!(members[0].wait_for_log("ready to serve"));
+    members[1].kill();
+    eventually("the leader is lost", async || {
+        run("status").contains("no leader")
+    })
+    .await;
+    save("running");
+
+    members[0].kill();
+    members[0] = start(0);
+    assert!(members[0].wait_for_log("no leader is known: serving"));
+    save("restarted");
+    let mut tenant = connect(&authority, ports[0], "one");
+    let refused = tenant
+        .maintenance
+        .snapshot(SnapshotRequest {})
+        .await
+        .unwrap_err();
+    assert_eq!(refused.message(), "etcdserver: no leader");
+}

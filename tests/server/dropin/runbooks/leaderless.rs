@@ -1,0 +1,58 @@
+//! The survivor of a lost quorum gives its data to its operator, and to nobody else.
+
+use super::*;
+use crate::support::client::get;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
+    let site = Site::new(2);
+    let mut servers = site.start(&[0, 1]);
+    site.put("a").await;
+    site.client(0).await.enable_auth().await;
+    let save = |source: &str| {
+        let said = site.shell(&format!(
+            "$K snapshot save last.db {source}; $K snapshot status last.db"
+        ));
+        assert!(
+            said.contains("may lack") && said.contains(" 1 keys"),
+            "{said}"
+        );
+    };
+    let port = site.urls[0].0.rsplit(':').next().unwrap().parse().unwrap();
+    servers.pop();
+    support::wait::eventually("the leader is lost", async || {
+        get(port, "/metrics")
+            .await
+            .contains("etcd_server_has_leader 0")
+    })
+    .await;
+    save("--user root:secret");
+    servers.clear();
+    save("--data-dir m0");
+
+    let mut survivor = Server::spawn(site.command(0));
+    survivor.until(|line| line.to_string().contains("no leader is known: serving"));
+    save("--user root:secret");
+    assert!(
+        site.shell("$K status --user root:secret")
+            .contains("no leader")
+    );
+    site.shell("! $K snapshot save no.db && ! $K snapshot save no.db --user root:wrong");
+    for (path, code) in [("/livez", 200), ("/metrics", 200), ("/health", 503)] {
+        assert!(
+            get(port, path)
+                .await
+                .starts_with(&format!("HTTP/1.1 {code}")),
+            "{path}"
+        );
+    }
+    let mut client = site.client(0).await;
+    let refused = client.kv.put(put_request("b", "")).await.unwrap_err();
+    assert_eq!(refused.message(), "etcdserver: no leader");
+
+    // The same client gets the real keyspace once the quorum is back.
+    let _other = site.start(&[1]);
+    survivor.wait_for_message(READY);
+    let put = client.as_root(put_request("b", "")).await;
+    client.kv.put(put).await.unwrap();
+}
