@@ -1,7 +1,7 @@
 //! Notices that this member is cut off from its cluster, and remembers why a leader was replaced.
 //!
 //! Knowing a leader does not prove contact. A link that loses only large packets breaks and returns
-//! every few seconds, and each time delivers a heartbeat but no entry.
+//! every few seconds, and each time delivers heartbeats but no large entry.
 
 use super::Node;
 use crate::store::raft::fork;
@@ -33,18 +33,28 @@ impl<L: Log> Node<L> {
         (self.raw.raft.term, self.committed_index())
     }
 
+    fn lacks_entries(&self) -> bool {
+        self.disk.cluster_commit() > self.committed_index()
+    }
+
+    /// Returns whether the member has seen an election, or has caught up, since the last tick.
+    fn has_advanced(&self) -> bool {
+        let (term, committed) = self.contact.position;
+        self.raw.raft.term > term || (self.committed_index() > committed && !self.lacks_entries())
+    }
+
     pub(super) fn tick_contact(&mut self) {
         self.contact.ticks += 1;
-        if self.contact.position != self.position() {
-            self.contact.position = self.position();
+        if self.has_advanced() {
             self.contact.progressed = self.contact.ticks;
         }
+        self.contact.position = self.position();
     }
 
     pub(super) fn step_contact(&mut self, message: &Message) {
         use MessageType::*;
         let timeout = self.raw.raft.election_timeout() as u64;
-        let lacks_entries = self.disk.cluster_commit() > self.committed_index();
+        let lacks_entries = self.lacks_entries();
         let is_leader = self.is_leader();
         let contact = &mut self.contact;
         let now = contact.ticks;
@@ -63,8 +73,8 @@ impl<L: Log> Node<L> {
                 }
                 contact.heard = now;
                 // Keepalives arrive steadily while a large entry or a snapshot is on its way.
-                if now >= contact.steady_since + timeout || (kind == MsgHeartbeat && !lacks_entries)
-                {
+                let is_steady = now >= contact.steady_since + CUT_OFF_TIMEOUTS * timeout;
+                if is_steady || (kind == MsgHeartbeat && !lacks_entries) {
                     contact.progressed = now;
                 }
             }
@@ -79,7 +89,7 @@ impl<L: Log> Node<L> {
         let reaches_quorum = reached >= quorum(self.point().members.voters.len());
         let timeouts = CUT_OFF_TIMEOUTS + u64::from(reaches_quorum);
         let deadline = contact.progressed + timeouts * self.raw.raft.election_timeout() as u64;
-        contact.ticks >= deadline && contact.position == self.position() && !self.is_leader()
+        contact.ticks >= deadline && !self.has_advanced() && !self.is_leader()
     }
 
     /// Returns why the current term has begun, if this member knows.

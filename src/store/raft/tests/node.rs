@@ -456,3 +456,32 @@ fn forwarded_proposal_is_lost_as_soon_as_the_leader_is_unreachable() {
     node.unreachable(2);
     assert_eq!(node.lost(), [7]);
 }
+
+/// A link that loses large packets passes heartbeats until it breaks. A slow one never breaks.
+#[test]
+fn heartbeats_without_the_missing_entries_are_contact_only_if_they_are_steady() {
+    for silent_ticks in [0, 15] {
+        let mut member = member_at(Point {
+            index: 1,
+            term: 1,
+            members: ConfState {
+                voters: vec![1, 2, 3],
+                ..ConfState::default()
+            },
+        });
+        for tick in 0..200 {
+            if tick % 35 >= silent_ticks {
+                let heartbeat = message(MessageType::MsgHeartbeat, |message| {
+                    message.term = 1;
+                    message.index = 9;
+                });
+                member.core.step(heartbeat).unwrap();
+            }
+            member.core.tick();
+            member.settle();
+            if tick > 40 {
+                assert_eq!(member.core.is_cut_off(), silent_ticks > 0, "{tick}");
+            }
+        }
+    }
+}

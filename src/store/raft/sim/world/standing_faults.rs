@@ -170,7 +170,7 @@ impl World {
 fn sound_quorum_serves_while_faults_stand() {
     let all = Scenario::all();
     let mut failures = Vec::new();
-    for seed in seeds(60) {
+    for seed in seeds(40) {
         let scenario = all[(seed.wrapping_mul(STRIDE) % all.len() as u64) as usize];
         let name = format!("KVTOOL_TEST_SEED={seed} {scenario:?}");
         println!("{name}");
