@@ -5331,7 +5331,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__del)
-            opts="-w -o -h -V --prefix --from-key --range --dry-run --rate --prev-kv --force --decode --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from-key --range --dry-run --rate --prev-kv --force --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6450,7 +6450,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__get)
-            opts="-w -o -h -V --prefix --from-key --revision --rev --limit --keys-only --print-value-only --count-only --consistency --sort-by --order --decode --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from-key --revision --rev --limit --keys-only --print-value-only --count-only --consistency --sort-by --order --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -10115,7 +10115,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__put)
-            opts="-w -o -h -V --lease --prev-kv --ignore-value --ignore-lease --decode --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --lease --prev-kv --ignore-value --ignore-lease --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -13374,12 +13374,23 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__snapshot__subcmd__save)
-            opts="-w -o -h -V --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --data-dir --instance --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --data-dir)
+                    COMPREPLY=()
+                    if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
+                        compopt -o plusdirs
+                    fi
+                    return 0
+                    ;;
+                --instance)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --output)
                     COMPREPLY=($(compgen -W "table json yaml" -- "${cur}"))
                     return 0
@@ -13976,7 +13987,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__watch)
-            opts="-w -o -h -V --prefix --from-key --revision --rev --prev-kv --decode --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from-key --revision --rev --prev-kv --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

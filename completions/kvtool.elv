@@ -32,7 +32,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand watch 'Print the changes of a key or a range of keys'
             cand dump 'Print keys and values from a server, snapshot or data directory'
             cand load 'Write the keys of a dump to a server'
-            cand undelete 'Bring back a deleted Kubernetes object'
+            cand undelete 'Bring back a deleted Kubernetes object or key'
             cand diff 'Show the keys that differ between two sources or revisions'
             cand check 'Verify a snapshot, data directory, instance or cluster'
             cand compact 'Discard old revisions'
@@ -233,7 +233,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --node 'Find the endpoint and certificates on this Kubernetes node'
             cand --password-file 'File whose first line is the password for --user'
             cand --tenant 'Use this instance of a server that has tenants'
-            cand --no-keys 'Do not read the keys and their history'
+            cand --no-keys 'Do not read or hash the keys and their history'
             cand --instance-credentials 'Allow asking the cloud''s metadata service for credentials'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
@@ -330,6 +330,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --keys-only 'Omit values'
             cand --print-value-only 'Omit keys'
             cand --count-only 'Print only the number of keys'
+            cand --hex 'Print keys and values in hexadecimal, except in JSON'
             cand --show-secrets 'Show the values of Kubernetes Secrets'
             cand --show-managed-fields 'Show the managedFields of Kubernetes objects'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
@@ -362,6 +363,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --prev-kv 'Also print the previous version'
             cand --ignore-value 'Keep the current value'
             cand --ignore-lease 'Keep the current lease'
+            cand --hex 'Print keys and values in hexadecimal, except in JSON'
             cand --show-secrets 'Show the values of Kubernetes Secrets'
             cand --show-managed-fields 'Show the managedFields of Kubernetes objects'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
@@ -397,6 +399,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --dry-run 'Count the keys, and delete nothing'
             cand --prev-kv 'Also print the deleted keys and values'
             cand --force 'Allow an empty KEY, or over 100000 keys without --rate'
+            cand --hex 'Print keys and values in hexadecimal, except in JSON'
             cand --show-secrets 'Show the values of Kubernetes Secrets'
             cand --show-managed-fields 'Show the managedFields of Kubernetes objects'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
@@ -430,6 +433,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --prefix 'Select all keys that begin with KEY'
             cand --from-key 'Select KEY and all keys after it'
             cand --prev-kv 'Also print the previous version of each key'
+            cand --hex 'Print keys and values in hexadecimal, except in JSON'
             cand --show-secrets 'Show the values of Kubernetes Secrets'
             cand --show-managed-fields 'Show the managedFields of Kubernetes objects'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
@@ -1347,12 +1351,14 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
             cand -V 'Print version'
             cand --version 'Print version'
-            cand save 'Save a snapshot of a running server'
+            cand save 'Save a snapshot of a server or of its data directory'
             cand status 'Show the hash, revision and size of a snapshot'
             cand restore 'Restore a snapshot to a new keyspace'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'kvtool;snapshot;save'= {
+            cand --data-dir 'Read the data directory of a stopped kvtool'
+            cand --instance 'Instance to read in --data-dir [default: `default`, or the only one]'
             cand -o 'Output format'
             cand -w 'Output format'
             cand --output 'Output format'
@@ -1417,7 +1423,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --version 'Print version'
         }
         &'kvtool;snapshot;help'= {
-            cand save 'Save a snapshot of a running server'
+            cand save 'Save a snapshot of a server or of its data directory'
             cand status 'Show the hash, revision and size of a snapshot'
             cand restore 'Restore a snapshot to a new keyspace'
             cand help 'Print this message or the help of the given subcommand(s)'
@@ -3008,7 +3014,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand watch 'Print the changes of a key or a range of keys'
             cand dump 'Print keys and values from a server, snapshot or data directory'
             cand load 'Write the keys of a dump to a server'
-            cand undelete 'Bring back a deleted Kubernetes object'
+            cand undelete 'Bring back a deleted Kubernetes object or key'
             cand diff 'Show the keys that differ between two sources or revisions'
             cand check 'Verify a snapshot, data directory, instance or cluster'
             cand compact 'Discard old revisions'
@@ -3117,7 +3123,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;help;enable-compression'= {
         }
         &'kvtool;help;snapshot'= {
-            cand save 'Save a snapshot of a running server'
+            cand save 'Save a snapshot of a server or of its data directory'
             cand status 'Show the hash, revision and size of a snapshot'
             cand restore 'Restore a snapshot to a new keyspace'
         }
