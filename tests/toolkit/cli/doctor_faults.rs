@@ -315,7 +315,7 @@ async fn list(mut client: Client) {
 async fn fill_sparsely(client: &mut Client) {
     for batch in 0..100 {
         let operation = |number: u32| {
-            let group = if number % 3 == 0 { 0 } else { batch };
+            let group = if number.is_multiple_of(3) { 0 } else { batch };
             let request = put_request(format!("{group}/{number}"), vec![7; 300]);
             pb::RequestOp {
                 request: Some(Request::RequestPut(request)),
