@@ -146,7 +146,10 @@ async fn bench_leaves_room_for_other_data() {
         );
     }
     assert_eq!(put().await.header.unwrap().revision, 3);
-    succeeded(bench("put --total=100 --value-size=100000 --clients=1"));
+    // The guard expects the last growth again, so this load must fit twice if it is quick.
+    let load = "put --total=50 --value-size=100000 --clients=1";
+    succeeded(bench(load));
+    succeeded(bench(&format!("{load} --ignore-quota")));
     // The size of this load is not known in advance.
     assert_eq!(
         failed(bench("put --duration=2m --value-size=1000 --clients=2")).0,
