@@ -40,7 +40,7 @@ stage all     tests-pairs        15 "Runs a sample of the pairs of standing faul
 stage all     tests-raft3        15 "Runs tests on three members" tests
 stage all     tests-fdb          30 "Runs tests on FoundationDB" tests
 stage all     tests-fdb-idle      5 "Runs tests on an idle FoundationDB" tests
-stage long    build-older       120 "Builds kine, older etcds and the releases, unless they are cached"
+stage long    build-older       120 "Builds kine, older etcds and the last two releases, unless they are cached"
 stage long    tests-older        30 "Runs the tests that need those programs" lints tests build-older
 mapfile -t test_stages < <(printf '%s\n' "${stages[@]}" | grep '^tests')
 stage all     accounting          1 "Checks that every test ran or is reported" "${test_stages[@]}"
@@ -190,7 +190,8 @@ stage_tests_fdb_idle() { rerun fdb 'needs idle FoundationDB' '' RUST_TEST_THREAD
 
 stage_build_older() {
     local release
-    for release in c5c5efa0 cf98221e 6e578f9e 6e229727 6b4aa21 6bc1a0a; do
+    # The stored samples cover earlier releases, whose upgrades run only if they are on the PATH.
+    for release in 2305fb2b c5c5efa0; do
         have "kvtool-$release" || tests/released/build "$cache/releases" "$release"
     done
     have etcd35 etcd359 etcd36 || build_once tests/etcd/build-older "$(older_etcd_directory)"

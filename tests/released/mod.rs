@@ -16,22 +16,14 @@ use std::process::Command;
 use tempfile::TempDir;
 
 const FIRST_RELEASE: &str = "6bc1a0a";
-const SECOND_RELEASE: &str = "6b4aa21";
-/// Version 0.2.0.
-const THIRD_RELEASE: &str = "6e229727";
-/// Version 0.3.0.
-const FOURTH_RELEASE: &str = "6e578f9e";
-/// Version 0.4.0.
-const FIFTH_RELEASE: &str = "cf98221e";
-/// Version 0.5.0.
-const SIXTH_RELEASE: &str = "c5c5efa0";
-const RELEASES: [&str; 6] = [
+const RELEASES: [&str; 7] = [
     FIRST_RELEASE,
-    SECOND_RELEASE,
-    THIRD_RELEASE,
-    FOURTH_RELEASE,
-    FIFTH_RELEASE,
-    SIXTH_RELEASE,
+    "6b4aa21",  // 0.1.0
+    "6e229727", // 0.2.0
+    "6e578f9e", // 0.3.0
+    "cf98221e", // 0.4.0
+    "c5c5efa0", // 0.5.0
+    "2305fb2b", // 0.6.0
 ];
 
 fn sample(name: &str) -> PathBuf {

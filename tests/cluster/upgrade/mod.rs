@@ -27,6 +27,7 @@ const THIRD_RELEASE: &str = "6e229727";
 const FOURTH_RELEASE: &str = "6e578f9e";
 const FIFTH_RELEASE: &str = "cf98221e";
 const SIXTH_RELEASE: &str = "c5c5efa0";
+const LAST_RELEASE: &str = "2305fb2b";
 const SERVERS: usize = 3;
 const INSTANCE: &str = "upgraded";
 
@@ -130,6 +131,11 @@ async fn managed_members_are_upgraded_from_the_sixth_release() {
     upgrade_members(SIXTH_RELEASE, &["--cluster-size=3"]).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn managed_members_are_upgraded_from_the_last_release() {
+    upgrade_members(LAST_RELEASE, &["--cluster-size=3"]).await;
+}
+
 async fn upgrade_members(release: &str, flags: &[&str]) {
     const TEST: &str = "rolling upgrade of three members";
     let Some(released) = &released(TEST, release) else {
@@ -216,6 +222,11 @@ async fn foundationdb_servers_are_upgraded_from_the_fifth_release() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn foundationdb_servers_are_upgraded_from_the_sixth_release() {
     upgrade_servers(SIXTH_RELEASE).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn foundationdb_servers_are_upgraded_from_the_last_release() {
+    upgrade_servers(LAST_RELEASE).await;
 }
 
 async fn upgrade_servers(release: &str) {

@@ -1,6 +1,6 @@
 //! Upgrades servers with tenants. One tenant has the load, and another one has a quota and is idle.
 
-use super::{FOURTH_RELEASE, SERVERS, Upgradable, current, ready, released, upgrade};
+use super::{LAST_RELEASE, SERVERS, Upgradable, current, ready, released, upgrade};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
@@ -141,7 +141,7 @@ impl Upgradable for Tenants {
 }
 
 async fn upgrade_tenants(test: &'static str, is_on_foundationdb: bool) {
-    let Some(released) = &released(test, FOURTH_RELEASE) else {
+    let Some(released) = &released(test, LAST_RELEASE) else {
         return;
     };
     let start = async {
@@ -158,18 +158,18 @@ async fn upgrade_tenants(test: &'static str, is_on_foundationdb: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_members_are_upgraded_from_the_fourth_release() {
+async fn three_members_are_upgraded_from_the_last_release() {
     upgrade_tenants("rolling upgrade with tenants", false).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_from_the_fourth_release() {
+async fn foundationdb_servers_are_upgraded_from_the_last_release() {
     upgrade_tenants("rolling upgrade with tenants on FoundationDB", true).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn release_continues_with_the_revisions_of_force_new_cluster() {
-    let Some(released) = &released("rollback after a recovery", FOURTH_RELEASE) else {
+    let Some(released) = &released("rollback after a recovery", LAST_RELEASE) else {
         return;
     };
     let mut site = Tenants::start(released, None).await;
