@@ -3,6 +3,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  # A release is published only if these jobs pass on its tag.
+  workflow_call:
   # Fresh seeds and new advisories find faults without any change to the code.
   schedule:
     - cron: "23 4 * * *"

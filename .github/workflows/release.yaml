@@ -6,6 +6,9 @@ permissions:
   contents: read
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yaml
+
   build:
     strategy:
       matrix:
@@ -60,7 +63,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: [build, macos]
+    needs: [ci, build, macos]
     # This runner has docker, gh, jq and skopeo.
     runs-on: ubuntu-24.04
     timeout-minutes: 30
