@@ -30,7 +30,6 @@ pub fn system_authorities() -> Option<PathBuf> {
 }
 
 /// Which server certificates a client accepts.
-#[derive(Clone)]
 pub enum Trust {
     /// Accepts certificates for the server's name that are signed by one of these PEM-encoded CAs.
     Authorities(Vec<u8>),
@@ -39,7 +38,6 @@ pub enum Trust {
 }
 
 /// A client certificate and its key.
-#[derive(Clone)]
 pub struct Identity {
     /// The PEM-encoded certificate chain.
     pub certificate: Vec<u8>,

@@ -73,25 +73,35 @@ struct Files {
     key: PathBuf,
     /// If unset, the system CAs are used.
     authorities: Option<PathBuf>,
-    contents: Reloaded<Result<(tls::Trust, Identity), String>>,
+    contents: Reloaded<Result<Contents, String>>,
+}
+
+/// The contents of those files, in PEM format.
+#[derive(Clone)]
+struct Contents {
+    certificate: Vec<u8>,
+    key: Vec<u8>,
+    authorities: Vec<u8>,
 }
 
 impl Files {
     /// Reads the files for each connection, since they may change while the server runs.
-    fn read(&self) -> Result<(tls::Trust, Identity), String> {
+    fn read(&self) -> Result<Contents, String> {
         let read = |path: &PathBuf, content| {
             let read = pem::read(path, content);
             read.map_err(|error| format!("cannot read {}: {error}", path.display()))
         };
-        let identity = Identity {
-            certificate: read(&self.certificate, Content::Certificates)?,
-            key: read(&self.key, Content::PrivateKey)?,
-        };
+        let certificate = read(&self.certificate, Content::Certificates)?;
+        let key = read(&self.key, Content::PrivateKey)?;
         let authorities = self.authorities.clone().or_else(tls::system_authorities);
         let authorities = authorities
             .ok_or("no trusted CA file is configured and no system CA bundle was found")?;
         let authorities = read(&authorities, Content::Certificates)?;
-        Ok((tls::Trust::Authorities(authorities), identity))
+        Ok(Contents {
+            certificate,
+            key,
+            authorities,
+        })
     }
 }
 
@@ -107,8 +117,15 @@ impl Trust {
             Self::Signed(files) => {
                 let paths = files.clone();
                 let read = files.contents.get(move || paths.read()).await;
-                let (trust, identity) = read.ok_or("cannot read the certificate files")??;
-                (trust, Some(identity))
+                let contents = read.ok_or("cannot read the certificate files")??;
+                let identity = Identity {
+                    certificate: contents.certificate,
+                    key: contents.key,
+                };
+                (
+                    tls::Trust::Authorities(contents.authorities),
+                    Some(identity),
+                )
             }
             Self::Anyone => (tls::Trust::Anyone, None),
         };
