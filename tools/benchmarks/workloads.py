@@ -23,6 +23,8 @@ DEGRADED = {
     "slow-leader": "The leader's syncs take 200 ms.",
     "stalled-follower": "A follower's disk stalls.",
     "far-apart": "A round trip between members takes 30 ms.",
+    "cut-link": "The link between the leader and a follower is cut.",
+    "isolated-follower": "A follower is cut off from both other members.",
     "frozen-leader": "The leader freezes.",
     "stall-then-kill": "The leader's disk stalls, and later a leader is killed.",
 }

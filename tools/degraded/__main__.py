@@ -1,8 +1,8 @@
-"""Measures what clients see while three members have slow disks or lose their leader.
+"""Measures what clients see while three members have bad disks or links, or no leader.
 
 Each scenario starts a new cluster and prints one line of JSON. Writes and linearizable
 reads go to the members in turn at a fixed rate, and each member has a watcher. Times are
-in milliseconds from when a request was due. The script needs root, Python 3.11 and
+in milliseconds from when a request was due. The script needs root, Python 3.11, nft and
 strace, and it runs in network and mount namespaces of its own.
 """
 

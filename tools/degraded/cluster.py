@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
@@ -17,6 +17,8 @@ ISOLATED = "BENCHMARK_ISOLATED"
 QUOTA_BYTES = 16 << 30
 MEMBERS = range(3)
 API_PORT = 6443
+# Each server runs with a group ID of its own, by which nftables tells its packets apart.
+FIRST_GROUP = 60000
 
 
 def client_port(member: int) -> int:
@@ -69,10 +71,12 @@ class Cluster:
         self.servers: list[subprocess.Popen[bytes]] = []
         self.clients: list[Client] = []
 
-    def spawn(self, name: str, *command: object) -> subprocess.Popen[bytes]:
+    def spawn(
+        self, name: str, *command: object, group: int | None = None
+    ) -> subprocess.Popen[bytes]:
         with (self.root / f"{name}.log").open("ab") as log:
             words = [str(word) for word in command]
-            process = subprocess.Popen(words, stdout=log, stderr=log)
+            process = subprocess.Popen(words, stdout=log, stderr=log, group=group)
         self.stack.callback(process.wait)
         self.stack.callback(process.kill)
         return process
@@ -134,7 +138,8 @@ class Cluster:
     def add_server(self, *command: object) -> None:
         """Starts a server that listens on the next member's client port."""
         member = len(self.servers)
-        self.servers.append(self.spawn(f"m{member}", *command))
+        group = FIRST_GROUP + member
+        self.servers.append(self.spawn(f"m{member}", *command, group=group))
         self.clients.append(Client(client_port(member)))
 
     async def ready(self) -> None:
@@ -209,6 +214,22 @@ class Cluster:
             await asyncio.sleep(seconds)
         finally:
             run("fsfreeze", "--unfreeze", self.disk(member))
+
+    def cut(self, links: Iterable[tuple[int, int]]) -> None:
+        """Drops the packets between each pair of members, but none of their clients."""
+        rules = "".join(
+            f"meta skgid {FIRST_GROUP + source} tcp dport {client_port(target) + 1} "
+            "add @cut { tcp sport . tcp dport } drop; "
+            for link in links
+            for source, target in (link, link[::-1])
+        )
+        run(
+            "nft",
+            "table ip faults { set cut { type inet_service . inet_service; flags dynamic; }; "
+            "chain output { type filter hook output priority 0; "
+            f"{rules}tcp dport . tcp sport @cut drop; }}; }}",
+        )
+        self.stack.callback(run, "nft", "delete table ip faults")
 
     def save_logs(self, directory: Path) -> None:
         directory.mkdir(parents=True, exist_ok=True)

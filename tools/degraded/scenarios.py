@@ -33,6 +33,7 @@ class Scenario:
     sync_seconds: float = 0.2
     stalled: tuple[int, ...] = ()
     round_trip: float = 0
+    cut: tuple[tuple[int, int], ...] = ()
     leader_signal: signal.Signals | None = None
     # Whether to kill the member that leads after the stall, while it has clients.
     then_kill: bool = False
@@ -47,6 +48,8 @@ SCENARIOS = {
     "stalled-follower": Scenario(stalled=(1,)),
     "stalled-disks": Scenario(stalled=(0, 1, 2)),
     "far-apart": Scenario(round_trip=0.03),
+    "cut-link": Scenario(cut=((0, 1),)),
+    "isolated-follower": Scenario(cut=((0, 1), (1, 2))),
     "killed-leader": Scenario(leader_signal=signal.SIGKILL),
     "frozen-leader": Scenario(leader_signal=signal.SIGSTOP),
     "stall-then-kill": Scenario(stalled=(0,), then_kill=True),
@@ -178,6 +181,8 @@ async def measure(
     async with asyncio.TaskGroup() as tasks:
         tasks.create_task(load.send(settings.rate, settings.seconds))
         await asyncio.sleep(settings.seconds / 4)
+        if scenario.cut:
+            cluster.cut((roles[one], roles[other]) for one, other in scenario.cut)
         if scenario.leader_signal:
             cluster.servers[roles[0]].send_signal(scenario.leader_signal)
         if scenario.stalled:
