@@ -1,8 +1,10 @@
 //! The long intervals and timeouts of a server, which tests can shorten.
 //!
 //! The undocumented variables `KVTOOL_TEST_PAUSE_DIVISOR` and `KVTOOL_TEST_TIMEOUT_DIVISOR` divide
-//! the timers of each kind. A timer that no test has to wait for stays beside its code, and so does
-//! one on which data or a promise to clients depends, such as the grace periods of leases.
+//! the timers of each kind, and `KVTOOL_TEST_REQUEST_FACTOR` multiplies the request timeout.
+//!
+//! A timer that no test has to wait for stays beside its code, and so does one on which data or a
+//! promise to clients depends, such as the grace periods of leases.
 
 use Timer::{Pause, Timeout};
 use std::num::NonZeroU8;
@@ -45,6 +47,11 @@ pub(crate) const DISK_HUNG_AFTER: Timer = Timeout(10);
 /// each side.
 pub(crate) const STANDBY_STALLED_AFTER: Timer = Timeout(10);
 
+/// Returns the shortest request timeout, which is etcd's with its default election timeout.
+pub(crate) fn request_timeout_min() -> Duration {
+    Duration::from_secs(7) * factor("KVTOOL_TEST_REQUEST_FACTOR")
+}
+
 /// A time in seconds.
 #[derive(Clone, Copy)]
 pub(crate) enum Timer {
@@ -57,8 +64,8 @@ pub(crate) enum Timer {
 impl Timer {
     /// Returns the time that applies to this process.
     pub(crate) fn get(self) -> Duration {
-        static PAUSES: LazyLock<u32> = LazyLock::new(|| divisor("KVTOOL_TEST_PAUSE_DIVISOR"));
-        static TIMEOUTS: LazyLock<u32> = LazyLock::new(|| divisor("KVTOOL_TEST_TIMEOUT_DIVISOR"));
+        static PAUSES: LazyLock<u32> = LazyLock::new(|| factor("KVTOOL_TEST_PAUSE_DIVISOR"));
+        static TIMEOUTS: LazyLock<u32> = LazyLock::new(|| factor("KVTOOL_TEST_TIMEOUT_DIVISOR"));
         match self {
             Pause(seconds) => Duration::from_secs(seconds) / *PAUSES,
             Timeout(seconds) => Duration::from_secs(seconds) / *TIMEOUTS,
@@ -68,11 +75,11 @@ impl Timer {
 
 /// Returns the number in `variable`, or else 1. It is at most 5, so that a server with a leftover
 /// variable still works.
-fn divisor(variable: &str) -> u32 {
+fn factor(variable: &str) -> u32 {
     let text = std::env::var(variable).unwrap_or_default();
-    let divisor = text.parse().map_or(1, NonZeroU8::get).min(5);
-    if divisor > 1 {
-        tracing::info!("{variable} shortens the timers; it is meant only for tests");
+    let factor = text.parse().map_or(1, NonZeroU8::get).min(5);
+    if factor > 1 {
+        tracing::info!("{variable} changes the timers; it is meant only for tests");
     }
-    divisor.into()
+    factor.into()
 }

@@ -100,6 +100,7 @@ impl Program {
             Self::Kvtool => {
                 let mut command = super::kvtool();
                 command.arg("serve");
+                super::timers::extend_requests(&mut command);
                 add_backend_flags(&mut command, data_dir);
                 command.args(["--listen-client-urls", &client]);
                 command

@@ -40,3 +40,10 @@ pub(super) fn apply_to(command: &mut Command) {
         command.env("KVTOOL_TEST_TIMEOUT_DIVISOR", DIVISOR.to_string());
     }
 }
+
+/// Lets a request take three times as long, which an unoptimized server may need on a busy machine.
+pub(super) fn extend_requests(command: &mut Command) {
+    if CHOSEN.get() == Timers::ShortPauses {
+        command.env("KVTOOL_TEST_REQUEST_FACTOR", "3");
+    }
+}

@@ -50,8 +50,6 @@ use tls::tls_files;
 pub(crate) const WATCH_PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(100);
 /// The largest message that every gRPC implementation supports, minus etcd's request overhead.
 const REQUEST_BYTES_MAX: usize = i32::MAX as usize - REQUEST_OVERHEAD_BYTES;
-/// The shortest request timeout, which is etcd's with its default election timeout.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// Multi-tenancy settings, used when each connection selects its own instance.
 #[derive(Debug, Clone, Copy)]
@@ -183,7 +181,8 @@ impl Settings {
                 auto_compaction: parse(layers.get("auto-compaction-retention"), |retention| {
                     values::auto_compaction(&mode.text, retention)
                 })?,
-                request_timeout: REQUEST_TIMEOUT.max(request_timeout.unwrap_or_default()),
+                request_timeout: crate::timers::request_timeout_min()
+                    .max(request_timeout.unwrap_or_default()),
                 min_ttl_seconds,
                 quota_bytes: parse(layers.get("quota-backend-bytes"), quota_bytes)?,
                 cache_bytes,
