@@ -62,6 +62,7 @@ def cost(title: str, thing: str) -> Row:
     return Row(title, f"memory.costs.{thing}.bytes_each", size)
 
 
+UPDATE_P50 = latency("a pod's update", "pod-update", "p50")
 UPDATE_P99 = latency("a pod's update", "pod-update", "p99")
 CPU = Row(
     "CPU time of all members for a request", "kubernetes.cpu_ms_per_request", millis
@@ -87,7 +88,7 @@ IDLE = Row("Memory of an idle server", "memory.idle_bytes", size)
 
 TABLES = {
     "kubernetes": [
-        latency("a pod's update", "pod-update", "p50"),
+        UPDATE_P50,
         UPDATE_P99,
         latency("the time from a write to its event", "watch", "p99"),
         CPU,
@@ -146,7 +147,12 @@ TABLES = {
     ],
 }
 HEADLINES = {
-    "Three members, five minutes of Kubernetes traffic": [UPDATE_P99, CPU, DISK],
+    "Three members, five minutes of Kubernetes traffic": [
+        UPDATE_P50,
+        UPDATE_P99,
+        CPU,
+        DISK,
+    ],
     "A real API server": [
         FREQUENT_LIST.named("P50 of a consistent list, 20 ms after the last"),
         RARE_LIST.named("The same, 250 ms after the last"),
