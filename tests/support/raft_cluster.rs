@@ -92,6 +92,12 @@ impl RaftCluster {
         self.members[number].directory = directory;
     }
 
+    /// Returns whether a member runs, but has not yet begun to serve its clients.
+    pub fn is_starting(&self, number: usize) -> bool {
+        let server = self.servers[number].as_ref();
+        server.is_some_and(|server| server.logged("ready to serve") == 0)
+    }
+
     /// Returns a member's peer URL.
     pub fn peer_url(&self, number: usize) -> &str {
         &self.members[number].peer_url

@@ -3,7 +3,6 @@
 use crate::api::grpc::conventions::cut_off_error;
 use crate::error::Error;
 use crate::mvcc::Instance;
-use crate::store::StoreError;
 use tonic::codegen::http::HeaderMap;
 
 /// The beginnings of the paths that an instance serves if it was opened without a leader. No keys are
@@ -34,7 +33,7 @@ const REFUSED_WHILE_CUT_OFF: [&str; 6] = [
     "/v3electionpb.Election/",
 ];
 
-/// Rejects a call that needs a leader, with the reason that `--cluster-size` has found at the start.
+/// Rejects a call that needs a leader.
 pub(super) fn check(instance: &Instance, path: &str, metadata: &HeaderMap) -> Result<(), Error> {
     let is_among = |beginnings: &[&str]| beginnings.iter().any(|name| path.starts_with(name));
     if !instance.is_leaderless() {
@@ -46,12 +45,5 @@ pub(super) fn check(instance: &Instance, path: &str, metadata: &HeaderMap) -> Re
     if is_among(&SERVED) {
         return Ok(());
     }
-    let management = instance.store().member().and_then(|raft| raft.management());
-    match management.and_then(|management| management.problem.lock().clone()) {
-        Some(problem) => Err(StoreError::Unavailable(problem.into()).into()),
-        None if is_among(&REFUSED_WHILE_CUT_OFF) || path == "/etcdserverpb.KV/Txn" => {
-            Err(cut_off_error(metadata))
-        }
-        None => Err(Error::NoLeader),
-    }
+    Err(instance.leaderless_error())
 }

@@ -561,7 +561,7 @@ impl Tenancy for CertificateTenancy {
                 return Ok(copy.for_operators());
             }
             if own.is_leaderless() {
-                return Err(Error::NoLeader);
+                return Err(own.leaderless_error());
             }
             let schema = match self.0.access.is_kamaji && !is_operator {
                 true => Some(self.0.schema_of(name).await?),

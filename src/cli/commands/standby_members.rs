@@ -114,7 +114,9 @@ impl Members {
 
 fn problem_of((member, asked): (&survey::Member, &Result<Member>)) -> Option<String> {
     let name = &member.listed.name;
+    let role = member.reached.as_ref().map(survey::Reached::role).ok();
     let problem = match asked {
+        Ok(_) if role == Some(Role::Leaderless) => "knows no leader".to_owned(),
         Ok(asked) => asked.status.errors.first()?.clone(),
         Err(error) => format!("does not respond ({})", error_message(error)),
     };

@@ -392,6 +392,9 @@ impl Instance {
                 token: tokens.assign(&name, &rules, publisher.clock.now_ms())?,
             });
         }
+        if self.is_leaderless() {
+            return Err(self.leaderless_error());
+        }
         let mut verified = None;
         loop {
             let (header, rules) = self.newest_rules_unchecked().await?;

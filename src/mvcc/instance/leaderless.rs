@@ -9,7 +9,7 @@ use crate::mvcc::cluster::registry::Registration;
 use crate::mvcc::keyspace::PeerRecord;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::reader::KeyspaceReader;
-use crate::store::Store;
+use crate::store::{Store, StoreError};
 use std::sync::Arc;
 
 impl Instance {
@@ -68,5 +68,14 @@ impl Instance {
     /// Returns whether the instance comes from [`open_leaderless`](Self::open_leaderless).
     pub(crate) fn is_leaderless(&self) -> bool {
         self.inner.is_leaderless
+    }
+
+    /// Returns the error with which such an instance refuses a call. It is not [`Error::NoLeader`],
+    /// after which etcd's clients never resume a watch.
+    pub(crate) fn leaderless_error(&self) -> Error {
+        let management = self.store().member().and_then(|raft| raft.management());
+        let problem = management.and_then(|management| management.problem.lock().clone());
+        let reason = problem.unwrap_or_else(|| "the member is waiting for a leader".to_owned());
+        StoreError::Unavailable(reason.into()).into()
     }
 }

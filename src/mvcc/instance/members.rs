@@ -67,6 +67,9 @@ impl Instance {
     pub async fn members(&self, linearizable: bool) -> Result<Vec<Member>> {
         let store = &self.inner.store;
         let member = store.member();
+        if linearizable && self.is_leaderless() {
+            return Err(self.leaderless_error());
+        }
         // The local member list is not rate-limited, because responses to membership changes
         // include it.
         if linearizable || member.is_none() {

@@ -1,5 +1,8 @@
-//! Serves the client ports of a member that has started, but finds no leader. Its operator needs its
-//! status and a snapshot, and its clients must learn that they should go elsewhere.
+//! Serves the client ports of a member with `--cluster-size` that has started, but finds no leader. Its
+//! operator needs its status and a snapshot.
+//!
+//! Any other member stays silent until it can serve, as etcd does. gRPC's clients pass over a server
+//! that does not complete its handshake, but keep using one that refuses their calls.
 
 use super::Serving;
 use crate::api::limits::Limits;
@@ -24,20 +27,14 @@ impl Serving<'_> {
         ports: &Ports,
         limits: Limits,
     ) -> Infallible {
-        let Some(raft) = self.store.member() else {
+        let Some((raft, manager)) = self.store.member().zip(self.manager) else {
             return pending().await;
         };
         loop {
-            let refusing = async {
-                match self.manager {
-                    Some(manager) => manager.refuse(&ports.clients, &limits).await,
-                    None => pending().await,
-                }
-            };
             let copy = tokio::select! {
                 biased;
                 copy = self.wait_for_copy(raft, options) => copy,
-                never = refusing => match never {},
+                never = manager.refuse(&ports.clients, &limits) => match never {},
             };
             tracing::warn!("no leader is known: serving only the status, the probes and snapshots");
             tokio::select! {
@@ -48,14 +45,11 @@ impl Serving<'_> {
         }
     }
 
-    /// Returns the member's copy of the keyspace, once a request would have failed for lack of a leader.
+    /// Returns the member's copy of the keyspace, once no leader has been known for a while.
     async fn wait_for_copy(&self, raft: &Raft, options: &Options) -> Instance {
-        let delay = self
-            .manager
-            .map_or(options.request_timeout, |_| REPORT_DELAY);
         loop {
             wait_for(raft, |leadership| !leadership.is_known()).await;
-            if timeout(delay, wait_for(raft, Leadership::is_known))
+            if timeout(REPORT_DELAY, wait_for(raft, Leadership::is_known))
                 .await
                 .is_ok()
             {

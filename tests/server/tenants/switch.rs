@@ -158,6 +158,8 @@ async fn member_without_a_quorum_saves_all_tenants() {
         "--instance-from=client-cert",
         "--instances-operators=operator",
     ];
+    let managed = [&flags[..], &["--cluster-size=3"]].concat();
+    let start_managed = || start(&trio, 0, &files, ports[0], &managed);
     let start = |number: usize| start(&trio, number, &files, ports[number], &flags);
     let (certificate, key) = authority.issue_to("operator", &["operator"], 1);
     std::fs::write(path("operator.crt"), certificate).unwrap();
@@ -203,7 +205,7 @@ async fn member_without_a_quorum_saves_all_tenants() {
     save("running");
 
     members[0].kill();
-    members[0] = start(0);
+    members[0] = start_managed();
     assert!(members[0].wait_for_log("no leader is known: serving"));
     save("restarted");
     let mut tenant = connect(&authority, ports[0], "one");
@@ -212,5 +214,5 @@ async fn member_without_a_quorum_saves_all_tenants() {
         .snapshot(SnapshotRequest {})
         .await
         .unwrap_err();
-    assert_eq!(refused.message(), "etcdserver: no leader");
+    assert_eq!(refused.code(), tonic::Code::Unavailable);
 }

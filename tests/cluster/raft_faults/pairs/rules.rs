@@ -94,6 +94,10 @@ pub async fn check(site: &Site, clients: &Clients, served: &[usize]) -> Vec<Viol
     };
     let mut checks = Vec::new();
     for member in site.condition.all().filter(|one| site.condition.runs(*one)) {
+        // A member that has started without a quorum is silent, so that clients pass it over.
+        if site.is_starting(member) && !site.condition.is_in_quorum(member) {
+            continue;
+        }
         for rule in rules_for(&site.condition, member) {
             checks.push(check.within(LIMIT, rule, member));
         }

@@ -192,6 +192,10 @@ impl Site {
         self.cluster.start(number);
     }
 
+    pub fn is_starting(&self, member: usize) -> bool {
+        self.cluster.is_starting(self.hosts[member].number)
+    }
+
     fn peer_address(&self, member: usize) -> SocketAddrV4 {
         let url = self.cluster.peer_url(self.hosts[member].number);
         url.trim_start_matches("http://")

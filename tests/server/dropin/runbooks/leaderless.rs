@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::support::client::get;
+use std::time::Duration;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
@@ -30,7 +31,18 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
     servers.clear();
     save("--data-dir m0");
 
-    let mut survivor = Server::spawn(site.command(0));
+    // Clients pass over a member only if it does not respond.
+    let silent = Server::spawn(site.command(0));
+    block_until("the port is open", || {
+        std::net::TcpStream::connect(("127.0.0.1", port)).is_ok()
+    });
+    let response = tokio::time::timeout(Duration::from_secs(10), get(port, "/version")).await;
+    assert!(response.is_err(), "{response:?}");
+    drop(silent);
+
+    let mut managed = site.command(0);
+    managed.env("KVTOOL_CLUSTER_SIZE", "2");
+    let mut survivor = Server::spawn(managed);
     survivor.until(|line| line.to_string().contains("no leader is known: serving"));
     save("--user root:secret");
     assert!(
@@ -47,8 +59,17 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
         );
     }
     let mut client = site.client(0).await;
-    let refused = client.kv.put(put_request("b", "")).await.unwrap_err();
-    assert_eq!(refused.message(), "etcdserver: no leader");
+    let watches = futures_util::stream::pending::<WatchRequest>();
+    let list = MemberListRequest { linearizable: true };
+    for refused in [
+        client.kv.put(put_request("b", "")).await.unwrap_err(),
+        client.watch.watch(watches).await.unwrap_err(),
+        client.cluster.member_list(list).await.unwrap_err(),
+    ] {
+        assert_eq!(refused.code(), tonic::Code::Unavailable);
+        // etcd's clients take this text for the final end of a watch.
+        assert!(!refused.message().contains("etcdserver: no leader"));
+    }
 
     // The same client gets the real keyspace once the quorum is back.
     let _other = site.start(&[1]);
