@@ -1,11 +1,13 @@
 //! What the clients and the log of a member show after it has lost its peers.
 #![allow(clippy::unwrap_used)]
 
+use crate::support::json::post;
 use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::wait::{TIMEOUT, eventually, retry};
 use futures_util::{StreamExt, stream};
 use kvtool::pb::etcdserverpb::*;
+use std::time::Duration;
 use tonic::{Code, Request};
 
 const NO_LEADER: &str = "etcdserver: no leader";
@@ -81,6 +83,23 @@ async fn member_lets_its_clients_go_and_applies_no_refused_write() {
         NO_LEADER
     );
     client.kv.range(range(true)).await.unwrap();
+
+    // The gateway's clients go elsewhere only after a timeout.
+    let port = cluster.server(0).port();
+    let renewal = format!(r#"{{"ID":"{id}"}}"#);
+    for (path, body) in [
+        ("/v3/kv/put", r#"{"key":"aw=="}"#),
+        ("/v3/kv/range", r#"{"key":"aw=="}"#),
+        (
+            "/v3/kv/txn",
+            r#"{"success":[{"request_put":{"key":"aw=="}}]}"#,
+        ),
+        ("/v3/lease/keepalive", &renewal),
+    ] {
+        let call = async { post(port, path, &[], body).await.text().await };
+        let response = tokio::time::timeout(Duration::from_millis(500), call).await;
+        assert!(response.is_err(), "{path}: {response:?}");
+    }
 
     for other in [1, 2] {
         cluster.server(other).signal("CONT");

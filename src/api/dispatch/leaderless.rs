@@ -1,6 +1,6 @@
 //! What an instance serves if it was opened without a leader, or its member is cut off.
 
-use crate::api::grpc::conventions::cut_off_error;
+use crate::api::grpc::conventions::{cut_off_error, wants_refusal};
 use crate::error::Error;
 use crate::mvcc::Instance;
 use tonic::codegen::http::HeaderMap;
@@ -37,7 +37,7 @@ const REFUSED_WHILE_CUT_OFF: [&str; 6] = [
 pub(super) fn check(instance: &Instance, path: &str, metadata: &HeaderMap) -> Result<(), Error> {
     let is_among = |beginnings: &[&str]| beginnings.iter().any(|name| path.starts_with(name));
     if !instance.is_leaderless() {
-        if instance.is_cut_off() && is_among(&REFUSED_WHILE_CUT_OFF) {
+        if instance.is_cut_off() && wants_refusal(metadata) && is_among(&REFUSED_WHILE_CUT_OFF) {
             return Err(cut_off_error(metadata));
         }
         return Ok(());

@@ -2,7 +2,7 @@
 
 use super::authenticate::Authenticator;
 use crate::api::control::{ControlPlane, ControlPlanes};
-use crate::api::grpc::conventions::cut_off_error;
+use crate::api::grpc::conventions::{cut_off_error, wants_refusal};
 use crate::api::grpc::reply::Reply;
 use crate::api::grpc::unary::{KvHandler, RequestContext};
 use crate::api::transport::range_stream_body;
@@ -76,6 +76,11 @@ pub struct Kv {
 }
 
 impl Kv {
+    /// Returns whether this call is refused at once if it needs a leader.
+    fn refuses(&self, context: &RequestContext) -> bool {
+        self.authenticator.is_cut_off() && wants_refusal(&context.headers)
+    }
+
     /// Creates the service.
     pub fn new(authenticator: Authenticator) -> Self {
         Self {
@@ -112,7 +117,7 @@ impl KvHandler for Kv {
         request: RangeRequest,
     ) -> impl Future<Output = Result<Reply<RangeResponse>, Status>> + Send {
         let plane = self.plane_of(&context, &request.key, &request.range_end);
-        let is_refused = !request.serializable && self.authenticator.is_cut_off();
+        let is_refused = !request.serializable && self.refuses(&context);
         match self
             .authenticator
             .anonymous()
@@ -198,7 +203,7 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<Reply<TxnResponse>, Status>> + Send {
-        let is_refused = self.authenticator.is_cut_off() && !is_serializable(&request);
+        let is_refused = self.refuses(&context) && !is_serializable(&request);
         match self.authenticator.anonymous_writer() {
             Some(instance) if !is_refused && !is_long_txn(&request) => {
                 Either::Left(txn(instance, request, None).map_err(Status::from))
@@ -240,7 +245,7 @@ impl kv_server::Kv for Kv {
         request: Request<RangeRequest>,
     ) -> Result<Response<Self::RangeStreamStream>, Status> {
         let (context, request) = RequestContext::of(request);
-        if !request.serializable && self.authenticator.is_cut_off() {
+        if !request.serializable && self.refuses(&context) {
             return Err(Error::NoLeader.into());
         }
         let slots = context.origin.read_slots();

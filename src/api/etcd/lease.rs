@@ -2,7 +2,7 @@
 
 use super::authenticate::{Authenticator, credentials};
 use super::{termination, until};
-use crate::api::grpc::conventions::to_etcd_status;
+use crate::api::grpc::conventions::{to_etcd_status, wants_refusal};
 use crate::api::shutdown::Stopping;
 use crate::error::Error;
 use crate::pb::etcdserverpb::*;
@@ -64,6 +64,7 @@ impl lease_server::Lease for Lease {
     ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
         let authenticator = self.authenticator.clone();
         let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
+        let wants_refusal = wants_refusal(request.metadata().as_ref());
         let credentials = Arc::new(credentials(request.metadata(), request.extensions()));
         let responses = request.into_inner().map(move |request| {
             let (authenticator, credentials) = (authenticator.clone(), credentials.clone());
@@ -92,10 +93,10 @@ impl lease_server::Lease for Lease {
                 std::future::pending().await
             }
         };
-        let end = async {
+        let end = async move {
             tokio::select! {
                 error = ending => error.into(),
-                () = cut_off => Error::NoLeader.into(),
+                () = cut_off, if wants_refusal => Error::NoLeader.into(),
             }
         };
         Ok(Response::new(until(responses, end)))

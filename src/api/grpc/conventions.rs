@@ -15,6 +15,9 @@ pub(crate) static REQUIRE_LEADER: HeaderName = HeaderName::from_static("hasleade
 /// Header in which etcd's Go client sends its API version.
 pub(crate) static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
 
+/// Header that the JSON gateway adds to its calls.
+pub(crate) const FROM_GATEWAY: &str = "kvtool-gateway";
+
 /// Header that names the compression of a call's messages.
 pub(crate) static ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
 
@@ -46,6 +49,14 @@ pub(crate) fn reject_oversized(bytes: usize, limit: usize) -> Status {
 pub(crate) fn requires_leader(metadata: &HeaderMap) -> bool {
     let required = metadata.get(&REQUIRE_LEADER);
     required.is_some_and(|value| value == "true")
+}
+
+/// Returns whether a member that is cut off refuses this call, instead of waiting for a leader.
+///
+/// Clients of the JSON gateway, such as Patroni before 4.0.6, choose another endpoint only after a
+/// timeout. They would repeat a refused call on the same member until their leases have ended.
+pub(crate) fn wants_refusal(metadata: &HeaderMap) -> bool {
+    !metadata.contains_key(FROM_GATEWAY) || requires_leader(metadata)
 }
 
 /// Returns the error with which a member that is cut off refuses a call **before it begins**.
