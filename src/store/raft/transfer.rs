@@ -102,6 +102,13 @@ impl Reason {
     pub(super) fn may_recur(self) -> bool {
         matches!(self, Self::Stalled | Self::Slow | Self::Distance)
     }
+
+    /// Returns whether the wait for the `earlier` reason counts for this one too. A sick leader may
+    /// alternate between faults: it is slow early in each long sync, and stalled later.
+    pub(super) fn continues(self, earlier: Self) -> bool {
+        let is_fault = |reason| !matches!(reason, Self::Priority | Self::Distance);
+        self == earlier || (is_fault(self) && is_fault(earlier))
+    }
 }
 
 /// Returns why `follower` would clearly be a better leader, if it would.
@@ -142,7 +149,8 @@ pub(super) struct Leader {
     pub(super) is_late: bool,
     /// The age of the test, if one has begun.
     pub(super) test_age: Option<u64>,
-    pub(super) has_passed: bool,
+    /// How long it has taken to sync the test entry, if it has done so.
+    pub(super) passed_after: Option<u64>,
 }
 
 /// What a leader knows about another voter.
@@ -156,8 +164,8 @@ pub(super) struct Follower {
     /// Whether the leader hears it or is connected to it. Otherwise its disk is assumed to be good.
     pub(super) is_reached: bool,
     pub(super) waits_for_disk: bool,
-    /// Whether it has synced the test entry.
-    pub(super) has_passed: bool,
+    /// How long it has taken to sync the test entry, if it has done so.
+    pub(super) passed_after: Option<u64>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -172,16 +180,9 @@ pub(super) enum Decision {
 pub(super) fn decide(leader: &Leader, followers: &[Follower]) -> Decision {
     let with_reason = |follower| Some((follower, due_reason(leader, follower, followers)?));
     let due = Vec::from_iter(followers.iter().filter_map(with_reason));
-    // A voter that still lacks the test entry after this time, but has no write pending, can vote.
-    let is_young = leader.test_age < Some(leader.election_timeout);
-    let may_not_vote = |voter: &&Follower| {
-        voter.is_reached && !voter.has_passed && (is_young || voter.waits_for_disk)
-    };
-    let doubtful = followers.iter().filter(may_not_vote).count() + usize::from(!leader.has_passed);
-    let needed = quorum(followers.len() + 1) + doubtful;
-    let electable = due.iter().filter(|(follower, _)| {
-        follower.has_passed && usize::from(follower.condition.voters) >= needed
-    });
+    let electable = due
+        .iter()
+        .filter(|(follower, _)| is_electable(follower, leader, followers));
     let best_rank = due
         .iter()
         .map(|(follower, _)| rank(follower.condition))
@@ -197,6 +198,29 @@ pub(super) fn decide(leader: &Leader, followers: &[Follower]) -> Decision {
         _ if due.is_empty() => Decision::Stay,
         _ => Decision::Test,
     }
+}
+
+/// Returns whether the test shows that `successor` would get enough votes before its election ends.
+fn is_electable(successor: &Follower, leader: &Leader, followers: &[Follower]) -> bool {
+    let Some(own_sync) = successor.passed_after else {
+        return false;
+    };
+    let timeout = leader.election_timeout;
+    // A candidate syncs its term and each voter its vote, within one to two timeouts. The times also
+    // include earlier entries, so they must not keep a busy cluster from following a request.
+    let is_late = |sync: u64, limit: u64| leader.request.is_none() && own_sync + sync >= limit;
+    // A voter that still lacks the test entry after this time, but has no write pending, can vote.
+    let is_young = leader.test_age < Some(timeout);
+    let may_not_vote = |voter: &&Follower| match voter.passed_after {
+        Some(sync) => voter.id != successor.id && is_late(sync, timeout + timeout / 2),
+        None => voter.is_reached && (is_young || voter.waits_for_disk),
+    };
+    // If the quorum needs the leader's slow disk, a transfer gains too little to risk a second election.
+    let lacks_leader = leader
+        .passed_after
+        .is_none_or(|sync| is_late(sync, timeout));
+    let doubtful = followers.iter().filter(may_not_vote).count() + usize::from(lacks_leader);
+    usize::from(successor.condition.voters) >= quorum(followers.len() + 1) + doubtful
 }
 
 /// Orders possible successors. The greatest is the best.

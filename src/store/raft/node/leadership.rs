@@ -81,14 +81,22 @@ impl Recent {
     }
 }
 
+/// The empty entry that precedes a transfer.
+struct Test {
+    index: u64,
+    /// The tick at which it was appended.
+    begun: u64,
+    /// The ticks after which each member had synced it.
+    passed_after: BTreeMap<u64, u64>,
+}
+
 /// What a leader keeps for its term.
 #[derive(Default)]
 struct Leading {
     reports: BTreeMap<u64, Report>,
     /// The commit index at each tick of the last half of an election timeout.
     commits: VecDeque<u64>,
-    /// The index of the test entry, and the tick at which it was appended.
-    test: Option<(u64, u64)>,
+    test: Option<Test>,
     request: Option<(u64, Reason)>,
     requested_at: u64,
     paused_until: u64,
@@ -165,7 +173,7 @@ impl Transfers {
             .retain(|_, report| is_within(report.heard, 1));
         leading
             .test
-            .take_if(|(_, begun)| !is_within(*begun, TEST_TIMEOUTS));
+            .take_if(|test| !is_within(test.begun, TEST_TIMEOUTS));
         if !is_within(leading.requested_at, TEST_TIMEOUTS) {
             leading.request = None;
         }
@@ -306,33 +314,47 @@ impl<L: Log> Node<L> {
         }
         for report in leading.reports.values_mut() {
             let reason = transfer::advantage(*own, report.condition).filter(|_| report.keeps_up);
-            if reason != report.advantage.map(|(reason, _)| reason) {
-                report.advantage = reason.map(|reason| (reason, now));
+            report.advantage = reason.map(|reason| match report.advantage {
+                Some((earlier, since)) if reason.continues(earlier) => (reason, since),
+                _ => (reason, now),
+            });
+        }
+        if let Some(test) = &mut leading.test {
+            for (id, progress) in self.raw.raft.prs().iter() {
+                if progress.matched >= test.index {
+                    test.passed_after.entry(*id).or_insert(now - test.begun);
+                }
             }
         }
         let leader = self.as_leader();
         match transfer::decide(&leader, &self.followers()) {
-            Decision::Stay if leader.has_passed && leader.test_age >= Some(TEST_PAUSE) => {
+            Decision::Stay
+                if leader.passed_after.is_some() && leader.test_age >= Some(TEST_PAUSE) =>
+            {
                 self.transfers.leading.test = None;
             }
             Decision::Test if leader.test_age.is_none() => {
                 let appended = self.append(Entry::default()).ok();
                 let index = self.raw.raft.raft_log.last_index();
-                self.transfers.leading.test = appended.map(|()| (index, now));
+                self.transfers.leading.test = appended.map(|()| Test {
+                    index,
+                    begun: now,
+                    passed_after: BTreeMap::new(),
+                });
             }
             Decision::Transfer(to, reason) => self.hand_over(to, reason),
             Decision::Stay | Decision::Test => {}
         }
     }
 
-    fn has_passed_test(&self, id: u64) -> bool {
-        let both = self.transfers.leading.test.zip(self.raw.raft.prs().get(id));
-        both.is_some_and(|((index, _), progress)| progress.matched >= index)
+    fn passed_after(&self, id: u64) -> Option<u64> {
+        let test = self.transfers.leading.test.as_ref()?;
+        test.passed_after.get(&id).copied()
     }
 
     fn as_leader(&self) -> Leader {
         let transfers = &self.transfers;
-        let test = transfers.leading.test;
+        let test = transfers.leading.test.as_ref();
         let (chosen_term, chosen_until) = transfers.chosen;
         let is_chosen = chosen_term == self.raw.raft.term && transfers.ticks < chosen_until;
         Leader {
@@ -343,10 +365,10 @@ impl<L: Log> Node<L> {
             recurrences: transfers.recurrences.count,
             is_late: self
                 .disk
-                .lateness(test.map_or(0, |(index, _)| index))
+                .lateness(test.map_or(0, |test| test.index))
                 .is_some(),
-            test_age: test.map(|(_, begun)| transfers.ticks - begun),
-            has_passed: self.has_passed_test(self.raw.raft.id),
+            test_age: test.map(|test| transfers.ticks - test.begun),
+            passed_after: self.passed_after(self.raw.raft.id),
         }
     }
 
@@ -363,7 +385,7 @@ impl<L: Log> Node<L> {
                 is_reached: report.is_some() || transfers.connected.contains(id),
                 // A member that cannot sync this leader's term is silent.
                 waits_for_disk: report.is_none_or(|report| report.waits_for_disk),
-                has_passed: self.has_passed_test(*id),
+                passed_after: self.passed_after(*id),
             }
         };
         let voters = self.point().members.voters.iter();

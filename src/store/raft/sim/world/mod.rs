@@ -59,6 +59,8 @@ pub struct World {
     next_member: u64,
     paused: BTreeMap<u64, u64>,
     slow: BTreeMap<u64, u64>,
+    /// The least time of a sync on those disks.
+    slow_sync: u64,
     /// The time until which each disk completes no sync.
     stalled: BTreeMap<u64, u64>,
     /// The members that have an [`Event::DiskCheck`] in the queue.
@@ -126,6 +128,7 @@ impl World {
             next_member: plan.initial_members + 1,
             paused: BTreeMap::new(),
             slow: BTreeMap::new(),
+            slow_sync: 2 * TICK,
             stalled: BTreeMap::new(),
             checking: BTreeSet::new(),
             sabotage,
@@ -287,7 +290,7 @@ impl World {
         let (low, high) = self.plan.sync;
         let mut took = self.random.between(low, high) as u64;
         if self.slow.get(&id).is_some_and(|until| self.now < *until) {
-            took = (20 * took).max(2 * TICK);
+            took = (20 * took).max(self.slow_sync);
         }
         let start = self.members[&id].starts;
         self.later(took, Event::Synced(id, start));
