@@ -7,7 +7,7 @@ use crate::client::errors::{error_message, status_message};
 use crate::client::survey::{self, Identity, Problem};
 use crate::client::{Client, ConnectError, Dialer, kine};
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
-use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListResponse};
+use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, Member, MemberListResponse};
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest};
 use crate::upstream::tenants::{list_with_reserved, some_of};
@@ -281,6 +281,17 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     if endpoints.is_empty() && unusable.is_empty() {
         endpoints = dialer.endpoints().to_vec();
     }
+    // A URL that several members advertise leads to only one of them.
+    let is_shared = |url: &str| survey::advertisers(&list, url).len() > 1;
+    let lacks_own_url = |member: &&Member| member.client_ur_ls.iter().all(|url| is_shared(url));
+    let hidden = Vec::from_iter(list.members.iter().filter(lacks_own_url));
+    if hidden.iter().any(|member| !member.client_ur_ls.is_empty()) {
+        for given in dialer.endpoints() {
+            if endpoints.iter().all(|listed| listed.url() != given.url()) {
+                endpoints.push(given.clone());
+            }
+        }
+    }
     let query = || join_all(endpoints.iter().map(|url| query_row(dialer, url, &list)));
     let mut rows = query().await;
     // The responses may come from before and after a change of leader.
@@ -291,14 +302,20 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     for (row, error) in rows.iter_mut().zip(contradictions) {
         (row.status.iter_mut()).for_each(|it| it.errors.extend(error.clone()));
     }
-    for member in &list.members {
-        if member.client_ur_ls.is_empty() && !member.is_learner {
-            let id = member.id;
-            for status in rows.iter_mut().flat_map(|row| &mut row.status) {
-                status.errors.push(format!(
-                    "the voter {id:x} has never started: start it, or remove it"
-                ));
-            }
+    for member in hidden {
+        let id = format!("{:x}", member.id);
+        let mut statuses = rows.iter().flat_map(|row| &row.status);
+        let error = match member.client_ur_ls.first() {
+            None if member.is_learner => continue,
+            None => format!("the voter {id} has never started: start it, or remove it"),
+            Some(_) if statuses.any(|status| status.member_id == id) => continue,
+            Some(url) => format!(
+                "the member {id} shares {url} with others, and has not responded: give its own \
+                 address in --endpoints"
+            ),
+        };
+        for status in rows.iter_mut().flat_map(|row| &mut row.status) {
+            status.errors.push(error.clone());
         }
     }
     rows.extend(unusable);

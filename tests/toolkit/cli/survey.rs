@@ -292,3 +292,16 @@ async fn tunnels_stand_for_their_members_but_other_servers_do_not() {
         });
     }
 }
+
+#[test]
+fn status_passes_only_if_each_member_behind_a_shared_url_responds() {
+    let mut cluster = RaftCluster::new(2, &[]);
+    let shared = cluster.endpoint(0);
+    start(&mut cluster, [&shared, &shared], &[]);
+    let check = |endpoints: &str| at(endpoints, STATUS).arg("--check").output().unwrap();
+    let both = format!("{shared},{}", cluster.endpoint(1));
+    block_until("both members pass", || check(&both).status.success());
+    let output = check(&shared);
+    assert_eq!(output.status.code(), Some(3));
+    assert!(String::from_utf8_lossy(&output.stdout).contains("has not responded"));
+}
