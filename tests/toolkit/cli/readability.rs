@@ -254,3 +254,14 @@ async fn the_printed_commands_undo_a_doubtful_load() {
     paste(&keyspace, said.split_once("to them:\n").unwrap().1);
     keyspace.run(&["diff", &format!("@{revision}")]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn plain_key_comes_back_where_no_api_server_has_run() {
+    const KEY: &str = "/registry/jobs/1";
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    keyspace.put(KEY, b"text".to_vec()).await;
+    keyspace.delete(KEY).await;
+    let output = keyspace.command(&["undelete", KEY]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(keyspace.json(&["dump", KEY])["value"], "text");
+}

@@ -27,7 +27,8 @@ pub(super) struct Cluster<'a> {
     /// The custom resources, which are read when the first one is needed.
     custom: Option<Vec<Kind>>,
     /// Whether a kube-apiserver has used each of the prefixes that have been checked.
-    prefixes: HashMap<String, bool>,
+    prefixes: HashMap<String, Option<bool>>,
+    is_located: bool,
 }
 
 impl<'a> Cluster<'a> {
@@ -39,22 +40,30 @@ impl<'a> Cluster<'a> {
             built_in: Kind::built_in().collect(),
             custom: None,
             prefixes: HashMap::new(),
+            is_located: false,
         }
     }
 
-    /// Returns whether a kube-apiserver has used a prefix. If the user lacks the right to find that
-    /// out, it is assumed for the default prefix.
-    pub(super) async fn runs_at(&mut self, prefix: &str) -> Result<bool> {
+    /// Returns whether a kube-apiserver has used a prefix, unless the user lacks the right to know.
+    pub(super) async fn has_run_at(&mut self, prefix: &str) -> Result<Option<bool>> {
         if !self.prefixes.contains_key(prefix) {
             // Every kube-apiserver creates this namespace.
             let key = format!("{prefix}/namespaces/kube-system").into();
-            let runs = match unless_denied(self.writer.read(&key).await)? {
-                Some(found) => found.is_some_and(|kv| kubernetes::decode(&kv.value).is_some()),
-                None => prefix == DEFAULT_PREFIX,
-            };
-            self.prefixes.insert(prefix.to_owned(), runs);
+            let read = unless_denied(self.writer.read(&key).await)?;
+            let is_object = |kv: KeyValue| kubernetes::decode(&kv.value).is_some();
+            let has_run = read.map(|found| found.is_some_and(is_object));
+            self.prefixes.insert(prefix.to_owned(), has_run);
         }
         Ok(self.prefixes[prefix])
+    }
+
+    /// Returns whether Kubernetes objects under a prefix are assumed to be for a kube-apiserver.
+    async fn runs_at(&mut self, prefix: &str) -> Result<bool> {
+        if self.is_located && prefix == self.prefix {
+            return Ok(true);
+        }
+        let has_run = self.has_run_at(prefix).await?;
+        Ok(has_run.unwrap_or(prefix == DEFAULT_PREFIX))
     }
 
     /// Returns the prefix of the kube-apiserver to which a key belongs, if there is one.
@@ -76,7 +85,7 @@ impl<'a> Cluster<'a> {
         if let Some(prefix) = self.prefix_of(key).await? {
             self.prefix = prefix.to_owned();
         }
-        self.prefixes.insert(self.prefix.clone(), true);
+        self.is_located = true;
         Ok(())
     }
 

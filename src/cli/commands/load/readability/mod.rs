@@ -171,7 +171,9 @@ pub(super) async fn check_others(entries: &[Entry], cluster: &mut Cluster<'_>) -
         };
         let is_built_in = cluster.kind_in(parts.directory).is_some();
         let definition = resource::definition_key(&parts).filter(|_| !is_built_in);
-        if (!is_built_in && definition.is_none()) || !cluster.runs_at(parts.prefix).await? {
+        if (!is_built_in && definition.is_none())
+            || cluster.has_run_at(parts.prefix).await? != Some(true)
+        {
             continue;
         }
         if let Some(definition) = definition
