@@ -94,7 +94,7 @@ async fn the_file_and_the_live_objects_decide_about_the_encryption() {
         ("aescbc1", "", "aescbc2", Refuses),
         ("aescbc1", "identity", "", NeedsForce),
         ("aescbc1", "identity", "identity", Refuses),
-        ("aescbc1", "identity", "identity aescbc1", Converts),
+        ("aescbc1", "identity", "identity aescbc1", NeedsForce),
         ("aescbc1", "identity", "aescbc1 identity", NeedsForce),
         ("aescbc1", "kms1", "kms1 aescbc1", Warns),
         ("identity", "identity", "", Writes),

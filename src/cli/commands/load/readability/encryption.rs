@@ -120,6 +120,10 @@ fn with_providers(
             "--encryption-config writes with {own}, but no object of its kind on the server is \
              stored that way: {GIVE_FILE}, or rewrite those objects with kubectl first"
         )),
+        _ if matches!(providers[0], Provider::Identity) && !is_empty => Likely(format!(
+            "it is stored with {own}, which no object of its kind on the server uses: make sure \
+             that kube-apiserver has that provider, and add --force"
+        )),
         _ => Possible(format!(
             "no object of its kind on the server confirms that kube-apiserver has the provider \
              {own} of --encryption-config"
@@ -138,12 +142,9 @@ fn choose(
     if is_in_use || candidate.plain.is_none() {
         return current;
     }
-    let can_write = |position: &usize| match providers[*position] {
-        Provider::Local(_) => true,
-        // A value loses its encryption only if the file and the server agree on that.
-        Provider::Identity => *position == 0 && resource.unreadable.is_none(),
-        Provider::Kms(_) => false,
-    };
+    // A value never loses its encryption, because the file and the server's objects may both be from
+    // before it was turned on.
+    let can_write = |position: &usize| matches!(providers[*position], Provider::Local(_));
     let confirmed = resource.in_use.iter().copied().find(can_write);
     let is_first_best = resource.labels.is_empty() && matches!(providers, [Provider::Local(_), ..]);
     confirmed.or(is_first_best.then_some(0)).or(current)
