@@ -11,6 +11,11 @@ use clap::{Arg, ArgAction, Command};
 use std::collections::HashMap;
 use std::ffi::OsString;
 
+/// The dashes into which editors and chat programs turn the hyphens of a flag.
+const DASHES: [char; 7] = [
+    '\u{2010}', '\u{2011}', '\u{2012}', '\u{2013}', '\u{2014}', '\u{2015}', '\u{2212}',
+];
+
 /// Joins each optional value to its flag with `=`, and resolves the value of a switch, as in
 /// `--prefix=true`. The first argument is the program name.
 ///
@@ -61,6 +66,23 @@ pub(super) fn attach(
             scopes.push(subcommand);
             continue;
         }
+        // A command that was copied from a page may also have a no-break space before a flag.
+        let typed = word.trim_start().replace(DASHES, "-");
+        if typed.starts_with('-') && typed != word {
+            let meant = format!("--{}", typed.trim_start_matches('-'));
+            let error = UsageError::new(format!(
+                "{} looks like a flag, but begins with another character than a hyphen: type it \
+                 again or, if it is an argument of the command, put it after --",
+                shell_word(&word)
+            ));
+            if scopes
+                .iter()
+                .any(|scope| find_flag(scope, &meant).is_some())
+            {
+                return Err(error);
+            }
+            stray = Some(error);
+        }
         if let Some((flag, has_value)) = before {
             let name = flag.get_long().unwrap_or_default();
             let values = flag.get_possible_values();
@@ -70,7 +92,9 @@ pub(super) fn attach(
                 attached.push(format!("--{name}={word}").into());
                 continue;
             }
-            let is_boolean = word.to_lowercase().parse::<bool>().is_ok();
+            // `--range` excuses other doubtful words, but not what may be its own value.
+            let is_boolean = word.to_lowercase().parse::<bool>().is_ok()
+                || name == "range" && boolean(word.trim_start_matches('=')).is_some();
             if is_boolean && !has_value || is_open && positionals > 0 {
                 return Err(ambiguous(&word, flag));
             }
@@ -198,6 +222,12 @@ mod tests {
             ("del a --endpoints one:2379, two:2379", None),
             ("del a --user root secret", None),
             ("del a --prev-kv b --range", Some("a b")),
+            ("del a --range no", None),
+            ("del --range 1 a", None),
+            ("del a \u{2014}prefix", None),
+            ("del a \u{2013}y", None),
+            ("put a \u{2013}prev-kv", None),
+            ("put a \u{2212}5", Some("a \u{2212}5")),
             ("put a --node k0s", None),
             ("put a --prev-kv 1", Some("a 1")),
             ("put a --lease 1f true", Some("a true")),
