@@ -299,7 +299,7 @@ impl Dialer {
         self
     }
 
-    /// Connects to the first endpoint that can serve requests, or else to the first that responds.
+    /// Connects to the first endpoint that can serve requests, or else to the one with the newest data.
     ///
     /// # Errors
     ///
@@ -330,18 +330,23 @@ impl Dialer {
     async fn connect_to_one_of(&self, endpoints: &[Endpoint]) -> Result<Client> {
         let mut failures = Vec::new();
         let mut fallback = None;
+        let mut newest = None;
         let mut left = endpoints.len();
         for endpoint in endpoints {
             left -= 1;
             let tried = match left == 0 && fallback.is_none() {
                 // This is the only candidate left, so probing it is pointless.
-                true => self.connect_to(endpoint).await.map(|it| (it, true)),
+                true => self.connect_to(endpoint).await.map(|client| (client, None)),
                 // The box keeps the futures of all callers small enough for a debug build's stack.
                 false => Box::pin(self.probe(endpoint)).await,
             };
             match tried {
-                Ok((client, true)) => return Ok(client),
-                Ok((client, false)) => fallback = fallback.or(Some(client)),
+                Ok((client, None)) => return Ok(client),
+                Ok((client, revision)) if revision > newest => {
+                    fallback = Some(client);
+                    newest = revision;
+                }
+                Ok(_) => {}
                 Err(error) if may_differ_elsewhere(&error) => failures.push(error_message(&error)),
                 Err(error) => return Err(error),
             }
@@ -353,20 +358,21 @@ impl Dialer {
     }
 
     /// Connects to an endpoint and requests its status, because a frozen server still accepts
-    /// connections. The flag is `false` if the server responds but is a learner or has no leader.
-    async fn probe(&self, endpoint: &Endpoint) -> Result<(Client, bool)> {
+    /// connections. Also returns the server's revision if it is a learner or has no leader.
+    async fn probe(&self, endpoint: &Endpoint) -> Result<(Client, Option<i64>)> {
         let probe = async {
             let client = self.connect_to(endpoint).await?;
-            let can_serve = match Reached::over(client.clone()).await {
-                Ok(server) => matches!(server.role(), Role::Leader | Role::Follower),
+            let revision = match Reached::over(client.clone()).await {
+                Ok(server) if matches!(server.role(), Role::Leader | Role::Follower) => None,
+                Ok(server) => Some(server.revision()),
                 Err(status) if is_transient(&status) => {
                     return Err(status)
                         .with_context(|| format!("{} is unavailable", endpoint.url()));
                 }
                 // A permanent error still shows that the server is responsive.
-                Err(_) => true,
+                Err(_) => None,
             };
-            Ok((client, can_serve))
+            Ok((client, revision))
         };
         self.in_time(endpoint, probe.map(Ok)).await?
     }

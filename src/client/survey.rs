@@ -23,6 +23,8 @@ use tonic::Status;
 const SAMPLES: usize = 16;
 /// The number of members that are polled besides the given endpoints.
 const MEMBERS_MAX: usize = 64;
+/// How long a command waits for a member that it asks only in order to give advice.
+const ADVICE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Why a member has not been reached.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -100,6 +102,10 @@ impl Reached {
         let status = client.maintenance.status(request).await?.into_inner();
         let id = Identity::of(status.header);
         Ok(Self { id, client, status })
+    }
+
+    pub(crate) fn revision(&self) -> i64 {
+        self.status.header.unwrap_or_default().revision
     }
 
     pub(crate) fn role(&self) -> Role {
@@ -282,6 +288,16 @@ pub(crate) async fn list(client: &Client) -> anyhow::Result<MemberListResponse> 
     let request = client.request(MemberListRequest::default());
     let response = client.cluster.clone().member_list(request).await;
     Ok(response.context("cannot list the members")?.into_inner())
+}
+
+/// Returns the member with the newest data, if the server of `client` has no leader and older data.
+pub(crate) async fn newer_than(dialer: &Dialer, client: &Client) -> Option<Reached> {
+    let own = Reached::over(client.clone()).await.ok();
+    let own = own.filter(|own| own.role() == Role::Leaderless)?;
+    let survey = Survey::take(dialer, list(client).await.ok()?, ADVICE_TIMEOUT).await;
+    let reached = survey.members.into_iter().flat_map(|member| member.reached);
+    let newer = reached.filter(|other| other.id != own.id && other.revision() > own.revision());
+    newer.max_by_key(Reached::revision)
 }
 
 /// Returns the endpoints of the advertised `urls` that may be used. Fails if there are only others.

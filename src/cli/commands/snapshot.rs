@@ -7,12 +7,13 @@ use super::restore_target::{Target, TargetArgs};
 use crate::bolt::BoltError;
 use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Client, Dialer, tenant};
+use crate::client::{Client, Dialer, survey, tenant};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{clock_warning, recovery_term};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, COMPRESSED_FORMAT};
 use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy};
+use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
 use crate::server::member;
@@ -282,7 +283,18 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
         let client = dialer.connect().await?;
         warn_of_others(&dialer, &client, true).await?;
         let saved = download(&client, file, crate::store::disk::check_fit).await;
-        saved.with_context(|| format!("{shown} was not saved"))
+        let warning = saved.with_context(|| format!("{shown} was not saved"))?;
+        let Some(newer) = Box::pin(survey::newer_than(&dialer, &client)).await else {
+            return Ok(warning);
+        };
+        let text = format!(
+            "the snapshot lacks the latest writes: another member has revision {}, so save one with \
+             --endpoints {}",
+            newer.revision(),
+            shell_word(newer.client.url())
+        );
+        progress::warn(&text);
+        Ok(Some(text))
     };
     save_with(output, write).await
 }

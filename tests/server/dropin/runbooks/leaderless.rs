@@ -77,3 +77,29 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
     let put = client.as_root(put_request("b", "")).await;
     client.kv.put(put).await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn snapshot_comes_from_the_survivor_with_the_newest_data() {
+    let site = Site::new(4);
+    let mut servers = site.start(&[0, 1, 2, 3]);
+    site.put("a").await;
+    assert_eq!(site.keys(3).await, ["a"]);
+    servers.pop().unwrap().stop();
+    site.put("b").await;
+    servers.truncate(1);
+    block_until("the leader is lost", || {
+        site.shell("$K status").contains("no leader")
+    });
+    let mut managed = site.command(3);
+    managed.env("KVTOOL_CLUSTER_SIZE", "4");
+    let mut outdated = Server::spawn(managed);
+    outdated.until(|line| line.to_string().contains("no leader is known: serving"));
+
+    let [newer, older] = [0, 3].map(|member| &site.urls[member].0);
+    let said = site.shell(&format!(
+        "$K snapshot save last.db --endpoints {older},{newer}; $K snapshot status last.db"
+    ));
+    assert!(said.contains(" 2 keys"), "{said}");
+    let said = site.shell(&format!("$K snapshot save old.db --endpoints {older}"));
+    assert!(said.contains(&format!("--endpoints {newer}")), "{said}");
+}
