@@ -214,20 +214,18 @@ fn etcd_quota(bytes: u64) -> u64 {
     (bytes + bytes / 2).next_multiple_of(64 << 20)
 }
 
-fn quota_advice(quota: u64) -> String {
-    format!(
-        "to restore it to etcd, --quota-backend-bytes should be at least {quota} ({}; etcd's default is 2 GiB)",
+fn note_quota(quota: u64) {
+    progress::note(format_args!(
+        "to restore the snapshot to etcd, --quota-backend-bytes should be at least {quota} ({}; \
+         etcd's default is 2 GiB)",
         crate::output::bytes(quota)
-    )
+    ));
 }
 
 async fn save(args: &SaveArgs) -> Result<()> {
     let draw = |saved: &Saved| {
-        format!(
-            "saved {}\n{}",
-            saved.file,
-            quota_advice(saved.etcd_quota_bytes)
-        )
+        note_quota(saved.etcd_quota_bytes);
+        format!("saved {}", saved.file)
     };
     if let Some(directory) = &args.data_dir {
         if args.endpoints_flag.0 || tenant::selected().is_some() {
@@ -391,14 +389,10 @@ fn status(args: &StatusArgs) -> Result<()> {
     }
     status.total_keys = live.len();
     args.output.print(&status, |status| {
+        note_quota(status.etcd_quota_bytes);
         format!(
-            "hash {:08x}, revision {}, {} keys, {} bytes, storage version {}\n{}",
-            status.hash,
-            status.revision,
-            status.total_keys,
-            status.total_size,
-            status.version,
-            quota_advice(status.etcd_quota_bytes)
+            "hash {:08x}, revision {}, {} keys, {} bytes, storage version {}",
+            status.hash, status.revision, status.total_keys, status.total_size, status.version,
         )
     })
 }

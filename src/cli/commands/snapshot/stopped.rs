@@ -7,7 +7,7 @@ use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::{Part, SnapshotMeta, UNSENT_PARTS_MAX, send};
 use crate::output::progress;
 use crate::server::settings::{Backend, Layers};
-use crate::server::takeover::store_in;
+use crate::server::takeover::{check_beside, store_in};
 use crate::source::store::Stored;
 use crate::store::disk::check_fit;
 use crate::store::local::ETCD_DATABASE;
@@ -39,6 +39,16 @@ pub(super) async fn save(
         ))
     );
     let path = path.unwrap_or_else(|| given.to_owned());
+    let may_be_abandoned = check_beside(&path).is_err();
+    ensure!(
+        !may_be_abandoned || path == given,
+        UsageError::new(format!(
+            "etcd's files in {} may be newer than kvtool's: copy its {ETCD_DATABASE} to save etcd's \
+             data, or give {} as --data-dir to save kvtool's",
+            given.display(),
+            path.display()
+        ))
+    );
     let (stored, _scratch) = Stored::open(&Backend::Raft(path.clone()), instance).await?;
     let KeyspaceReader { store, layout } = &stored.reader;
     let (view, state) = stored.reader.view().await?;
@@ -70,7 +80,8 @@ pub(super) async fn save(
     writing.await?.context("cannot write the snapshot")?;
     sent.map_err(|error| stored.explain(error.into()))?;
     let has_peers = Raft::is_member(&path) && !Stopped::was_sole_voter(&path);
-    let may_be_behind = has_peers || marker::is_rolled_back(&path) || marker::is_forked(&path);
+    let may_be_behind =
+        has_peers || may_be_abandoned || marker::is_rolled_back(&path) || marker::is_forked(&path);
     Ok(may_be_behind
         .then(|| MAY_BE_BEHIND.to_owned())
         .inspect(|text| progress::warn(text)))

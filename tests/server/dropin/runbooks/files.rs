@@ -122,6 +122,14 @@ async fn snapshot_of_a_killed_member_has_the_writes_of_its_log() {
         "{said}"
     );
     assert_eq!(site.files(), before);
+    // Scripts read the only line of the standard output.
+    assert_eq!(
+        site.shell("$K snapshot save x --data-dir m0 2>notes"),
+        "saved x\n"
+    );
+    let said = site
+        .shell("mkdir -p m0/member/snap; cp x m0/member/snap/db; $K snapshot save y --data-dir m0");
+    assert!(said.contains("may lack"), "{said}");
     assert!(
         site.shell("$K snapshot status last.db.gz -o json")
             .contains("etcd_quota_bytes")
