@@ -68,7 +68,11 @@ pub(super) fn separate_log<'a>(
     if own.member.is_none() || own.last < applied {
         return Ok(flag);
     }
-    if own.is_restored() {
+    // An operator may also have copied the restored WAL there, and etcd has then continued it.
+    let continues = |other: Log| {
+        other.member == own.member && other.snapshots.contains(&applied) && other.last > own.last
+    };
+    if own.is_restored() && !Log::read(separate, applied).is_ok_and(continues) {
         return Ok(None);
     }
     ensure!(

@@ -389,6 +389,14 @@ async fn old_wal_in_wal_dir_is_never_applied_to_a_backup() {
     start_etcd(site.command(0)).stop();
     assert!(refused().contains("hold different WALs"));
 
+    // The restored WAL was copied to --wal-dir, and etcd crashed before it wrote to its database.
+    site.restore(etcdutl, &backup, 0);
+    site.shell("mv wal old; cp -r m0/member/wal wal; cp m0/member/snap/db db");
+    start_etcd(with_flag()).stop();
+    site.shell("cp db m0/member/snap/db");
+    assert!(refused().contains("hold different WALs"));
+    site.shell("rm -r wal; mv old wal");
+
     // The first restore is alone in the directory, and the second replaces kvtool's data.
     for _ in 0..2 {
         site.restore(etcdutl, &backup, 0);
