@@ -1,6 +1,6 @@
 //! What an instance serves if it was opened without a leader, or its member is cut off.
 
-use crate::api::grpc::conventions::{cut_off_error, wants_refusal};
+use crate::api::grpc::conventions::{CLIENT_API_VERSION, cut_off_error, wants_refusal};
 use crate::error::Error;
 use crate::mvcc::Instance;
 use tonic::codegen::http::HeaderMap;
@@ -42,7 +42,9 @@ pub(super) fn check(instance: &Instance, path: &str, metadata: &HeaderMap) -> Re
         }
         return Ok(());
     }
-    if is_among(&SERVED) {
+    // etcdctl shows no warning, so a backup job would take an old copy for a current one.
+    let is_unwarned = path.ends_with("/Snapshot") && metadata.contains_key(&CLIENT_API_VERSION);
+    if is_among(&SERVED) && !is_unwarned {
         return Ok(());
     }
     Err(instance.leaderless_error())

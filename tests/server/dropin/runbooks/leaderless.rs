@@ -4,6 +4,17 @@ use super::*;
 use crate::support::client::get;
 use std::time::Duration;
 
+/// Starts a member with `--cluster-size`, and waits until it responds without a leader.
+fn start_managed(site: &Site, member: usize) -> support::server::Server {
+    let mut command = site.tool(support::KVTOOL);
+    command.arg("serve").args(site.command(member).get_args());
+    command.arg(format!("--cluster-size={}", site.urls.len()));
+    let address = site.urls[member].0.trim_start_matches("http://");
+    let server = support::server::Server::run(command, address.parse().unwrap());
+    assert!(server.wait_for_log("no leader is known: serving"));
+    server
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
     let site = Site::new(2);
@@ -40,10 +51,7 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
     assert!(response.is_err(), "{response:?}");
     drop(silent);
 
-    let mut managed = site.command(0);
-    managed.env("KVTOOL_CLUSTER_SIZE", "2");
-    let mut survivor = Server::spawn(managed);
-    survivor.until(|line| line.to_string().contains("no leader is known: serving"));
+    let survivor = start_managed(&site, 0);
     save("--user root:secret");
     assert!(
         site.shell("$K status --user root:secret")
@@ -61,7 +69,12 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
     let mut client = site.client(0).await;
     let watches = futures_util::stream::pending::<WatchRequest>();
     let list = MemberListRequest { linearizable: true };
+    let mut of_etcdctl = client.as_root(SnapshotRequest {}).await;
+    of_etcdctl
+        .metadata_mut()
+        .insert("client-api-version", "3.7".parse().unwrap());
     for refused in [
+        client.maintenance.snapshot(of_etcdctl).await.unwrap_err(),
         client.kv.put(put_request("b", "")).await.unwrap_err(),
         client.watch.watch(watches).await.unwrap_err(),
         client.cluster.member_list(list).await.unwrap_err(),
@@ -73,7 +86,7 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
 
     // The same client gets the real keyspace once the quorum is back.
     let _other = site.start(&[1]);
-    survivor.wait_for_message(READY);
+    assert!(survivor.wait_for_log(READY));
     let put = client.as_root(put_request("b", "")).await;
     client.kv.put(put).await.unwrap();
 }
@@ -90,10 +103,7 @@ async fn snapshot_comes_from_the_survivor_with_the_newest_data() {
     block_until("the leader is lost", || {
         site.shell("$K status").contains("no leader")
     });
-    let mut managed = site.command(3);
-    managed.env("KVTOOL_CLUSTER_SIZE", "4");
-    let mut outdated = Server::spawn(managed);
-    outdated.until(|line| line.to_string().contains("no leader is known: serving"));
+    let _outdated = start_managed(&site, 3);
 
     let [newer, older] = [0, 3].map(|member| &site.urls[member].0);
     let said = site.shell(&format!(
