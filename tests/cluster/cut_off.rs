@@ -7,7 +7,7 @@ use crate::support::raft_cluster::RaftCluster;
 use crate::support::wait::{TIMEOUT, eventually, retry};
 use futures_util::{StreamExt, stream};
 use kvtool::pb::etcdserverpb::*;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tonic::{Code, Request};
 
 const NO_LEADER: &str = "etcdserver: no leader";
@@ -83,6 +83,12 @@ async fn member_lets_its_clients_go_and_applies_no_refused_write() {
         NO_LEADER
     );
     client.kv.range(range(true)).await.unwrap();
+
+    // The Go client must not use up its attempts before an election can end.
+    let read = client.kv.range(with_headers(range(false), &[GO_CLIENT]));
+    let begun = Instant::now();
+    assert_eq!(read.await.unwrap_err().message(), NO_LEADER);
+    assert!(begun.elapsed() >= Duration::from_millis(100));
 
     // The gateway's clients go elsewhere only after a timeout.
     let port = cluster.server(0).port();

@@ -1,8 +1,11 @@
 //! What an instance serves if it was opened without a leader, or its member is cut off.
 
-use crate::api::grpc::conventions::{CLIENT_API_VERSION, cut_off_error, wants_refusal};
+use crate::api::grpc::conventions::{
+    CLIENT_API_VERSION, cut_off_error, requires_leader, wants_refusal,
+};
 use crate::error::Error;
 use crate::mvcc::Instance;
+use std::time::Duration;
 use tonic::codegen::http::HeaderMap;
 
 /// The beginnings of the paths that an instance serves if it was opened without a leader. No keys are
@@ -32,6 +35,23 @@ const REFUSED_WHILE_CUT_OFF: [&str; 6] = [
     "/v3lockpb.Lock/",
     "/v3electionpb.Election/",
 ];
+
+/// etcd's Go client makes 100 attempts, whatever its deadline. With this time for each, they outlast
+/// the request timeout, and a client that has other endpoints loses little.
+const GO_CLIENT_DELAY: Duration = Duration::from_millis(100);
+
+/// Returns the least time after which a member that is cut off may fail this call as unavailable.
+pub(super) fn failure_delay(instance: &Instance, metadata: &HeaderMap) -> Option<Duration> {
+    if !instance.is_cut_off() || requires_leader(metadata) {
+        return None;
+    }
+    if !wants_refusal(metadata) {
+        return Some(instance.options().request_timeout);
+    }
+    metadata
+        .contains_key(&CLIENT_API_VERSION)
+        .then_some(GO_CLIENT_DELAY)
+}
 
 /// Rejects a call that needs a leader.
 pub(super) fn check(instance: &Instance, path: &str, metadata: &HeaderMap) -> Result<(), Error> {

@@ -26,6 +26,7 @@ use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
+use std::time::Duration;
 use tokio::sync::watch;
 use tonic::body::Body;
 use tonic::codegen::Service;
@@ -253,7 +254,10 @@ impl ConnectionService for Middleware {
         if origin.select(request.headers()).is_err() || !self.is_bound(origin) {
             return Either::Right(request);
         }
-        let last = self.last.as_ref();
+        let last = self
+            .last
+            .as_ref()
+            .filter(|last| !last.instance.is_cut_off());
         let keys = last.and_then(|last| Some((last, last.services.keys()?)));
         let (Some(method), Some((tenant, keys))) = (Method::of(&request), keys) else {
             return Either::Right(request);
@@ -322,7 +326,14 @@ impl Service<Request<Body>> for Middleware {
             Ok((instance, origin.clone()))
         });
         let (mut front, origin) = match known {
-            Ok((Some(instance), _)) => return Either::Left(self.dispatch(Ok(instance), request)),
+            Ok((Some(instance), _)) => {
+                let delay = leaderless::failure_delay(&instance, request.headers());
+                let responding = self.dispatch(Ok(instance), request);
+                return match delay {
+                    Some(delay) => Either::Right(delay_failure(responding, delay).boxed()),
+                    None => Either::Left(responding),
+                };
+            }
             Err(error) => return Either::Left(self.dispatch(Err(error), request)),
             // Another server is looking for the leader. Its certificate does not identify a tenant.
             Ok((None, _)) if request.uri().path() == forward::PATH => {
@@ -351,6 +362,20 @@ impl Service<Request<Body>> for Middleware {
         };
         Either::Right(entering.boxed())
     }
+}
+
+/// Holds back a response with the code UNAVAILABLE until the call has lasted for `delay`.
+async fn delay_failure(
+    responding: ResponseFuture,
+    delay: Duration,
+) -> ResponseResult<CountedResponseBody> {
+    let timer = tokio::time::sleep(delay);
+    let response = responding.await?;
+    let code = Status::from_header_map(response.headers()).map(|status| status.code());
+    if code == Some(Code::Unavailable) {
+        timer.await;
+    }
+    Ok(response)
 }
 
 fn end((response, call): (ResponseResult, Option<Call>)) -> ResponseResult<CountedResponseBody> {

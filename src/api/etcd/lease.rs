@@ -16,6 +16,8 @@ use tonic::{Request, Response, Status, Streaming, async_trait};
 /// Maximum number of in-flight keep-alives per stream. They share a read index or a commit;
 /// renewed one at a time, many leases would expire while queued.
 const RENEWALS_MAX: usize = 2048;
+/// The pause between the attempts of a renewal that waits for a leader.
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// How long a keep-alive waits for an expired lease with many keys to be revoked before the client
 /// must retry.
 const ENDS_WITHIN: Duration = Duration::from_secs(5);
@@ -78,6 +80,13 @@ impl lease_server::Lease for Lease {
                         // The lease has expired and still has some of its keys. Retry instead of
                         // failing the stream, which also renews other leases.
                         Err(Error::Timeout) if begin.elapsed() < ENDS_WITHIN => {}
+                        // The renewal may have joined a read that had nearly timed out.
+                        Err(Error::NoLeader)
+                            if !wants_refusal
+                                && begin.elapsed() < instance.options().request_timeout =>
+                        {
+                            tokio::time::sleep(RETRY_PAUSE).await;
+                        }
                         response => return Ok(response?),
                     }
                 }

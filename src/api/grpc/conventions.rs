@@ -53,7 +53,7 @@ pub(crate) fn requires_leader(metadata: &HeaderMap) -> bool {
 
 /// Returns whether a member that is cut off refuses this call, instead of waiting for a leader.
 ///
-/// Clients of the JSON gateway, such as Patroni before 4.0.6, choose another endpoint only after a
+/// Clients of the JSON gateway, such as Patroni before 4.1.1, choose another endpoint only after a
 /// timeout. They would repeat a refused call on the same member until their leases have ended.
 pub(crate) fn wants_refusal(metadata: &HeaderMap) -> bool {
     !metadata.contains_key(FROM_GATEWAY) || requires_leader(metadata)
