@@ -118,15 +118,18 @@ pub(super) fn advantage(leader: Condition, follower: Condition) -> Option<Reason
     let far_ms = near_ms
         .saturating_mul(NEARER_FACTOR)
         .saturating_add(NEARER_MS);
+    // A learner alone does not override the priorities.
+    let may_gain_reach = follower.voters > leader.voters || follower.priority >= leader.priority;
     match leader.health {
         Health::Stalled if is_healthier => Some(Reason::Stalled),
         Health::Corrupt if is_healthier => Some(Reason::Corrupt),
-        // Any other leader still serves, and its successor would leave a member behind.
-        _ if follower.reach < leader.reach => None,
+        // Any other leader still serves, and its successor would leave a voter behind.
+        _ if follower.voters < leader.voters => None,
         Health::Full if is_healthier => Some(Reason::Full),
         _ if follower.health != Health::Sound => None,
-        _ if follower.steady_reach > leader.reach => Some(Reason::Reach),
+        _ if follower.steady_reach > leader.reach && may_gain_reach => Some(Reason::Reach),
         Health::Slow => Some(Reason::Slow),
+        _ if follower.reach < leader.reach => None,
         Health::Sound if follower.priority > leader.priority => Some(Reason::Priority),
         Health::Sound if follower.priority == leader.priority && near_ms > 0 => {
             (leader.round_trip_ms >= far_ms).then_some(Reason::Distance)
@@ -272,12 +275,15 @@ mod tests {
     fn conditions() -> Vec<Condition> {
         let mut all = Vec::new();
         for health in [Sound, Slow, Unknown, Full, Corrupt, Stalled] {
-            for (reach, priority) in [(2, 0), (2, 1), (3, 0), (3, 1)] {
+            let counts = [(2, 2), (3, 2), (3, 3), (4, 2), (4, 3)];
+            for ((reach, voters), priority) in
+                counts.into_iter().flat_map(|pair| [(pair, 0), (pair, 1)])
+            {
                 all.extend([0, 1, 40, 200].map(|round_trip_ms| Condition {
                     health,
                     priority,
                     reach,
-                    voters: reach,
+                    voters,
                     steady_reach: reach,
                     round_trip_ms,
                 }));
@@ -299,6 +305,23 @@ mod tests {
             });
             assert!(moving.len() < before.len(), "{moving:?}");
         }
+    }
+
+    #[test]
+    fn learner_neither_keeps_a_sick_leader_nor_overrides_the_priorities() {
+        let member = |health, reach, priority| Condition {
+            health,
+            priority,
+            reach,
+            voters: 3,
+            steady_reach: reach,
+            round_trip_ms: 1,
+        };
+        let sound = member(Sound, 3, 0);
+        assert_eq!(advantage(member(Slow, 4, 0), sound), Some(Reason::Slow));
+        assert_eq!(advantage(member(Full, 4, 0), sound), Some(Reason::Full));
+        assert_eq!(advantage(sound, member(Sound, 4, 0)), Some(Reason::Reach));
+        assert_eq!(advantage(sound, member(Sound, 4, -1)), None);
     }
 
     #[test]

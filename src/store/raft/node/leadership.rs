@@ -187,12 +187,15 @@ impl Transfers {
     fn assumed(&self, reach: u64, priority: i64) -> Condition {
         let own = self.own();
         let reported = u8::try_from(reach).ok().filter(|reach| *reach > 0);
+        // If it reaches fewer members than the leader, it is assumed to lack the learners first.
         let learners = own.reach - own.voters;
         Condition {
             health: reported.map_or(Health::Unknown, |_| Health::Sound),
             priority,
             reach: reported.unwrap_or(own.reach),
-            voters: reported.map_or(own.voters, |reach| reach.saturating_sub(learners)),
+            voters: reported.map_or(own.voters, |reach| {
+                reach.min(own.voters).max(reach.saturating_sub(learners))
+            }),
             steady_reach: reported.unwrap_or(0),
             round_trip_ms: 0,
         }

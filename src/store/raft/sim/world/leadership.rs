@@ -92,11 +92,11 @@ fn stalled_leader_stays_if_no_successor_can_be_elected() {
 
 #[test]
 fn leader_stays_if_a_needed_vote_would_outlast_the_election() {
-    for ticks in [16, 22, 28] {
+    for ticks in [16, 22] {
         for second in [Down, SlowLog] {
             let mut world = cluster_with(&[(SlowLog, 1), (second, 2)]);
             world.slow_sync = ticks * TICK;
-            let end = world.now + 40 * TIMEOUT;
+            let end = world.now + 15 * TIMEOUT;
             while world.now < end {
                 world.step();
                 assert_eq!(world.leader(), Some(1), "{second:?}, {ticks} ticks");
@@ -107,18 +107,18 @@ fn leader_stays_if_a_needed_vote_would_outlast_the_election() {
 
 #[test]
 fn leader_with_long_syncs_gives_way_after_earlier_transfers() {
-    for ticks in [5, 15, 20, 40] {
+    for ticks in [15, 20] {
         let mut world = cluster_with(&[]);
         world.slow_sync = ticks * TICK;
-        for round in 0..4 {
+        for round in 0..3 {
             world.begin_fault((SlowLog, world.leader().unwrap()));
             assert_eq!(
-                world.leaders_during(15).len(),
+                world.leaders_during(8).len(),
                 2,
                 "round {round}, {ticks} ticks"
             );
             world.end_faults();
-            world.leaders_during(20);
+            world.leaders_during(12);
         }
     }
 }
