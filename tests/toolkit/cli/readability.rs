@@ -251,8 +251,13 @@ async fn the_printed_commands_undo_a_doubtful_load() {
     ];
     let path = dump(&keyspace, &keys.map(|key| (key, &value[..])));
     let (_, said) = keyspace.warned(&["load", &path, "--overwrite"]);
-    paste(&keyspace, said.split_once("to them:\n").unwrap().1);
+    let undo = said.split_once("to them:\n").unwrap().1;
+    paste(&keyspace, undo);
     keyspace.run(&["diff", &format!("@{revision}")]);
+    // The commands fail once a compaction has removed the old value.
+    let revision = keyspace.put(LIVE, value.clone()).await;
+    keyspace.compact(revision).await;
+    paste(&keyspace, &format!("set +o pipefail; ! {{\n{undo}\n}}"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

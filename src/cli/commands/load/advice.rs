@@ -31,8 +31,9 @@ pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> 
         let key = shell_bytes(key);
         lines.push(match replaced {
             None => command("del", connection, &format!("-- {key}")),
+            // `load` would accept the empty output of a dump that a compaction has failed.
             Some(revision) => format!(
-                "{} | {}",
+                "(set -o pipefail; {} | {})",
                 command(
                     "dump",
                     connection,
