@@ -164,7 +164,8 @@ pub(super) struct Follower {
     pub(super) advantage: Option<(Reason, u64)>,
     /// This member's recent transfers to it.
     pub(super) attempts: u32,
-    /// Whether the leader hears it or is connected to it. Otherwise its disk is assumed to be good.
+    /// Whether the leader hears it or is connected to it. Otherwise its disk is assumed to be like
+    /// the successor's.
     pub(super) is_reached: bool,
     pub(super) waits_for_disk: bool,
     /// How long it has taken to sync the test entry, if it has done so.
@@ -211,12 +212,14 @@ fn is_electable(successor: &Follower, leader: &Leader, followers: &[Follower]) -
     let timeout = leader.election_timeout;
     // A candidate syncs its term and each voter its vote, within one to two timeouts. The times also
     // include earlier entries, so they must not keep a busy cluster from following a request.
+    let election = timeout + timeout / 2;
     let is_late = |sync: u64, limit: u64| leader.request.is_none() && own_sync + sync >= limit;
     // A voter that still lacks the test entry after this time, but has no write pending, can vote.
     let is_young = leader.test_age < Some(timeout);
     let may_not_vote = |voter: &&Follower| match voter.passed_after {
-        Some(sync) => voter.id != successor.id && is_late(sync, timeout + timeout / 2),
-        None => voter.is_reached && (is_young || voter.waits_for_disk),
+        Some(sync) => voter.id != successor.id && is_late(sync, election),
+        None if voter.is_reached => is_young || voter.waits_for_disk,
+        None => is_late(own_sync, election),
     };
     // If the quorum needs the leader's slow disk, a transfer gains too little to risk a second election.
     let lacks_leader = leader

@@ -106,6 +106,17 @@ fn leader_stays_if_a_needed_vote_would_outlast_the_election() {
 }
 
 #[test]
+fn cut_link_moves_nothing_if_all_disks_are_too_slow_for_an_election() {
+    let mut world = cluster_with(&[(SlowLog, 1), (SlowLog, 2), (SlowLog, 3), (CutLink, 1)]);
+    world.slow_sync = 9 * TICK;
+    let end = world.now + 15 * TIMEOUT;
+    while world.now < end {
+        world.step();
+        assert_eq!(world.leader(), Some(1));
+    }
+}
+
+#[test]
 fn leader_with_long_syncs_gives_way_after_earlier_transfers() {
     for ticks in [15, 20] {
         let mut world = cluster_with(&[]);
