@@ -290,11 +290,12 @@ pub(crate) async fn list(client: &Client) -> anyhow::Result<MemberListResponse> 
     Ok(response.context("cannot list the members")?.into_inner())
 }
 
-/// Returns the member with the newest data, if the server of `client` has no leader and older data.
-pub(crate) async fn newer_than(dialer: &Dialer, client: &Client) -> Option<Reached> {
-    let own = Reached::over(client.clone()).await.ok();
-    let own = own.filter(|own| own.role() == Role::Leaderless)?;
-    let survey = Survey::take(dialer, list(client).await.ok()?, ADVICE_TIMEOUT).await;
+/// Returns the member with the newest data, if `own` has no leader and older data.
+pub(crate) async fn newer_than(dialer: &Dialer, own: &Reached) -> Option<Reached> {
+    if own.role() != Role::Leaderless {
+        return None;
+    }
+    let survey = Survey::take(dialer, list(&own.client).await.ok()?, ADVICE_TIMEOUT).await;
     let reached = survey.members.into_iter().flat_map(|member| member.reached);
     let newer = reached.filter(|other| other.id != own.id && other.revision() > own.revision());
     newer.max_by_key(Reached::revision)

@@ -223,10 +223,7 @@ fn note_quota(quota: u64) {
 }
 
 async fn save(args: &SaveArgs) -> Result<()> {
-    let draw = |saved: &Saved| {
-        note_quota(saved.etcd_quota_bytes);
-        format!("saved {}", saved.file)
-    };
+    let draw = |saved: &Saved| format!("saved {}", saved.file);
     if let Some(directory) = &args.data_dir {
         if args.endpoints_flag.0 || tenant::selected().is_some() {
             bail!(UsageError::new(
@@ -238,9 +235,9 @@ async fn save(args: &SaveArgs) -> Result<()> {
                 .await
                 .with_context(|| format!("{} was not saved", args.file.display()))
         };
-        return args
-            .output
-            .print(&save_with(&args.file, write).await?, draw);
+        let saved = save_with(&args.file, write).await?;
+        note_quota(saved.etcd_quota_bytes);
+        return args.output.print(&saved, draw);
     }
     if !args.all.is_set()? {
         return args
@@ -277,12 +274,22 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
     let shown = output.display();
     // Ctrl-C at the password prompt kills the process, so no file may exist yet.
     let dialer = Dialer::new(client)?;
-    let write = async |file| {
+    let write = async |file: File| {
         let client = dialer.connect().await?;
         warn_of_others(&dialer, &client, true).await?;
-        let saved = download(&client, file, crate::store::disk::check_fit).await;
+        let saved = download(&client, file.try_clone()?, crate::store::disk::check_fit).await;
         let warning = saved.with_context(|| format!("{shown} was not saved"))?;
-        let Some(newer) = Box::pin(survey::newer_than(&dialer, &client)).await else {
+        let Ok(server) = survey::Reached::over(client).await else {
+            return Ok(warning);
+        };
+        // A scheduled job stays silent, unless etcd could not take the data with the same quota.
+        let bytes = file.metadata()?.len();
+        if (1..bytes as i64).contains(&server.status.db_size_quota)
+            && !server.client.is_etcd().await
+        {
+            note_quota(etcd_quota(bytes));
+        }
+        let Some(newer) = Box::pin(survey::newer_than(&dialer, &server)).await else {
             return Ok(warning);
         };
         let text = format!(

@@ -101,7 +101,8 @@ async fn snapshot_comes_from_the_survivor_with_the_newest_data() {
     site.put("b").await;
     servers.truncate(1);
     block_until("the leader is lost", || {
-        site.shell("$K status").contains("no leader")
+        site.shell("$K status 2>notes || true")
+            .contains("no leader")
     });
     let _outdated = start_managed(&site, 3);
 
