@@ -11,7 +11,7 @@ use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const OTHER_UID: u32 = 65534;
+const OTHER_UID: u32 = 54_321;
 /// The files of a data directory that hold neither keys nor values.
 const PUBLIC: [&str; 3] = ["FORMAT", "LOCK", "ACKNOWLEDGED"];
 
