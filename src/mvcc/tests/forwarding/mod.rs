@@ -558,9 +558,15 @@ async fn no_write_is_lost_or_duplicated_across_leader_changes() {
     let newest = revision(&servers[0].put("end", "", 0).await.header);
     let mut acknowledged = 0;
     for (watch, server) in watches.iter_mut().zip(&servers) {
-        let events = timeout(FOREVER, watch.until(newest)).await.unwrap();
+        let mut events = timeout(FOREVER, watch.until(newest)).await.unwrap();
+        // A write whose outcome was unknown may be applied even later, but still only once.
+        let last = server.instance.header().revision;
+        assert!(last >= newest);
+        if events.last().map(at) < Some(last) {
+            events.extend(timeout(FOREVER, watch.until(last)).await.unwrap());
+        }
         let revisions: Vec<_> = events.iter().map(at).collect();
-        assert_eq!(revisions, Vec::from_iter(2..=newest));
+        assert_eq!(revisions, Vec::from_iter(2..=last));
         let mut found = HashMap::new();
         for event in &events {
             let kv = event.kv.as_ref().unwrap();
@@ -574,7 +580,6 @@ async fn no_write_is_lost_or_duplicated_across_leader_changes() {
                 assert_eq!(revision, Some(acknowledged_revision), "{key}");
             }
         }
-        assert_eq!(server.instance.header().revision, newest);
     }
     assert!(acknowledged > 100 && wire.calls() > CALLS);
 }
