@@ -34,6 +34,8 @@ pub struct Base {
     view: OnceCell<View>,
     /// When the first attempt to open `view` started.
     open_started: OnceLock<Instant>,
+    /// How long it took to open `view`.
+    open_time: OnceLock<Duration>,
     /// Whether a read without `view` has found the store at this state.
     has_seen_state: bool,
     /// The number of reads that had to go to the store. A scan counts once.
@@ -51,6 +53,7 @@ impl Base {
             cached: None,
             view: OnceCell::new_with(Some(view)),
             open_started: OnceLock::new(),
+            open_time: OnceLock::new(),
             has_seen_state: false,
             round_trips: AtomicU64::default(),
         }
@@ -67,6 +70,7 @@ impl Base {
             cached: Some(store),
             view: OnceCell::new(),
             open_started: OnceLock::new(),
+            open_time: OnceLock::new(),
             has_seen_state: false,
             round_trips: AtomicU64::default(),
         }
@@ -107,13 +111,14 @@ impl Base {
             let Some(store) = &self.cached else {
                 return Err(StoreError::ViewExpired.into());
             };
-            self.open_started.get_or_init(Instant::now);
+            let started = self.open_started.get_or_init(Instant::now);
             // One confirms that the view is recent, and one reads its state.
             self.count_round_trips(2);
             let view = store.view(self.consistency).await?;
             if lookup::state(&view, &self.layout).await? != self.state {
                 return Err(StoreError::ViewExpired.into());
             }
+            self.open_time.get_or_init(|| started.elapsed());
             Ok(view)
         };
         self.count_round_trips(1);
@@ -141,6 +146,11 @@ impl Base {
     pub fn read_until(&self) -> Instant {
         let opening = self.open_started.get().filter(|_| !self.view.initialized());
         opening.copied().unwrap_or_else(Instant::now)
+    }
+
+    /// Returns how long it took to open the view on demand, or zero.
+    pub(super) fn open_time(&self) -> Duration {
+        self.open_time.get().copied().unwrap_or_default()
     }
 
     /// Returns whether the store has shown this state and the cache is still at it. If so, a failed

@@ -171,6 +171,11 @@ impl Overlay {
         self.base.read_until()
     }
 
+    /// See [`Base::open_time`].
+    pub(crate) fn open_time(&self) -> Duration {
+        self.base.open_time()
+    }
+
     /// Counts a round trip that the batch waits for, and returns their number so far.
     pub(crate) fn count_round_trip(&self) -> u64 {
         self.base.count_round_trips(1)

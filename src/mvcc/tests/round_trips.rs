@@ -88,6 +88,27 @@ async fn uncached_keys_and_leases_are_read_during_the_previous_commit() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn requests_share_a_view_that_is_slow_to_open() {
+    let server = distant(&Memory::new(), NO_ROOM).await;
+    let keys = ["a", "b", "c", "d", "e"];
+    join_all(keys.map(|key| server.put(key, "v", 0))).await;
+    server.store.delay_reads(COMMIT);
+    let batches = || server.instance.stats().batch_round_trips.get().count;
+    let before = batches();
+    let deletions = keys.map(|key| {
+        server.instance.delete_range(DeleteRangeRequest {
+            key: key.into(),
+            range_end: format!("{key}z").into(),
+            ..DeleteRangeRequest::default()
+        })
+    });
+    for response in join_all(deletions).await {
+        assert_eq!(response.unwrap().deleted, 1);
+    }
+    assert_eq!(batches() - before, 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn put_with_a_recent_lease_needs_only_its_commit() {
     let server = distant(&Memory::new(), 1 << 20).await;
     let lease = server.grant(1000).await;

@@ -64,8 +64,8 @@ impl Evaluation {
     pub async fn extend(&mut self, waiting: &VecDeque<Pending>, limits: BatchLimits) -> Result<()> {
         self.overlay.options.batch_bytes = limits.batch_bytes;
         self.overlay.options.has_replicas = limits.has_replicas;
-        // The timer starts after the first prefetch. All requests share the cost of that prefetch,
-        // so a slow one should not shrink the batch.
+        // The timer leaves out the first prefetch and the opening of the view. All requests share
+        // those costs, so a distant quorum should not shrink the batch.
         let mut started: Option<Instant> = None;
         let first = self.responses.len();
         // Index of the first request whose keys have not been prefetched.
@@ -74,8 +74,8 @@ impl Evaluation {
             && !self.is_full_for(pending, limits)
         {
             self.request_started = Instant::now();
-            if started.is_some_and(|started| self.request_started - started >= MAX_EVALUATION_TIME)
-            {
+            let elapsed = started.map(|it| self.request_started - self.overlay.open_time() - it);
+            if elapsed >= Some(MAX_EVALUATION_TIME) {
                 break;
             }
             if self.responses.len() == prefetched {
@@ -85,7 +85,7 @@ impl Evaluation {
                 prefetched = self.prefetch(waiting, limits).await?;
             }
             let now = Instant::now();
-            started.get_or_insert(now);
+            started.get_or_insert_with(|| now - self.overlay.open_time());
             self.overlay.options.deadline = Some(now + MAX_READ_TIME);
             self.overlay.add_staged(pending.staged.iter().cloned());
             self.overlay.compressed.clone_from(&pending.compressed);
