@@ -2,6 +2,7 @@
 
 use super::host_url::HostUrl;
 use super::tls_files::TlsFiles;
+use crate::api::grpc::conventions::OWN_USER_AGENT;
 use crate::api::tls::{self, HTTP2};
 use crate::api::transport::dialer::{self, error_chain};
 use crate::api::transport::listener::ListenAddress;
@@ -218,6 +219,7 @@ impl ClientArgs {
         // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
         let mut transport = Transport::from(plain(uri.clone())?)
             .origin(uri.clone())
+            .user_agent(OWN_USER_AGENT)?
             .keep_alive_timeout(NEVER)
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES);

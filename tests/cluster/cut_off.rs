@@ -1,6 +1,7 @@
 //! What the clients and the log of a member show after it has lost its peers.
 #![allow(clippy::unwrap_used)]
 
+use crate::support::client::Client;
 use crate::support::json::post;
 use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
@@ -11,6 +12,7 @@ use std::time::{Duration, Instant};
 use tonic::{Code, Request};
 
 const NO_LEADER: &str = "etcdserver: no leader";
+const NO_CONNECTION: &str = "there is no connection available";
 const GO_CLIENT: (&str, &str) = ("client-api-version", "3.7");
 
 fn with_headers<T>(message: T, headers: &[(&'static str, &str)]) -> Request<T> {
@@ -21,11 +23,29 @@ fn with_headers<T>(message: T, headers: &[(&'static str, &str)]) -> Request<T> {
     request
 }
 
+fn signal_peers(cluster: &mut RaftCluster, signal: &str) {
+    for other in [1, 2] {
+        cluster.server(other).signal(signal);
+    }
+}
+
+/// Freezes the peers of member 0, and waits until it refuses the Go client.
+async fn cut_off(cluster: &mut RaftCluster) {
+    signal_peers(cluster, "STOP");
+    let client = cluster.client(0).await;
+    eventually("the member is cut off", async || {
+        let request = with_headers(LeaseLeasesRequest {}, &[GO_CLIENT]);
+        let response = client.lease.clone().lease_leases(request).await;
+        response.is_err_and(|status| status.message() == NO_CONNECTION)
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn member_lets_its_clients_go_and_applies_no_refused_write() {
     let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();
-    let mut client = cluster.client(0).await;
+    let mut client = Client::as_kvtool(&cluster.endpoint(0)).await;
     let grant = LeaseGrantRequest { id: 0, ttl: 3600 };
     let granted = retry(async || client.lease.lease_grant(grant).await).await;
     let id = granted.into_inner().id;
@@ -38,9 +58,7 @@ async fn member_lets_its_clients_go_and_applies_no_refused_write() {
         .into_inner();
     renewals.message().await.unwrap();
 
-    for other in [1, 2] {
-        cluster.server(other).signal("STOP");
-    }
+    signal_peers(&mut cluster, "STOP");
     let end = tokio::time::timeout(TIMEOUT, renewals.message()).await;
     assert_eq!(end.unwrap().unwrap_err().message(), NO_LEADER);
     let put = put_request("refused", "1");
@@ -52,7 +70,7 @@ async fn member_lets_its_clients_go_and_applies_no_refused_write() {
     };
     for (headers, expected) in [
         (&[][..], NO_LEADER),
-        (&[GO_CLIENT], "there is no connection available"),
+        (&[GO_CLIENT], NO_CONNECTION),
         (&[GO_CLIENT, ("hasleader", "true")], NO_LEADER),
     ] {
         for status in [
@@ -107,12 +125,55 @@ async fn member_lets_its_clients_go_and_applies_no_refused_write() {
         assert!(response.is_err(), "{path}: {response:?}");
     }
 
-    for other in [1, 2] {
-        cluster.server(other).signal("CONT");
-    }
+    signal_peers(&mut cluster, "CONT");
     retry(async || client.kv.put(put_request("later", "1")).await).await;
     let found = retry(async || client.kv.range(range(false)).await).await;
     assert_eq!(found.into_inner().count, 0);
+}
+
+#[tokio::test]
+async fn unknown_clients_outlast_a_loss_of_the_quorum() {
+    let mut cluster = RaftCluster::new(3, &[]);
+    cluster.start_all();
+    let mut client = cluster.client(0).await;
+    let grant = LeaseGrantRequest { id: 0, ttl: 3600 };
+    let granted = retry(async || client.lease.lease_grant(grant).await).await;
+    let id = granted.into_inner().id;
+    let (renew, asked) = tokio::sync::oneshot::channel();
+    let requests = stream::once(async { asked.await.unwrap() });
+    let renewals = client.lease.lease_keep_alive(requests).await.unwrap();
+    cut_off(&mut cluster).await;
+    let mut put = Box::pin(client.kv.put(put_request("held", "1")));
+    let response = tokio::time::timeout(Duration::from_millis(500), &mut put).await;
+    assert!(response.is_err(), "{response:?}");
+
+    signal_peers(&mut cluster, "CONT");
+    let mut kv = cluster.client(0).await.kv;
+    retry(async || kv.put(put_request("later", "1")).await).await;
+    renew.send(LeaseKeepAliveRequest { id }).unwrap();
+    let renewed = renewals.into_inner().message().await.unwrap();
+    assert_eq!(renewed.unwrap().ttl, 3600);
+}
+
+/// etcd's Go client would take an outdated token to a healthy member, and lose its watch there.
+#[tokio::test]
+async fn only_kvtool_logs_in_without_a_leader() {
+    let mut cluster = RaftCluster::new(3, &[]);
+    cluster.start_all();
+    let mut client = cluster.client(0).await;
+    client.enable_auth().await;
+    client.as_root(()).await;
+    cut_off(&mut cluster).await;
+    let login = AuthenticateRequest {
+        name: "root".to_owned(),
+        password: "secret".to_owned(),
+    };
+    let refused = client.auth.authenticate(with_headers(login, &[GO_CLIENT]));
+    assert_eq!(refused.await.unwrap_err().message(), NO_CONNECTION);
+    Client::as_kvtool(&cluster.endpoint(0))
+        .await
+        .as_root(())
+        .await;
 }
 
 #[tokio::test]

@@ -49,6 +49,16 @@ impl Client {
         Ok(Self::over(endpoint.connect().await?))
     }
 
+    /// Connects with the user agent of kvtool's own client, which a member without a leader does
+    /// not keep waiting.
+    pub async fn as_kvtool(endpoint: &str) -> Self {
+        let endpoint = Endpoint::from_shared(endpoint.to_owned());
+        let endpoint = endpoint
+            .and_then(|it| it.user_agent("kvtool"))
+            .expect("a URL");
+        Self::over(endpoint.connect().await.expect("connects"))
+    }
+
     /// Creates the clients on an existing channel.
     pub fn over(channel: Channel) -> Self {
         Self {

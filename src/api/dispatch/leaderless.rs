@@ -1,17 +1,19 @@
 //! What an instance serves if it was opened without a leader, or its member is cut off.
 
 use crate::api::grpc::conventions::{
-    CLIENT_API_VERSION, cut_off_error, requires_leader, wants_refusal,
+    CLIENT_API_VERSION, cut_off_error, is_from_own_client, requires_leader, wants_refusal,
 };
 use crate::error::Error;
 use crate::mvcc::Instance;
 use std::time::Duration;
 use tonic::codegen::http::HeaderMap;
 
+const LOGIN: &str = "/etcdserverpb.Auth/Authenticate";
+
 /// The beginnings of the paths that an instance serves if it was opened without a leader. No keys are
 /// served, because the member may be far behind.
 const SERVED: [&str; 12] = [
-    "/etcdserverpb.Auth/Authenticate",
+    LOGIN,
     "/etcdserverpb.Cluster/MemberList",
     "/etcdserverpb.Maintenance/Snapshot",
     "/etcdserverpb.Maintenance/Status",
@@ -46,7 +48,7 @@ pub(super) fn failure_delay(instance: &Instance, metadata: &HeaderMap) -> Option
         return None;
     }
     if !wants_refusal(metadata) {
-        return Some(instance.options().request_timeout);
+        return (!instance.is_leaderless()).then_some(instance.options().request_timeout);
     }
     metadata
         .contains_key(&CLIENT_API_VERSION)
@@ -57,13 +59,15 @@ pub(super) fn failure_delay(instance: &Instance, metadata: &HeaderMap) -> Option
 pub(super) fn check(instance: &Instance, path: &str, metadata: &HeaderMap) -> Result<(), Error> {
     let is_among = |beginnings: &[&str]| beginnings.iter().any(|name| path.starts_with(name));
     if !instance.is_leaderless() {
-        if instance.is_cut_off() && wants_refusal(metadata) && is_among(&REFUSED_WHILE_CUT_OFF) {
+        let needs_leader =
+            || is_among(&REFUSED_WHILE_CUT_OFF) || path == LOGIN && !is_from_own_client(metadata);
+        if instance.is_cut_off() && wants_refusal(metadata) && needs_leader() {
             return Err(cut_off_error(metadata));
         }
         return Ok(());
     }
-    // etcdctl shows no warning, so a backup job would take an old copy for a current one.
-    let is_unwarned = path.ends_with("/Snapshot") && metadata.contains_key(&CLIENT_API_VERSION);
+    // Other clients show no warning, so a backup job would take an old copy for a current one.
+    let is_unwarned = path.ends_with("/Snapshot") && !is_from_own_client(metadata);
     if is_among(&SERVED) && !is_unwarned {
         return Ok(());
     }

@@ -234,8 +234,9 @@ impl Tenant {
         if let Some(call) = call {
             call.identify(version);
         }
-        check_leader(metadata, || *self.instance.leadership().borrow())?;
-        leaderless::check(&self.instance, path, metadata)
+        // This comes first, because etcd's clients resume a watch after its error.
+        leaderless::check(&self.instance, path, metadata)?;
+        check_leader(metadata, || *self.instance.leadership().borrow())
     }
 }
 

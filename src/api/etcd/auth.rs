@@ -2,6 +2,7 @@
 
 use super::authenticate::Authenticator;
 use crate::api::control::ControlPlanes;
+use crate::api::grpc::conventions::is_from_own_client;
 use crate::api::origin::Origin;
 use crate::error::Error;
 use crate::mvcc::auth::Change;
@@ -29,9 +30,11 @@ impl Auth {
         request: Request<AuthenticateRequest>,
     ) -> Result<AuthenticateResponse, Status> {
         let instance = self.authenticator.open(&request).await?;
-        let (_, extensions, request) = request.into_parts();
+        let (metadata, extensions, request) = request.into_parts();
         let user = Arc::from(request.name.as_str());
-        let response = instance.authenticate(request).await?;
+        // Other clients take one member's token to the next.
+        let may_use_own_copy = is_from_own_client(metadata.as_ref());
+        let response = instance.log_in(request, may_use_own_copy).await?;
         // A client that only watches has no other call that shows its user to the connection.
         if let Some(origin) = extensions.get::<Arc<Origin>>() {
             origin.remember_login(&response.token.as_str().into(), &user);

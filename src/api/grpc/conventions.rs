@@ -15,8 +15,8 @@ pub(crate) static REQUIRE_LEADER: HeaderName = HeaderName::from_static("hasleade
 /// Header in which etcd's Go client sends its API version.
 pub(crate) static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
 
-/// Header that the JSON gateway adds to its calls.
-pub(crate) const FROM_GATEWAY: &str = "kvtool-gateway";
+/// The beginning of the user agent of kvtool's own client.
+pub(crate) const OWN_USER_AGENT: &str = "kvtool";
 
 /// Header that names the compression of a call's messages.
 pub(crate) static ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
@@ -51,12 +51,20 @@ pub(crate) fn requires_leader(metadata: &HeaderMap) -> bool {
     required.is_some_and(|value| value == "true")
 }
 
+/// Returns whether the call claims to come from kvtool's own client.
+pub(crate) fn is_from_own_client(metadata: &HeaderMap) -> bool {
+    let agent = metadata.get(hyper::header::USER_AGENT);
+    agent.is_some_and(|it| it.as_bytes().starts_with(OWN_USER_AGENT.as_bytes()))
+}
+
 /// Returns whether a member that is cut off refuses this call, instead of waiting for a leader.
 ///
-/// Clients of the JSON gateway, such as Patroni before 4.1.1, choose another endpoint only after a
-/// timeout. They would repeat a refused call on the same member until their leases have ended.
+/// Only clients that are known to recover from a refusal get one. Patroni before 4.1.1 repeats the
+/// call on the same member until its lease has ended, and Python's etcd3 avoids the member for minutes.
 pub(crate) fn wants_refusal(metadata: &HeaderMap) -> bool {
-    !metadata.contains_key(FROM_GATEWAY) || requires_leader(metadata)
+    requires_leader(metadata)
+        || metadata.contains_key(&CLIENT_API_VERSION)
+        || is_from_own_client(metadata)
 }
 
 /// Returns the error with which a member that is cut off refuses a call **before it begins**.

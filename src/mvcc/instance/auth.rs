@@ -367,6 +367,16 @@ impl Instance {
     /// Fails if authentication is disabled, the user name or password is wrong, or the user has no
     /// password.
     pub async fn authenticate(&self, request: AuthenticateRequest) -> Result<AuthenticateResponse> {
+        self.log_in(request, false).await
+    }
+
+    /// Like [`authenticate`](Self::authenticate). With `may_use_own_copy`, a member needs no leader,
+    /// but the other members may reject the token.
+    pub(crate) async fn log_in(
+        &self,
+        request: AuthenticateRequest,
+        may_use_own_copy: bool,
+    ) -> Result<AuthenticateResponse> {
         self.check_rate(0)?;
         let AuthenticateRequest { name, password } = request;
         // Drop the part of the password that bcrypt ignores before waiting for anything.
@@ -379,7 +389,8 @@ impl Instance {
         } = &*self.inner;
         // An operator needs a status and a snapshot most when the quorum is lost. The members that
         // know of a newer password reject this token, and only they can refuse a login.
-        if self.inner.store.leaderless_copy().is_some()
+        if may_use_own_copy
+            && self.inner.store.leaderless_copy().is_some()
             && let Ok(rules) = self.rules().await
             && let Some(user) = rules.users.get(&name).filter(|_| rules.state.enabled)
             && !user.options.is_some_and(|options| options.no_password)

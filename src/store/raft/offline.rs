@@ -5,7 +5,7 @@ use super::data_dir::{DataDir, unreadable};
 use super::log::Log;
 use super::stopped::{READ_BYTES, to_committed};
 use super::wal::Wal;
-use super::{LOG, Raft};
+use super::{GROUP, LOG, Raft, position};
 use crate::store::StoreError;
 use crate::store::local::{Local, POINT_KEY, scratch};
 use protobuf::Message as _;
@@ -22,6 +22,13 @@ pub(crate) fn open_copy(original: &Path, copy: &Path) -> Result<(Local, u64), St
     let local = Local::open_for_replay(copy)?;
     replay(&local, copy)?;
     Ok((local, bytes))
+}
+
+/// Returns whether the member in a `copy` from [`open_copy`] is itself the only voter.
+pub(crate) fn is_sole_voter(copy: &Path) -> bool {
+    let group = Wal::open(&copy.join(LOG)).and_then(|wal| wal.group(GROUP));
+    let both = group.ok().flatten().zip(position::load(copy));
+    both.is_some_and(|((log, _), (point, _))| point.members.voters == [log.owner])
 }
 
 /// Applies the committed entries in memory, and returns the last index of the log.

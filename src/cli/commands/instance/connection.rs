@@ -1,5 +1,6 @@
 //! Connects `kvtool instance` to a control port, or to a client port as an operator.
 
+use crate::api::grpc::conventions::OWN_USER_AGENT;
 use crate::api::transport::dialer::error_chain;
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer, Token, Transport};
@@ -90,6 +91,7 @@ impl Common {
         let connected = match Endpoint::from_shared(url.to_string()) {
             Ok(endpoint) => {
                 endpoint
+                    .user_agent(OWN_USER_AGENT)?
                     .connect_timeout(self.client.command_timeout)
                     .connect()
                     .await

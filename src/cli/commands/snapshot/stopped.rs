@@ -3,6 +3,7 @@
 use crate::api::version::EtcdVersion;
 use crate::error::{Error, UsageError};
 use crate::memory::Reservation;
+use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::{Part, SnapshotMeta, UNSENT_PARTS_MAX, send};
 use crate::output::progress;
@@ -11,7 +12,8 @@ use crate::server::takeover::{check_beside, store_in};
 use crate::source::store::Stored;
 use crate::store::disk::check_fit;
 use crate::store::local::ETCD_DATABASE;
-use crate::store::raft::{Raft, Stopped, marker};
+use crate::store::raft::offline::is_sole_voter;
+use crate::store::raft::{Raft, marker};
 use anyhow::{Context, Result, ensure};
 use aws_lc_rs::digest;
 use rustix::fs::fstatvfs;
@@ -49,9 +51,10 @@ pub(super) async fn save(
             path.display()
         ))
     );
-    let (stored, _scratch) = Stored::open(&Backend::Raft(path.clone()), instance).await?;
+    let (stored, scratch) = Stored::open(&Backend::Raft(path.clone()), instance).await?;
     let KeyspaceReader { store, layout } = &stored.reader;
     let (view, state) = stored.reader.view().await?;
+    let standby = StandbyRecord::load(&view, layout).await?;
     let has_others = store.instances().await.map_err(Error::from)?.len() > 1;
     ensure!(
         instance.is_some() || !has_others || state.revision > 1,
@@ -79,9 +82,15 @@ pub(super) async fn save(
     drop(parts);
     writing.await?.context("cannot write the snapshot")?;
     sent.map_err(|error| stored.explain(error.into()))?;
-    let has_peers = Raft::is_member(&path) && !Stopped::was_sole_voter(&path);
-    let may_be_behind =
-        has_peers || may_be_abandoned || marker::is_rolled_back(&path) || marker::is_forked(&path);
+    let has_peers = Raft::is_member(&path)
+        && !scratch
+            .as_ref()
+            .is_some_and(|copy| is_sole_voter(&copy.path()));
+    let may_be_behind = has_peers
+        || standby.is_some_and(|it| !it.is_promoted())
+        || may_be_abandoned
+        || marker::is_rolled_back(&path)
+        || marker::is_forked(&path);
     Ok(may_be_behind
         .then(|| MAY_BE_BEHIND.to_owned())
         .inspect(|text| progress::warn(text)))

@@ -217,7 +217,7 @@ impl Site {
     }
 
     pub async fn client(&self, member: usize) -> Client {
-        self.cluster.client(self.hosts[member].number).await
+        Client::as_kvtool(&self.endpoint(member)).await
     }
 
     pub fn data_dir(&self, member: usize) -> String {

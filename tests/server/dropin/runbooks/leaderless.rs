@@ -66,15 +66,16 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
             "{path}"
         );
     }
-    let mut client = site.client(0).await;
-    let watches = futures_util::stream::pending::<WatchRequest>();
-    let list = MemberListRequest { linearizable: true };
-    let mut of_etcdctl = client.as_root(SnapshotRequest {}).await;
-    of_etcdctl
+    let mut client = support::client::Client::as_kvtool(&site.urls[0].0).await;
+    let mut watches = tonic::Request::new(futures_util::stream::pending::<WatchRequest>());
+    watches
         .metadata_mut()
-        .insert("client-api-version", "3.7".parse().unwrap());
+        .insert("hasleader", "true".parse().unwrap());
+    let list = MemberListRequest { linearizable: true };
+    let snapshot = client.as_root(SnapshotRequest {}).await;
+    let mut backup_job = site.client(0).await.maintenance;
     for refused in [
-        client.maintenance.snapshot(of_etcdctl).await.unwrap_err(),
+        backup_job.snapshot(snapshot).await.unwrap_err(),
         client.kv.put(put_request("b", "")).await.unwrap_err(),
         client.watch.watch(watches).await.unwrap_err(),
         client.cluster.member_list(list).await.unwrap_err(),
@@ -113,4 +114,27 @@ async fn snapshot_comes_from_the_survivor_with_the_newest_data() {
     assert!(said.contains(" 2 keys"), "{said}");
     let said = site.shell(&format!("$K snapshot save old.db --endpoints {older}"));
     assert!(said.contains(&format!("--endpoints {newer}")), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_snapshot_of_the_last_voter_has_no_warning() {
+    let site = Site::new(2);
+    let mut servers = site.start(&[0, 1]);
+    site.put("a").await;
+    let status = site
+        .client(1)
+        .await
+        .maintenance
+        .status(StatusRequest {})
+        .await;
+    let id = status.unwrap().into_inner().header.unwrap().member_id;
+    let mut cluster = site.client(0).await.cluster;
+    retry(async || cluster.member_remove(MemberRemoveRequest { id }).await).await;
+    servers[1].until(|line| line.to_string().contains("removed from"));
+    site.put("b").await;
+    servers.clear();
+    for (member, warns) in [(0, false), (1, true)] {
+        let said = site.shell(&format!("$K snapshot save last.db --data-dir m{member}"));
+        assert_eq!(said.contains("may lack"), warns, "{said}");
+    }
 }
