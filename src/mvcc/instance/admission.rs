@@ -239,7 +239,7 @@ impl Instance {
         quota.prolong();
         let mut is_exact = false;
         // While this member's size is outdated, the others enforce their quotas.
-        while !self.is_usage_outdated() {
+        while !self.leaves_quota_to_leader() {
             let usage = match store.usage(layout.prefix()).await {
                 Err(StoreError::ViewExpired | StoreError::Unavailable(_))
                     if quota.admit_unmeasured(cost) =>
@@ -258,7 +258,7 @@ impl Instance {
                 // A member that catches up passes through sizes that the cluster has left behind.
                 store.view(Consistency::Linearizable).await?;
             }
-            if !self.is_usage_outdated() {
+            if !self.leaves_quota_to_leader() {
                 // The size may still include what the last compaction has deleted.
                 store.measure(true).await;
                 is_exact = true;
@@ -267,10 +267,16 @@ impl Instance {
         Ok(())
     }
 
-    /// Returns whether the store's usage is that of a copy which lags behind the cluster.
-    fn is_usage_outdated(&self) -> bool {
+    /// Returns whether the store's usage is that of a copy which lags behind the cluster. If so, it
+    /// asks the leader to open this tenant, because a member checks only the instances that it has open.
+    fn leaves_quota_to_leader(&self) -> bool {
         let store = &self.inner.store;
-        store.is_own_copy_behind() || store.member().is_some_and(Raft::uses_remote)
+        let is_outdated =
+            store.is_own_copy_behind() || store.member().is_some_and(Raft::uses_remote);
+        if is_outdated {
+            self.inner.publisher.leader_wanted.notify_one();
+        }
+        is_outdated
     }
 
     /// Checks the quota as writes arrive from other members, until the instance is closed.
@@ -343,7 +349,7 @@ impl Instance {
             }
         }
         if let Some(limit) = options.quota_bytes
-            && (self.is_usage_outdated()
+            && (self.leaves_quota_to_leader()
                 || !has_room(store.usage(layout.prefix()).await?.live_bytes, limit))
         {
             return Ok(());

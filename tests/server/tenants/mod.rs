@@ -19,6 +19,7 @@ use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::put_request;
 use crate::support::server::{Server, free_port};
+use crate::support::sync_fault::SyncFault;
 use crate::support::three_members::Trio;
 use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
@@ -588,12 +589,13 @@ async fn tenant_writes_are_forwarded_on_foundationdb() {
     .await;
 }
 
-/// Starts three servers. The leader executes a tenant's writes if it has the instance open.
-async fn check_forwarding(add_flags: impl Fn(usize, &mut Command)) {
-    const LOG_LINE: &str = "forwarding writes to the leader";
-    let directory = tempfile::tempdir().unwrap();
+/// Starts three servers, and returns them with a function that connects a tenant to one of them.
+fn start_three(
+    directory: &Path,
+    add_flags: impl Fn(usize, &mut Command),
+) -> ([Server; 3], impl AsyncFn(usize, &str) -> Client) {
     let authority = CertificateAuthority::new();
-    let files = authority.issue_files(directory.path());
+    let files = authority.issue_files(directory);
     let ports = [(); 3].map(|()| free_port());
     let flag = |name: &str, path: &Path| format!("--{name}={}", path.display());
     let start = |number: usize| {
@@ -615,7 +617,7 @@ async fn check_forwarding(add_flags: impl Fn(usize, &mut Command)) {
     };
     let members = [0, 1, 2].map(start);
     assert!(members.iter().all(Server::ready));
-    let connect = async |number: usize, tenant: &str| {
+    let connect = async move |number: usize, tenant: &str| {
         let (certificate, key) = authority.issue_to("anybody", &[tenant], 1);
         let tls = ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(authority.pem()))
@@ -624,6 +626,46 @@ async fn check_forwarding(add_flags: impl Fn(usize, &mut Command)) {
         let endpoint = Endpoint::from_shared(endpoint).unwrap();
         Client::over(endpoint.tls_config(tls).unwrap().connect_lazy())
     };
+    (members, connect)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backend_quota_holds_for_a_tenant_on_a_stalled_member() {
+    let directory = tempfile::tempdir().unwrap();
+    let trio = Trio::at(&directory.path().join("data"));
+    let (members, connect) = start_three(directory.path(), |number, command| {
+        command
+            .args(trio.flags(number))
+            .arg("--quota-backend-bytes=2000000");
+    });
+    let mut maintenance = connect(0, "other").await.maintenance;
+    let status = maintenance
+        .status(StatusRequest {})
+        .await
+        .unwrap()
+        .into_inner();
+    let follower = usize::from(status.leader == status.header.unwrap().member_id);
+    let mut kv = connect(follower, "tenant").await.kv;
+    kv.put(put_request("large", "")).await.unwrap();
+    let Some(_stall) = SyncFault::stall(members[follower].pid()).await else {
+        return support::skip("a slow disk", "strace is missing or cannot attach");
+    };
+    let value = Vec::from_iter((0..200_000).map(|_| rand::random::<u8>()));
+    for _ in 0..150 {
+        let written = kv.put(put_request("large", value.clone())).await;
+        if written.is_err_and(|status| status.code() == Code::ResourceExhausted) {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+    panic!("the tenant has written many times the quota");
+}
+
+/// The leader executes a tenant's writes if it has the instance open.
+async fn check_forwarding(add_flags: impl Fn(usize, &mut Command)) {
+    const LOG_LINE: &str = "forwarding writes to the leader";
+    let directory = tempfile::tempdir().unwrap();
+    let (members, connect) = start_three(directory.path(), add_flags);
     let mut clients = futures_util::future::join_all((0..3).map(|it| connect(it, "tenant"))).await;
     for client in &mut clients {
         eventually("a member serves", async || {
