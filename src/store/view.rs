@@ -23,6 +23,8 @@ pub(crate) enum Replica {
     Current,
     /// Like `Current`, for a large read. It waits longer for the member's own copy, to spare the link.
     Near,
+    /// Like `Current`, with views that [outlast hung reads](View::outlast_hung_reads).
+    Lasting,
     /// Such a copy if there is one, and otherwise the member's own. This serves an operator, who needs
     /// a status and a snapshot most when the other members are lost.
     Available,
@@ -115,6 +117,14 @@ pub enum View {
 }
 
 impl View {
+    /// Makes a view of a member's own copy wait for a disk that hangs, instead of expiring. A read
+    /// that cannot restart needs this, because a new view may lack what has been compacted since.
+    pub(crate) fn outlast_hung_reads(&mut self) {
+        if let View::Local(view) = self {
+            view.outlast_hung_reads();
+        }
+    }
+
     /// Returns the view of another Raft member that this one stands for, if any.
     pub(crate) fn remote(&self) -> Option<&dyn RemoteView> {
         match self {

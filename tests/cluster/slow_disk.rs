@@ -413,6 +413,52 @@ async fn member_whose_reads_hang_completes_them_through_a_peer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn streamed_list_outlasts_a_hung_read_and_a_compaction() {
+    const KEYS: usize = 400;
+    let mut cluster = RaftCluster::new(3, &["--cache-bytes=0"]);
+    cluster.start_all();
+    let sick = (cluster.leader(&[0, 1, 2]).await + 1) % 3;
+    let mut client = cluster.client(sick).await;
+    let value = Vec::from_iter((0..50_000).map(|_| rand::random::<u8>()));
+    for number in 0..KEYS {
+        put(&client, &format!("a/{number}"), value.clone()).await;
+    }
+    client
+        .maintenance
+        .defragment(DefragmentRequest {})
+        .await
+        .unwrap();
+    let port = cluster.server(sick).port();
+    let is_on_peer = async || {
+        get(port, "/metrics")
+            .await
+            .contains("kvtool_serving_from_peer 1")
+    };
+    eventually("the member uses its own copy", async || !is_on_peer().await).await;
+    let range = RangeRequest {
+        key: "a".into(),
+        range_end: "b".into(),
+        ..Default::default()
+    };
+    let mut reader = cluster.client(sick).await.kv;
+    let chunks = reader.range_stream(range).await.unwrap().into_inner();
+    let compaction = CompactionRequest {
+        revision: put(&client, "later", "").await,
+        physical: false,
+    };
+    client.kv.compact(compaction).await.unwrap();
+    let Some(stall) = SyncFault::stall_reads(cluster.server(sick).pid()).await else {
+        return skip(TEST, "strace is missing or cannot attach");
+    };
+    let counts = chunks.map(|chunk| chunk.unwrap().range_response.unwrap().kvs.len());
+    let counts = tokio::spawn(counts.collect::<Vec<_>>());
+    eventually("a read hangs", is_on_peer).await;
+    sleep(Duration::from_secs(2)).await;
+    drop(stall);
+    assert_eq!(counts.await.unwrap().iter().sum::<usize>(), KEYS);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stalled_member_raises_no_alarm_for_space_that_has_been_freed() {
     let mut cluster = RaftCluster::new(3, &["--quota-backend-bytes=2000000"]);
     cluster.start_all();

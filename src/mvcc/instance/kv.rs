@@ -457,7 +457,8 @@ impl Instance {
         self.wait_for_source(request.serializable).await?;
         memory.wait_for(STREAM_BYTES).await?;
         let admitted = self.source_of(&request);
-        let (cursor, newest) = self.admitted_cursor(admitted, &request).await?;
+        let (mut cursor, newest) = self.admitted_cursor(admitted, &request).await?;
+        cursor.outlast_hung_reads();
         let chunks = RangeChunks::new(cursor, request, self.header_at(newest));
         Ok(chunks.into_stream(&resources.long, memory))
     }

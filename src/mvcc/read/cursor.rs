@@ -8,7 +8,7 @@ use crate::mvcc::cache::{Fill, Snapshot};
 use crate::mvcc::count::scans::Scan;
 use crate::mvcc::keyspace::lookup::{Item, current, missing_change, open_view};
 use crate::mvcc::keyspace::{Change, Current, KeyRange, Layout, Revision, State, successor};
-use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
+use crate::store::{Consistency, Direction, PageLimit, Replica, Store, StoreError, View};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -214,6 +214,14 @@ impl<'a> Cursor<'a> {
     pub fn until(mut self, deadline: Option<tokio::time::Instant>) -> Self {
         self.deadline = deadline;
         self
+    }
+
+    /// Applies [`View::outlast_hung_reads`] to the current view and to all later ones.
+    pub(crate) fn outlast_hung_reads(&mut self) {
+        self.store = self.store.take().map(|it| it.reading(Replica::Lasting));
+        if let Source::View(view) = &mut self.source {
+            view.outlast_hung_reads();
+        }
     }
 
     /// Passes the items read to `fill`.

@@ -64,6 +64,7 @@ impl<'a> Views<'a> {
     /// Puts compaction on hold at once if the store's views expire, for a read that cannot restart.
     pub(crate) async fn hold(&mut self) -> Result<()> {
         if self.store.is_on_disk() {
+            self.view.outlast_hung_reads();
             return Ok(());
         }
         let expired = || Error::Store(StoreError::ViewExpired);

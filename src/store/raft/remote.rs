@@ -188,7 +188,7 @@ impl Raft {
     pub(super) fn own_view(&self) -> Result<LocalView, StoreError> {
         Ok(self.local.view()?.waiting(match self.replica {
             _ if !self.has_other_members() => Waiting::Blocks,
-            Replica::Own => Waiting::Suspends,
+            Replica::Own | Replica::Lasting => Waiting::Suspends,
             _ => Waiting::Expires,
         }))
     }

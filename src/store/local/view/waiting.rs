@@ -32,6 +32,12 @@ impl LocalView {
         Self { waiting, ..self }
     }
 
+    pub(in crate::store) fn outlast_hung_reads(&mut self) {
+        if self.waiting == Waiting::Expires {
+            self.waiting = Waiting::Suspends;
+        }
+    }
+
     pub(in crate::store) async fn read_one(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         if self.waiting == Waiting::Blocks {
             return self.get(key);
