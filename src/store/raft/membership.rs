@@ -11,7 +11,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
-/// How long a member that is shutting down waits for its leadership transfer.
+/// How long a member that is shutting down waits for its leadership transfer, in addition to an
+/// election timeout for the syncs.
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay before retrying a membership change that was blocked by another one.
 const CHANGE_PAUSE: Duration = Duration::from_millis(100);
@@ -166,17 +167,17 @@ impl Raft {
     pub async fn step_down(&self) {
         let (reply, response) = oneshot::channel();
         let transfer = async {
-            if let Ok(Some(transferee)) = self
+            if let Ok(Some(_)) = self
                 .call_driver(DriverRequest::StepDown(reply), response)
                 .await
             {
                 let _ = self
                     .leadership()
-                    .wait_for(|it| it.leader == Some(transferee))
+                    .wait_for(|it| it.leader.is_some_and(|leader| leader != self.id))
                     .await;
             }
         };
         // If the transfer fails, the other members fall back to an election.
-        let _ = tokio::time::timeout(STEP_DOWN_TIMEOUT, transfer).await;
+        let _ = tokio::time::timeout(STEP_DOWN_TIMEOUT + self.election_timeout, transfer).await;
     }
 }

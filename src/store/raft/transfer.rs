@@ -13,6 +13,8 @@ const NEARER_FACTOR: u32 = 3;
 const NEARER_MS: u32 = 50;
 /// How often a wait doubles at most.
 const DOUBLINGS_MAX: u32 = 7;
+/// A leader that has stalled for this many election timeouts accepts an election of several rounds.
+const STUCK_TIMEOUTS: u64 = 10;
 
 /// How fit a member's store is to lead, from the best to the worst. Peers exchange the numbers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -142,6 +144,7 @@ pub(super) fn advantage(leader: Condition, follower: Condition) -> Option<Reason
 pub(super) struct Leader {
     pub(super) condition: Condition,
     pub(super) election_timeout: u64,
+    pub(super) tick_ms: u64,
     /// The successor that someone has asked for.
     pub(super) request: Option<(u64, Reason)>,
     /// Whether an operator has chosen this leader, or the membership is changing.
@@ -212,7 +215,12 @@ fn is_electable(successor: &Follower, leader: &Leader, followers: &[Follower]) -
     let timeout = leader.election_timeout;
     // A candidate syncs its term and each voter its vote, within one to two timeouts. The times also
     // include earlier entries, so they must not keep a busy cluster from following a request.
-    let election = timeout + timeout / 2;
+    let is_stuck = matches!(successor.advantage, Some((Reason::Stalled, lasted)) if lasted >= STUCK_TIMEOUTS * timeout);
+    // Both times include the leader's round trip, whereas the election needs only the successor's.
+    let detour_ms = (2 * u64::from(leader.condition.round_trip_ms))
+        .saturating_sub(successor.condition.round_trip_ms.into());
+    let election =
+        timeout + if is_stuck { timeout } else { timeout / 2 } + detour_ms / leader.tick_ms.max(1);
     let is_late = |sync: u64, limit: u64| leader.request.is_none() && own_sync + sync >= limit;
     // A voter that still lacks the test entry after this time, but has no write pending, can vote.
     let is_young = leader.test_age < Some(timeout);
@@ -245,7 +253,10 @@ fn due_reason(leader: &Leader, follower: &Follower, all: &[Follower]) -> Option<
             || follower.condition.voters < leader.condition.voters;
         // A leader that goes away has no better choice.
         let is_refused = is_worse && reason == Reason::Requested;
-        return (id == follower.id && !is_refused).then_some(reason);
+        // One that stops takes another successor if the chosen one is slow to pass the test.
+        let is_substitute =
+            reason == Reason::Stopping && leader.test_age >= Some(leader.election_timeout / 2);
+        return (id == follower.id && !is_refused || is_substitute).then_some(reason);
     }
     let (reason, lasted) = follower.advantage?;
     let timeout = leader.election_timeout;

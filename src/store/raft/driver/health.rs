@@ -96,6 +96,7 @@ impl Driver {
             round_trip: status.round_trips.lock().get(&member).copied().flatten(),
         });
         let observed = Observed {
+            tick: self.tick,
             priority: status.leader_priority.lock().filter(|_| !is_stopping),
             is_corrupt: self.shared.corruption().is_some(),
             is_full: self.shared.was_nearly_full(),
@@ -105,6 +106,7 @@ impl Driver {
         };
         self.disk_checks.read_wait = observed.read_wait;
         self.node.observe(&observed);
+        self.node.note_read_from_peer(status.remote.seen());
     }
 
     /// Checks whether a quorum has free disk space.

@@ -18,8 +18,9 @@ const CUT_OFF_TIMEOUTS: u64 = 3;
 pub(super) struct Contact {
     ticks: u64,
     progressed: u64,
-    /// The term and the commit index at the last tick. Neither rises without a quorum.
+    /// The term and the highest readable index at the last tick. Neither rises without a quorum.
     position: (u64, u64),
+    read_from_peer: u64,
     /// The first and the last of a leader's messages that have arrived without a long gap.
     steady_since: u64,
     heard: u64,
@@ -30,17 +31,25 @@ pub(super) struct Contact {
 
 impl<L: Log> Node<L> {
     fn position(&self) -> (u64, u64) {
-        (self.raw.raft.term, self.committed_index())
+        let readable = self.committed_index().max(self.contact.read_from_peer);
+        (self.raw.raft.term, readable)
     }
 
     fn lacks_entries(&self) -> bool {
         self.disk.cluster_commit() > self.committed_index()
     }
 
-    /// Returns whether the member has seen an election, or has caught up, since the last tick.
+    /// Returns whether the member has got newer data, or has seen an election, since the last tick.
+    /// Elections need no large packets, so they prove nothing to a member that lacks entries.
     fn has_advanced(&self) -> bool {
-        let (term, committed) = self.contact.position;
-        self.raw.raft.term > term || (self.committed_index() > committed && !self.lacks_entries())
+        let (last_term, last_index) = self.contact.position;
+        let (term, index) = self.position();
+        index > last_index || (term > last_term && !self.lacks_entries())
+    }
+
+    /// Records the highest index that this member has read from a peer.
+    pub(in crate::store::raft) fn note_read_from_peer(&mut self, index: u64) {
+        self.contact.read_from_peer = index;
     }
 
     pub(super) fn tick_contact(&mut self) {
@@ -68,12 +77,15 @@ impl<L: Log> Node<L> {
             // A leader that hears too few members steps down.
             _ if is_leader => contact.progressed = now,
             kind if fork::is_from_leader(message) => {
-                if now >= contact.heard + timeout {
+                // Keepalives arrive steadily while a large entry or a snapshot is on its way. This
+                // judges the time before a gap, because only repeated gaps show a fault.
+                let has_gap = now >= contact.heard + timeout;
+                let steady_until = if has_gap { contact.heard } else { now };
+                let is_steady = steady_until >= contact.steady_since + CUT_OFF_TIMEOUTS * timeout;
+                if has_gap {
                     contact.steady_since = now;
                 }
                 contact.heard = now;
-                // Keepalives arrive steadily while a large entry or a snapshot is on its way.
-                let is_steady = now >= contact.steady_since + CUT_OFF_TIMEOUTS * timeout;
                 if is_steady || (kind == MsgHeartbeat && !lacks_entries) {
                     contact.progressed = now;
                 }

@@ -39,6 +39,8 @@ const RETRY_TIMEOUTS: u64 = 5;
 
 /// What a member's host observes at each tick.
 pub(in crate::store::raft) struct Observed {
+    /// The interval between ticks.
+    pub(in crate::store::raft) tick: Duration,
     /// `None` while the member serves no clients.
     pub(in crate::store::raft) priority: Option<i64>,
     pub(in crate::store::raft) is_corrupt: bool,
@@ -106,6 +108,7 @@ struct Leading {
 pub(super) struct Transfers {
     ticks: u64,
     election_ticks: u64,
+    tick: Duration,
     /// Whether a tick has passed since the last decision.
     is_due: bool,
     own: Option<Condition>,
@@ -236,6 +239,7 @@ impl<L: Log> Node<L> {
             steady_reach: with_self(connections.filter(|to| to.age >= STEADY_AFTER).count()),
             round_trip_ms: round_trip.map_or(0, |time| time.as_millis() as u32 + 1),
         });
+        self.transfers.tick = observed.tick;
         self.transfers.connected = observed.connections.iter().map(|to| to.member).collect();
     }
 
@@ -363,6 +367,7 @@ impl<L: Log> Node<L> {
         Leader {
             condition: transfers.own(),
             election_timeout: transfers.election_ticks,
+            tick_ms: transfers.tick.as_millis() as u64,
             request: transfers.leading.request,
             ignores_preferences: is_chosen || self.is_changing(),
             recurrences: transfers.recurrences.count,

@@ -45,6 +45,8 @@ pub enum Input {
     Read(Token),
     Change(Token, Bytes),
     Transfer(u64),
+    /// The transfer that precedes a shutdown.
+    StepDown(u64),
     LeaderDown(LeaderDown),
 }
 
@@ -320,6 +322,7 @@ impl Scene<'_> {
         };
         process.core.tick();
         process.core.observe(&Observed {
+            tick: Duration::from_millis(super::world::TICK),
             priority: member.priority,
             is_corrupt: member.is_corrupt,
             is_full: member.is_full,
@@ -344,6 +347,7 @@ impl Scene<'_> {
             } => return core.snapshot_sent(to, term, has_arrived),
             Input::LeaderDown(report) => return core.leader_is_down(report),
             Input::Transfer(to) => return core.request_transfer(to, Reason::Requested),
+            Input::StepDown(to) => return core.request_transfer(to, Reason::Stopping),
             Input::Read(token) if is_hasty => {
                 let point = self.member(id).disk.state().0.clone();
                 return self.out.push(Output::State(token, point));

@@ -457,10 +457,16 @@ fn forwarded_proposal_is_lost_as_soon_as_the_leader_is_unreachable() {
     assert_eq!(node.lost(), [7]);
 }
 
-/// A link that loses large packets passes heartbeats until it breaks. A slow one never breaks.
+/// A link that loses large packets passes heartbeats until it breaks. A slow one rarely breaks.
 #[test]
 fn heartbeats_without_the_missing_entries_are_contact_only_if_they_are_steady() {
-    for silent_ticks in [0, 15] {
+    for (name, period, elects, reads_from_peer, expected) in [
+        ("no gap", 1000, false, false, false),
+        ("rare gaps", 70, false, false, false),
+        ("frequent gaps", 29, false, false, true),
+        ("an election in each gap", 29, true, false, true),
+        ("data from a peer", 29, false, true, false),
+    ] {
         let mut member = member_at(Point {
             index: 1,
             term: 1,
@@ -470,18 +476,21 @@ fn heartbeats_without_the_missing_entries_are_contact_only_if_they_are_steady() 
             },
         });
         for tick in 0..200 {
-            if tick % 35 >= silent_ticks {
+            if tick % period < period - 15 {
                 let heartbeat = message(MessageType::MsgHeartbeat, |message| {
-                    message.term = 1;
-                    message.index = 9;
+                    message.term = 1 + u64::from(elects) * (tick / period);
+                    message.index = 900;
                 });
                 member.core.step(heartbeat).unwrap();
             }
-            member.core.tick();
+            if reads_from_peer {
+                member.core.note_read_from_peer(tick);
+            }
             member.settle();
             if tick > 40 {
-                assert_eq!(member.core.is_cut_off(), silent_ticks > 0, "{tick}");
+                assert_eq!(member.core.is_cut_off(), expected, "{name}: {tick}");
             }
+            member.core.tick();
         }
     }
 }

@@ -117,6 +117,18 @@ fn cut_link_moves_nothing_if_all_disks_are_too_slow_for_an_election() {
 }
 
 #[test]
+fn stalled_leader_gives_way_to_slow_followers_that_can_hold_an_election() {
+    for (distance, sync_ticks) in [(120, 6), (0, 8)] {
+        let mut world = cluster_with(&[(StalledLog, 1), (SlowLog, 2), (SlowLog, 3)]);
+        world.network.conditions.delay = (1, 1);
+        world.network.distances.insert(1, distance);
+        world.slow_sync = sync_ticks * TICK;
+        let leaders = world.leaders_during(20);
+        assert!(leaders.len() > 1, "{sync_ticks} ticks: {leaders:?}");
+    }
+}
+
+#[test]
 fn leader_with_long_syncs_gives_way_after_earlier_transfers() {
     for ticks in [15, 20] {
         let mut world = cluster_with(&[]);
@@ -165,6 +177,13 @@ fn operator_cannot_interrupt_writes_with_a_transfer_to_a_sick_member() {
             assert!(world.members[&1].accepts_proposals(), "{kind:?}");
         }
     }
+}
+
+#[test]
+fn stopping_leader_replaces_a_successor_that_stalls() {
+    let mut world = cluster_with(&[(StalledLog, 2)]);
+    world.deliver(1, Input::StepDown(2));
+    assert_eq!(world.leaders_during(2), [1, 3]);
 }
 
 #[test]
