@@ -201,7 +201,8 @@ impl InitialMembers {
     ) -> Result<(Self, Option<UsageError>), UsageError> {
         let cluster = layers.get("initial-cluster");
         let mut initial = match parse(cluster, initial_cluster) {
-            Err(error) if is_restart => {
+            // A list of addresses must be valid, because it shows whether this member is outdated.
+            Err(error) if is_restart && !cluster.text.contains(':') => {
                 tracing::warn!(%error, "ignoring --initial-cluster, because this member has data");
                 BTreeMap::new()
             }

@@ -5,7 +5,7 @@ use crate::support::client::get;
 use serde_json::{Value, json};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn member_joins_beside_unnamed_ones_and_restarts_with_any_list() {
+async fn member_joins_beside_unnamed_ones_and_restarts_with_a_bare_name() {
     let site = Site::new(4);
     let peer = |member: usize| &site.urls[member].1;
     let listing = |member, state: &str, list: &str| {
@@ -32,6 +32,8 @@ async fn member_joins_beside_unnamed_ones_and_restarts_with_any_list() {
     let _last = Server::start(listing(3, "existing", &list));
 
     drop(first);
+    let mistyped = format!("m0={},m3", peer(0));
+    assert!(refusal(listing(0, "existing", &mistyped)).contains("expected a list"));
     let _first = Server::start(listing(0, "existing", "m0"));
     let response = get(
         peer(0).rsplit(':').next().unwrap().parse().unwrap(),
