@@ -141,8 +141,13 @@ async fn change_membership(standby: &Standby<'_>) -> Result<()> {
         return Ok(());
     }
     others.retain(|it| it.id != kept);
-    // The members that are down go first, or the quorum would end before the last removal.
-    others.sort_by_key(|it| survey.reached.contains_key(&it.id));
+    // The members without a leader go first, or the quorum would end before the last removal.
+    others.sort_by_key(|it| {
+        survey
+            .reached
+            .get(&it.id)
+            .is_some_and(|it| it.status.leader != 0)
+    });
     for other in others {
         let request = client.request(MemberRemoveRequest { id: other.id });
         let removed = client.cluster.member_remove(request).await;
