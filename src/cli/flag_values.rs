@@ -98,7 +98,10 @@ pub(super) fn attach(
             if is_boolean && !has_value || is_open && positionals > 0 {
                 return Err(ambiguous(&word, flag));
             }
-            if positionals > 0 || !has_value && boolean(word.trim_start_matches('=')).is_some() {
+            if is_open
+                || positionals > 0
+                || !has_value && boolean(word.trim_start_matches('=')).is_some()
+            {
                 stray = Some(ambiguous(&word, flag));
             }
         }
@@ -215,7 +218,9 @@ mod tests {
             ("del a --node k3s", Some("a")),
             ("--node k3s del a", Some("a")),
             ("--node del k3s", Some("k3s")),
-            ("del --node a b", Some("a b")),
+            ("del --node a", Some("a")),
+            ("del --node control-plane-1 z", None),
+            ("del --node a b --range", Some("a b")),
             ("del a --node control-plane-1", None),
             ("del --node K3s z", None),
             ("del a --force yes", None),
