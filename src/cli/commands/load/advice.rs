@@ -18,6 +18,11 @@ pub(super) fn command(name: &str, flags: &[String], rest: &str) -> String {
     Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ")
 }
 
+/// Joins two commands. `load` alone would accept the empty output of a dump that has failed.
+pub(super) fn pipeline(dump: &str, load: &str) -> String {
+    format!("(set -o pipefail; {dump} | {load})")
+}
+
 /// Returns the commands that take a snapshot, except of kine, and then reverse the changes.
 pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> String {
     let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
@@ -31,15 +36,13 @@ pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> 
         let key = shell_bytes(key);
         lines.push(match replaced {
             None => command("del", connection, &format!("-- {key}")),
-            // `load` would accept the empty output of a dump that a compaction has failed.
-            Some(revision) => format!(
-                "(set -o pipefail; {} | {})",
-                command(
+            Some(revision) => pipeline(
+                &command(
                     "dump",
                     connection,
-                    &format!("--rev={revision} -o json -- {key}")
+                    &format!("--rev={revision} -o json -- {key}"),
                 ),
-                command("load", connection, "--overwrite --force")
+                &command("load", connection, "--overwrite --force"),
             ),
         });
     }

@@ -127,7 +127,7 @@ pub(crate) async fn run(
             )
         });
         let load = advice::command("load", &connection, &keys.unwrap_or_default());
-        format!("{} | {load}", advice::command("dump", &source_flags, &dump))
+        advice::pipeline(&advice::command("dump", &source_flags, &dump), &load)
     };
     let mut reload_objects = None;
     match key::parts(&key, &cluster.prefix) {

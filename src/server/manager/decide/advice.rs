@@ -42,16 +42,17 @@ fn command(peer: Peer<'_>, flags: &str) -> String {
 
 /// Proposes a recovery that can compact the data of `peer`. `loss` ends the list of what it discards.
 fn discarding(peer: Peer<'_>, flags: &str, loss: &str) -> String {
-    // A member serves clients, and reports a revision, only if it has had a quorum since its start.
-    let serves = peer.report.revision.is_some() && !peer.is_out();
     let member = peer.server.member_in(&peer.cluster);
     let (save, note) = match member.and_then(|member| member.client_urls.first()) {
-        Some(url) if serves => (
+        Some(url) if !peer.is_out() => (
             format!("{} --endpoints={}", save_snapshot!(), shell_word(url)),
             ". The snapshot may need TLS flags or --all-tenants; if none can be saved, copy the \
              data directory instead",
         ),
-        _ => (copy_directory(&directory(peer)), ""),
+        _ => (
+            copy_directory(&directory(peer)),
+            ". The working directory must be outside the data directory",
+        ),
     };
     format!(
         "`{save} && {}` on {}. This discards the old revisions, and any writes that are only \
