@@ -289,15 +289,21 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
         {
             note_quota(etcd_quota(bytes));
         }
-        let Some(newer) = Box::pin(survey::newer_than(&dialer, &server)).await else {
-            return Ok(warning);
+        // Only kvtool sends a warning. kine, which has no cluster ID, needs no leader.
+        let lacks_leader = server.role() == survey::Role::Leaderless && server.id.cluster != 0;
+        let text = match Box::pin(survey::newer_than(&dialer, &server)).await {
+            Some(newer) => format!(
+                "the snapshot lacks the latest writes: another member has revision {}, so save one \
+                 with --endpoints {}",
+                newer.revision(),
+                shell_word(newer.client.url())
+            ),
+            None if lacks_leader && warning.is_none() => {
+                "the snapshot may lack the latest writes, because the member has no leader"
+                    .to_owned()
+            }
+            None => return Ok(warning),
         };
-        let text = format!(
-            "the snapshot lacks the latest writes: another member has revision {}, so save one with \
-             --endpoints {}",
-            newer.revision(),
-            shell_word(newer.client.url())
-        );
         progress::warn(&text);
         Ok(Some(text))
     };
