@@ -274,10 +274,11 @@ async fn reach(
     list: &MemberListResponse,
 ) -> Result<Reached, Problem> {
     // A load balancer could pass a new connection to another member.
-    endpoint.reconnects = false;
+    let advertisers = advertisers(list, endpoint.url());
+    endpoint.reconnects &= list.members.len() == 1 || advertisers.len() == 1;
     let client = dialer.connect_to(&endpoint).await?;
     let server = Reached::over(client).await.map_err(anyhow::Error::from)?;
-    if list.members.len() > 1 && advertisers(list, endpoint.url()) != [server.id] {
+    if list.members.len() > 1 && advertisers != [server.id] {
         server.confirm().await?;
     }
     Ok(server)

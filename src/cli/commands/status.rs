@@ -5,7 +5,7 @@ use crate::cli::exit::is_unavailable;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
 use crate::client::survey::{self, Identity, Problem};
-use crate::client::{Client, ConnectError, Dialer, kine};
+use crate::client::{Client, ConnectError, Dialer, foundationdb, kine};
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, Member, MemberListResponse};
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
@@ -267,8 +267,9 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     let mut endpoints = Vec::new();
     let mut unusable = Vec::new();
     let mut list = MemberListResponse::default();
+    let mut lister = None;
     if args.cluster {
-        list = survey::list(&dialer.connect().await?).await?;
+        list = survey::list(lister.insert(dialer.connect().await?)).await?;
     }
     // kine and etcd's gRPC proxy list only themselves, and without an ID.
     list.members.retain(|member| member.id != 0);
@@ -284,7 +285,7 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     // A URL that several members advertise leads to only one of them.
     let is_shared = |url: &str| survey::advertisers(&list, url).len() > 1;
     let lacks_own_url = |member: &&Member| member.client_ur_ls.iter().all(|url| is_shared(url));
-    let hidden = Vec::from_iter(list.members.iter().filter(lacks_own_url));
+    let mut hidden = Vec::from_iter(list.members.iter().filter(lacks_own_url));
     if hidden.iter().any(|member| !member.client_ur_ls.is_empty()) {
         for given in dialer.endpoints() {
             if endpoints.iter().all(|listed| listed.url() != given.url()) {
@@ -301,6 +302,12 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     let contradictions = Vec::from_iter(rows.iter().map(|row| contradiction(row, &rows)));
     for (row, error) in rows.iter_mut().zip(contradictions) {
         (row.status.iter_mut()).for_each(|it| it.errors.extend(error.clone()));
+    }
+    // Servers on FoundationDB form no quorum, and one that was killed stays listed for a while.
+    if let Some(client) = lister.filter(|_| !hidden.is_empty())
+        && foundationdb::State::ask(client.transport).await.is_some()
+    {
+        hidden.clear();
     }
     for member in hidden {
         let id = format!("{:x}", member.id);

@@ -3,6 +3,7 @@
 
 use super::{failed, kvtool, path_in, succeeded};
 use crate::support::ca::CertificateAuthority;
+use crate::support::cluster::Cluster;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Program, Server, free_port};
 use crate::support::wait::{block_until, eventually};
@@ -10,6 +11,7 @@ use kvtool::client::sharded::{ShardClient, default_args};
 use serde_json::Value;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tempfile::TempDir;
 use tonic::body::Body;
 use tonic::codegen::http::Request;
@@ -32,6 +34,14 @@ struct Proxy {
 impl Proxy {
     /// `choose` picks a target from the methods so far, the last of which is the current one.
     fn new(targets: &[String], choose: fn(&[String]) -> usize) -> Self {
+        Self::on(tonic::transport::Server::builder(), targets, choose)
+    }
+
+    fn on(
+        server: tonic::transport::Server,
+        targets: &[String],
+        choose: fn(&[String]) -> usize,
+    ) -> Self {
         let connect = |url: &String| Channel::from_shared(url.clone()).unwrap().connect_lazy();
         let channels = Vec::from_iter(targets.iter().map(connect));
         let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).unwrap();
@@ -45,7 +55,7 @@ impl Proxy {
                 .clone()
                 .oneshot(request)
         });
-        tokio::spawn(tonic::transport::Server::builder().serve_with_incoming(service, incoming));
+        tokio::spawn(server.serve_with_incoming(service, incoming));
         Self { url, methods }
     }
 
@@ -304,4 +314,39 @@ fn status_passes_only_if_each_member_behind_a_shared_url_responds() {
     let output = check(&shared);
     assert_eq!(output.status.code(), Some(3));
     assert!(String::from_utf8_lossy(&output.stdout).contains("has not responded"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn doctor_does_not_blame_a_member_whose_proxy_closes_connections() {
+    let mut cluster = RaftCluster::new(2, &[]);
+    let server = tonic::transport::Server::builder().max_connection_age(Duration::from_secs(2));
+    let proxy = Proxy::on(server, &[cluster.endpoint(0)], |_| 0);
+    let direct = cluster.endpoint(1);
+    start(&mut cluster, [&proxy.url, &direct], &[]);
+    let report = report(at(&proxy.url, &["doctor", "--interval=6s", "--no-keys"]));
+    assert!(report["findings"].is_array(), "{report}");
+    assert!(!report.to_string().contains("has closed"), "{report}");
+}
+
+#[test]
+fn status_passes_after_a_server_on_foundationdb_was_replaced() {
+    let Some(cluster) = Cluster::own("the status of a replaced server") else {
+        return;
+    };
+    let port = free_port();
+    let url = format!("http://127.0.0.1:{port}");
+    for name in ["first", "second"] {
+        let mut command = kvtool(&["serve", "--store=fdb", "--name", name]);
+        command.args([
+            "--listen-client-urls",
+            &url,
+            "--advertise-client-urls",
+            &url,
+        ]);
+        command.arg("--fdb-cluster-file").arg(cluster.file());
+        let mut server = Server::launch(command, ([127, 0, 0, 1], port).into());
+        let output = at(&url, STATUS).arg("--wait=60s").output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        server.kill();
+    }
 }
