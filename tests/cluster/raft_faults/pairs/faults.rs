@@ -173,6 +173,12 @@ impl Condition {
         })
     }
 
+    /// Returns whether the member has closed its client port, but waits for its disk before it exits.
+    pub fn hangs_in_shutdown(&self, member: usize) -> bool {
+        let Member { process, disk } = self.members[member];
+        process == Some(Stop) && matches!(disk, Some(StalledSyncs | HungReads))
+    }
+
     /// Returns whether the member certainly cannot count towards a quorum.
     pub fn cannot_count(&self, member: usize) -> bool {
         let Member { process, disk } = self.members[member];

@@ -224,7 +224,17 @@ impl Run<'_> {
                 operator::ask(&site.endpoints(running), &["move-leader", &id], TIMEOUT).await
             }
             Some((Operation::Defrag, member)) => {
-                operator::ask(&site.endpoint(member), &["defrag", "--min-gain=0"], TIMEOUT).await
+                // A defragmentation has no timeout, so it may wait for a disk that hangs.
+                let may_wait = [Kind::StalledSyncs, Kind::HungReads]
+                    .into_iter()
+                    .any(|kind| self.scenario.has(kind));
+                let limit = if may_wait { 4 * HEAD_START } else { TIMEOUT };
+                let ended =
+                    operator::ask(&site.endpoint(member), &["defrag", "--min-gain=0"], limit).await;
+                if may_wait {
+                    return;
+                }
+                ended
             }
             Some((Operation::Restart, member)) => return site.restart(member),
             Some((Operation::Recover, _)) | None => return,

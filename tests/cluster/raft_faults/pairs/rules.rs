@@ -169,8 +169,13 @@ impl Check<'_> {
                     .await?;
                     let report: serde_json::Value =
                         serde_json::from_slice(&output.stdout).unwrap_or_default();
+                    // Such a member looks like one behind a firewall: only its peers reach it.
+                    let is_reported = condition.all().any(|one| condition.hangs_in_shutdown(one))
+                        && report["not_checked"]
+                            .to_string()
+                            .contains("was not reached");
                     ensure!(
-                        report["findings"][0].is_object(),
+                        is_reported || report["findings"][0].is_object(),
                         "`doctor` has no finding ({})",
                         output.status
                     );
