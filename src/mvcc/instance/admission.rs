@@ -239,7 +239,7 @@ impl Instance {
         quota.prolong();
         let mut is_exact = false;
         // While this member's size is outdated, the others enforce their quotas.
-        while !self.leaves_quota_to_leader() {
+        while !self.leaves_quota_to_peers() {
             let usage = match store.usage(layout.prefix()).await {
                 Err(StoreError::ViewExpired | StoreError::Unavailable(_))
                     if quota.admit_unmeasured(cost) =>
@@ -258,7 +258,7 @@ impl Instance {
                 // A member that catches up passes through sizes that the cluster has left behind.
                 store.view(Consistency::Linearizable).await?;
             }
-            if !self.leaves_quota_to_leader() {
+            if !self.leaves_quota_to_peers() {
                 // The size may still include what the last compaction has deleted.
                 store.measure(true).await;
                 is_exact = true;
@@ -267,16 +267,12 @@ impl Instance {
         Ok(())
     }
 
-    /// Returns whether the store's usage is that of a copy which lags behind the cluster. If so, it
-    /// asks the leader to open this tenant, because a member checks only the instances that it has open.
-    fn leaves_quota_to_leader(&self) -> bool {
+    /// Returns whether the store's usage is that of a copy which lags behind the cluster. A tenant has
+    /// to use even that, because no other member may have it open, and its alarm ends by itself.
+    fn leaves_quota_to_peers(&self) -> bool {
         let store = &self.inner.store;
-        let is_outdated =
-            store.is_own_copy_behind() || store.member().is_some_and(Raft::uses_remote);
-        if is_outdated {
-            self.inner.publisher.leader_wanted.notify_one();
-        }
-        is_outdated
+        !self.is_tenant()
+            && (store.is_own_copy_behind() || store.member().is_some_and(Raft::uses_remote))
     }
 
     /// Checks the quota as writes arrive from other members, until the instance is closed.
@@ -349,8 +345,7 @@ impl Instance {
             }
         }
         if let Some(limit) = options.quota_bytes
-            && (self.leaves_quota_to_leader()
-                || !has_room(store.usage(layout.prefix()).await?.live_bytes, limit))
+            && !has_room(store.usage(layout.prefix()).await?.live_bytes, limit)
         {
             return Ok(());
         }

@@ -234,8 +234,7 @@ pub async fn connect_forever(
 }
 
 /// Asks the leader to open the tenant `name` whenever this server has had to write a renewal, has had a
-/// conflict, has lost the previous leader or cannot check the quota. `own` is the layout of the server's
-/// own instance.
+/// conflict or has lost the previous leader. `own` is the layout of the server's own instance.
 pub(crate) async fn ask_for_leader_forever(
     mut job: Job,
     own: Layout,

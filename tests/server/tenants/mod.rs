@@ -630,14 +630,21 @@ fn start_three(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn backend_quota_holds_for_a_tenant_on_a_stalled_member() {
+async fn backend_quota_holds_for_a_tenant_on_a_slow_member() {
     let directory = tempfile::tempdir().unwrap();
     let trio = Trio::at(&directory.path().join("data"));
     let (members, connect) = start_three(directory.path(), |number, command| {
         command
             .args(trio.flags(number))
-            .arg("--quota-backend-bytes=2000000");
+            .args(["--quota-backend-bytes=2000000", "--instances-max=2"]);
     });
+    // The leader has no room for another tenant.
+    for number in 0..3 {
+        for tenant in ["other", "idle"] {
+            let mut kv = connect(number, tenant).await.kv;
+            kv.put(put_request("small", "")).await.unwrap();
+        }
+    }
     let mut maintenance = connect(0, "other").await.maintenance;
     let status = maintenance
         .status(StatusRequest {})
@@ -646,8 +653,12 @@ async fn backend_quota_holds_for_a_tenant_on_a_stalled_member() {
         .into_inner();
     let follower = usize::from(status.leader == status.header.unwrap().member_id);
     let mut kv = connect(follower, "tenant").await.kv;
-    kv.put(put_request("large", "")).await.unwrap();
-    let Some(_stall) = SyncFault::stall(members[follower].pid()).await else {
+    eventually("an idle tenant makes room", async || {
+        kv.put(put_request("large", "")).await.is_ok()
+    })
+    .await;
+    let Some(_delay) = SyncFault::delay(members[follower].pid(), Duration::from_millis(300)).await
+    else {
         return support::skip("a slow disk", "strace is missing or cannot attach");
     };
     let value = Vec::from_iter((0..200_000).map(|_| rand::random::<u8>()));
