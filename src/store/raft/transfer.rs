@@ -13,7 +13,7 @@ const NEARER_FACTOR: u32 = 3;
 const NEARER_MS: u32 = 50;
 /// How often a wait doubles at most.
 const DOUBLINGS_MAX: u32 = 7;
-/// A leader that has stalled for this many election timeouts accepts an election of several rounds.
+/// A leader whose disk has finished nothing for this many election timeouts accepts a long election.
 const STUCK_TIMEOUTS: u64 = 10;
 
 /// How fit a member's store is to lead, from the best to the worst. Peers exchange the numbers.
@@ -145,6 +145,8 @@ pub(super) struct Leader {
     pub(super) condition: Condition,
     pub(super) election_timeout: u64,
     pub(super) tick_ms: u64,
+    /// How long a write, a read or the application of entries has made no progress.
+    pub(super) stalled_ms: u64,
     /// The successor that someone has asked for.
     pub(super) request: Option<(u64, Reason)>,
     /// Whether an operator has chosen this leader, or the membership is changing.
@@ -215,7 +217,7 @@ fn is_electable(successor: &Follower, leader: &Leader, followers: &[Follower]) -
     let timeout = leader.election_timeout;
     // A candidate syncs its term and each voter its vote, within one to two timeouts. The times also
     // include earlier entries, so they must not keep a busy cluster from following a request.
-    let is_stuck = matches!(successor.advantage, Some((Reason::Stalled, lasted)) if lasted >= STUCK_TIMEOUTS * timeout);
+    let is_stuck = leader.stalled_ms > STUCK_TIMEOUTS * timeout * leader.tick_ms;
     // Both times include the leader's round trip, whereas the election needs only the successor's.
     let detour_ms = (2 * u64::from(leader.condition.round_trip_ms))
         .saturating_sub(successor.condition.round_trip_ms.into());

@@ -109,6 +109,7 @@ pub(super) struct Transfers {
     ticks: u64,
     election_ticks: u64,
     tick: Duration,
+    stalled_for: Duration,
     /// Whether a tick has passed since the last decision.
     is_due: bool,
     own: Option<Condition>,
@@ -240,6 +241,8 @@ impl<L: Log> Node<L> {
             round_trip_ms: round_trip.map_or(0, |time| time.as_millis() as u32 + 1),
         });
         self.transfers.tick = observed.tick;
+        let state_wait = observed.read_wait.max(observed.apply_wait);
+        self.transfers.stalled_for = self.disk.write_wait().max(state_wait);
         self.transfers.connected = observed.connections.iter().map(|to| to.member).collect();
     }
 
@@ -368,6 +371,7 @@ impl<L: Log> Node<L> {
             condition: transfers.own(),
             election_timeout: transfers.election_ticks,
             tick_ms: transfers.tick.as_millis() as u64,
+            stalled_ms: transfers.stalled_for.as_millis() as u64,
             request: transfers.leading.request,
             ignores_preferences: is_chosen || self.is_changing(),
             recurrences: transfers.recurrences.count,

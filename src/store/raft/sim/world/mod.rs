@@ -61,6 +61,8 @@ pub struct World {
     slow: BTreeMap<u64, u64>,
     /// The least time of a sync on those disks.
     slow_sync: u64,
+    /// The members for which another time applies.
+    slower_syncs: BTreeMap<u64, u64>,
     /// The time until which each disk completes no sync.
     stalled: BTreeMap<u64, u64>,
     /// The members that have an [`Event::DiskCheck`] in the queue.
@@ -129,6 +131,7 @@ impl World {
             paused: BTreeMap::new(),
             slow: BTreeMap::new(),
             slow_sync: 2 * TICK,
+            slower_syncs: BTreeMap::new(),
             stalled: BTreeMap::new(),
             checking: BTreeSet::new(),
             sabotage,
@@ -206,6 +209,7 @@ impl World {
                     self.play(id, |scene| scene.synced(id));
                 }
             }
+            Event::Client(client) if client >= self.clients.len() => {}
             Event::Client(client) => self.client(client),
             Event::Fault if self.is_calm => {}
             Event::Fault => {
@@ -290,7 +294,7 @@ impl World {
         let (low, high) = self.plan.sync;
         let mut took = self.random.between(low, high) as u64;
         if self.slow.get(&id).is_some_and(|until| self.now < *until) {
-            took = (20 * took).max(self.slow_sync);
+            took = (20 * took).max(*self.slower_syncs.get(&id).unwrap_or(&self.slow_sync));
         }
         let start = self.members[&id].starts;
         self.later(took, Event::Synced(id, start));
