@@ -7,12 +7,26 @@ use crate::mvcc::Resources;
 use crate::mvcc::offload::Threads;
 use anyhow::{Context, Result};
 use rustix::process::{getpriority_process, setpriority_process};
+use std::time::Duration;
 use tokio::runtime::{Builder, Handle, Runtime};
 
 /// How much lower the priority of long work is. Such a thread gets about a tenth of a busy CPU.
 const LONG_NICENESS: i32 = 10;
 /// The least number of threads for reads from a local disk, each of which blocks its thread.
 const DISK_THREADS_MIN: usize = 8;
+/// Tokio ends a blocking thread that has been idle for ten seconds.
+const KEEP_THREAD_INTERVAL: Duration = Duration::from_secs(4);
+
+/// Keeps a blocking thread in each runtime. If the system refuses a new thread, Tokio then queues the
+/// work, whereas it panics without one.
+async fn keep_blocking_threads(runtimes: Vec<Handle>) {
+    loop {
+        for runtime in &runtimes {
+            runtime.spawn_blocking(|| ());
+        }
+        tokio::time::sleep(KEEP_THREAD_INTERVAL).await;
+    }
+}
 
 /// The owner of a server's resources.
 pub(super) struct OwnedResources {
@@ -39,6 +53,9 @@ impl OwnedResources {
         owned.shared.long = owned.start_threads(long.thread_name("kvtool-long"), cpus)?;
         let (mut disk, count) = (Builder::new_multi_thread(), cpus.max(DISK_THREADS_MIN));
         owned.shared.disk = owned.start_threads(disk.thread_name("kvtool-disk"), count)?;
+        let started = owned.runtimes.iter().map(|it| it.handle().clone());
+        let runtimes = started.chain([Handle::current()]).collect();
+        owned.shared.disk.spawn(keep_blocking_threads(runtimes));
         if let Some(plan) = extras.memory {
             memory_balance::balance(&plan, &owned.shared);
             let following = memory_balance::follow(plan, owned.shared.clone());

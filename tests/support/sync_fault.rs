@@ -1,4 +1,4 @@
-//! Delays or fails the syncs of a server with strace, or stalls its reads.
+//! Delays or fails the syncs of a server with strace, stalls its reads, or refuses it threads.
 #![allow(clippy::unwrap_used)]
 
 use std::process::{Child, Command, Stdio};
@@ -26,6 +26,11 @@ impl SyncFault {
     /// Lets every read of a table or of the log hang, as if the page cache had none of them.
     pub async fn stall_reads(pid: u32) -> Option<Self> {
         Self::inject_into(pid, "pread64", "delay_enter=1800s").await
+    }
+
+    /// Lets no thread start, as on a machine that has run out of process IDs.
+    pub async fn refuse_threads(pid: u32) -> Option<Self> {
+        Self::inject_into(pid, "clone,clone3", "error=EAGAIN").await
     }
 
     async fn inject_into(pid: u32, calls: &str, fault: &str) -> Option<Self> {
