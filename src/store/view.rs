@@ -100,6 +100,9 @@ pub(crate) trait RemoteView: Send + Sync {
         limit: PageLimit,
         direction: Direction,
     ) -> BoxFuture<'_, Result<Page, StoreError>>;
+
+    /// Keeps the view while its member responds, even if new views are opened elsewhere.
+    fn outlast_hung_reads(&self) {}
 }
 
 /// A consistent snapshot of the store.
@@ -117,7 +120,7 @@ pub enum View {
 }
 
 impl View {
-    /// Makes a view of a member's own copy wait for a disk that hangs, instead of expiring. A read
+    /// Makes the view of a member's copy wait for a disk that hangs, instead of expiring. A read
     /// that cannot restart needs this, because a new view may lack what has been compacted since.
     pub(crate) fn outlast_hung_reads(&mut self) {
         if let View::Local(view) = self {

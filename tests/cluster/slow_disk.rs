@@ -414,10 +414,21 @@ async fn member_whose_reads_hang_completes_them_through_a_peer() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn streamed_list_outlasts_a_hung_read_and_a_compaction() {
+    check_streamed_list(false).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn streamed_list_outlasts_a_hung_read_on_the_peer_that_serves_it() {
+    check_streamed_list(true).await;
+}
+
+async fn check_streamed_list(is_from_peer: bool) {
     const KEYS: usize = 400;
     let mut cluster = RaftCluster::new(3, &["--cache-bytes=0"]);
     cluster.start_all();
-    let sick = (cluster.leader(&[0, 1, 2]).await + 1) % 3;
+    let leader = cluster.leader(&[0, 1, 2]).await;
+    let follower = (leader + 1) % 3;
+    let sick = if is_from_peer { leader } else { follower };
     let mut client = cluster.client(sick).await;
     let value = Vec::from_iter((0..50_000).map(|_| rand::random::<u8>()));
     for number in 0..KEYS {
@@ -428,19 +439,31 @@ async fn streamed_list_outlasts_a_hung_read_and_a_compaction() {
         .defragment(DefragmentRequest {})
         .await
         .unwrap();
-    let port = cluster.server(sick).port();
-    let is_on_peer = async || {
-        get(port, "/metrics")
+    let ports = [0, 1, 2].map(|member| cluster.server(member).port());
+    let is_on_peer = async |member: usize| {
+        get(ports[member], "/metrics")
             .await
             .contains("kvtool_serving_from_peer 1")
     };
-    eventually("the member uses its own copy", async || !is_on_peer().await).await;
+    eventually("the member uses its own copy", async || {
+        !is_on_peer(sick).await
+    })
+    .await;
+    let mut stalled_log = None;
+    if is_from_peer {
+        stalled_log = SyncFault::stall(cluster.server(follower).pid()).await;
+        eventually("the follower uses the leader's copy", async || {
+            put(&client, "later", "").await;
+            stalled_log.is_none() || is_on_peer(follower).await
+        })
+        .await;
+    }
     let range = RangeRequest {
         key: "a".into(),
         range_end: "b".into(),
         ..Default::default()
     };
-    let mut reader = cluster.client(sick).await.kv;
+    let mut reader = cluster.client(follower).await.kv;
     let chunks = reader.range_stream(range).await.unwrap().into_inner();
     let compaction = CompactionRequest {
         revision: put(&client, "later", "").await,
@@ -452,10 +475,42 @@ async fn streamed_list_outlasts_a_hung_read_and_a_compaction() {
     };
     let counts = chunks.map(|chunk| chunk.unwrap().range_response.unwrap().kvs.len());
     let counts = tokio::spawn(counts.collect::<Vec<_>>());
-    eventually("a read hangs", is_on_peer).await;
+    eventually("a read hangs", async || is_on_peer(sick).await).await;
     sleep(Duration::from_secs(2)).await;
     drop(stall);
     assert_eq!(counts.await.unwrap().iter().sum::<usize>(), KEYS);
+    drop(stalled_log);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn member_that_cannot_start_a_thread_reads_its_disk() {
+    let mut cluster = RaftCluster::new(2, &["--cache-bytes=0"]);
+    cluster.start_all();
+    let member = cluster.leader(&[0, 1]).await;
+    let mut client = cluster.client(member).await;
+    put(&client, "key", "value").await;
+    client
+        .maintenance
+        .defragment(DefragmentRequest {})
+        .await
+        .unwrap();
+    // Idle threads end after ten seconds.
+    sleep(Duration::from_secs(12)).await;
+    let Some(_fault) = SyncFault::refuse_threads(cluster.server(member).pid()).await else {
+        return skip(TEST, "strace is missing or cannot attach");
+    };
+    let range = RangeRequest {
+        key: "a".into(),
+        range_end: "z".into(),
+        ..Default::default()
+    };
+    assert_eq!(client.kv.range(range).await.unwrap().into_inner().count, 1);
+    client.maintenance.status(StatusRequest {}).await.unwrap();
+    client
+        .maintenance
+        .hash_kv(HashKvRequest::default())
+        .await
+        .unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

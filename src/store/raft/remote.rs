@@ -279,6 +279,9 @@ impl Raft {
                 return self.own_view();
             }
             let view = self.remote().see((view, index));
+            if self.replica == Replica::Lasting {
+                view.outlast_hung_reads();
+            }
             return Ok(LocalView::of_remote(self.local.shared(), view, patience));
         }
         self.view(consistency).await

@@ -13,7 +13,9 @@ use crate::store::{ApplyError, Consistency, Direction, Page, PageLimit, RemoteVi
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, stream};
+use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{sleep, timeout};
@@ -25,6 +27,8 @@ use tonic::{Request, Streaming};
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 /// A member that takes this long to open a view is behind or cut off, and is given up too.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a read that cannot restart still waits for a member that has been given up.
+const LASTING_READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// The least time from one round of attempts to the next.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// How long the own state must keep up with the other member's before it is used again.
@@ -192,6 +196,7 @@ impl RemoteStore for Peer {
             let view = PeerView {
                 peer: self.clone(),
                 reads,
+                is_lasting: AtomicBool::new(false),
             };
             Some((Arc::new(view) as Arc<dyn RemoteView>, index))
         })
@@ -216,17 +221,24 @@ type Reply = oneshot::Sender<ReadResponse>;
 struct PeerView {
     peer: Peer,
     reads: mpsc::Sender<(Read, Reply)>,
+    is_lasting: AtomicBool,
 }
 
 impl PeerView {
     /// After any failure the view counts as expired, so that its reader continues in a new one.
     async fn read(&self, read: Read) -> Result<ReadResponse, StoreError> {
-        let reading = async {
+        let mut reading = pin!(async {
             let (reply, response) = oneshot::channel();
             self.reads.send((read, reply)).await.ok()?;
             response.await.ok()
+        });
+        let response = match self.peer.unless_lost(reading.as_mut().map(Some)).await {
+            None if self.is_lasting.load(Ordering::Relaxed) => {
+                timeout(LASTING_READ_TIMEOUT, reading).await.ok()
+            }
+            response => response,
         };
-        (self.peer.unless_lost(reading).await).ok_or(StoreError::ViewExpired)
+        response.flatten().ok_or(StoreError::ViewExpired)
     }
 }
 
@@ -236,6 +248,10 @@ fn detached(bytes: Bytes) -> Bytes {
 }
 
 impl RemoteView for PeerView {
+    fn outlast_hung_reads(&self) {
+        self.is_lasting.store(true, Ordering::Relaxed);
+    }
+
     fn get_many(&self, keys: Vec<Bytes>) -> BoxFuture<'_, Result<Vec<Option<Bytes>>, StoreError>> {
         Box::pin(async move {
             if keys.is_empty() {

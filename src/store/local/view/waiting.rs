@@ -33,7 +33,9 @@ impl LocalView {
     }
 
     pub(in crate::store) fn outlast_hung_reads(&mut self) {
-        if self.waiting == Waiting::Expires {
+        if let Some(remote) = self.remote() {
+            remote.outlast_hung_reads();
+        } else if self.waiting == Waiting::Expires {
             self.waiting = Waiting::Suspends;
         }
     }
