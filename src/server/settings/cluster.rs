@@ -200,9 +200,10 @@ impl InitialMembers {
         is_restart: bool,
     ) -> Result<(Self, Option<UsageError>), UsageError> {
         let cluster = layers.get("initial-cluster");
+        let is_in_name = |it: char| it.is_alphanumeric() || ".-_".contains(it);
         let mut initial = match parse(cluster, initial_cluster) {
             // A list of addresses must be valid, because it shows whether this member is outdated.
-            Err(error) if is_restart && !cluster.text.contains(':') => {
+            Err(error) if is_restart && cluster.text.chars().all(is_in_name) => {
                 tracing::warn!(%error, "ignoring --initial-cluster, because this member has data");
                 BTreeMap::new()
             }
@@ -210,6 +211,11 @@ impl InitialMembers {
         };
         if initial.is_empty() {
             initial.insert(name.to_owned(), advertised.to_vec());
+        }
+        if initial.contains_key("") && !initial.contains_key(name) {
+            return Err(cluster.refuse(format!(
+                "only other members may lack a name: add {name}=URL"
+            )));
         }
         let listed = check_member_listed(&initial, name, advertised);
         let members = Self {

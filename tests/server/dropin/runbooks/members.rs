@@ -32,8 +32,15 @@ async fn member_joins_beside_unnamed_ones_and_restarts_with_a_bare_name() {
     let _last = Server::start(listing(3, "existing", &list));
 
     drop(first);
-    let mistyped = format!("m0={},m3", peer(0));
-    assert!(refusal(listing(0, "existing", &mistyped)).contains("expected a list"));
+    for mistyped in [
+        &format!("m0={},m3", peer(0)),
+        &format!("={},m3={}", peer(0), peer(3)),
+        "m0=127.0.0.1,m3=127.0.0.1",
+        "$(ETCD_INITIAL_CLUSTER)",
+    ] {
+        let said = refusal(listing(0, "existing", mistyped));
+        assert!(said.contains("initial-cluster"), "{said}");
+    }
     let _first = Server::start(listing(0, "existing", "m0"));
     let response = get(
         peer(0).rsplit(':').next().unwrap().parse().unwrap(),
