@@ -181,6 +181,7 @@ mod tests {
         let path = directory.path();
         for (name, intent) in [("first", REPLACED_NEW), ("second", DISCARDED)] {
             create(path, name).await;
+            fs::write(path.join(format!("snapshot.{name}")), "").unwrap();
             fs::create_dir(path.join(intent)).unwrap();
             fs::rename(path.join("data"), path.join(intent).join("data")).unwrap();
             keep(path, &move_out(path).unwrap().unwrap()).unwrap();

@@ -533,9 +533,15 @@ fn reject_foreign_entries(path: &Path) -> Result<(), StoreError> {
 /// Fails if the directory cannot be listed.
 pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
     let fatal = fatal(path, "listing it");
+    // The proposed commands save these in the working directory, which in the image is this one.
+    let is_saved = |name: &str| {
+        (name.starts_with("snapshot.") || name.starts_with("copy."))
+            && !aside::kept(path).is_empty()
+    };
     for entry in fs::read_dir(path).map_err(&fatal)? {
         let name = entry.map_err(&fatal)?.file_name();
-        let is_known = |name| NEW_STORE_NAMES.contains(&name) || aside::is_kept(name);
+        let is_known =
+            |name| NEW_STORE_NAMES.contains(&name) || aside::is_kept(name) || is_saved(name);
         if !name.to_str().is_some_and(is_known) {
             return Ok(Some(name));
         }

@@ -257,7 +257,7 @@ async fn the_printed_commands_undo_a_doubtful_load() {
     // The commands fail once a compaction has removed the old value.
     let revision = keyspace.put(LIVE, value.clone()).await;
     keyspace.compact(revision).await;
-    paste(&keyspace, &format!("set +o pipefail; ! {{\n{undo}\n}}"));
+    paste(&keyspace, &format!("! {{\n{undo}\n}}"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

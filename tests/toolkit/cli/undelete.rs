@@ -19,8 +19,13 @@ fn object(kind: &str, mut fields: Value) -> String {
 pub(super) fn paste(keyspace: &Keyspace, commands: &str) {
     assert!(commands.contains(&keyspace.server.endpoint()), "{commands}");
     let script = format!("kvtool() {{ \"$0\" \"$@\"; }}\n{commands}");
-    let mut shell = Command::new("bash");
-    shell.args(["-o", "pipefail", "-c", &script, crate::support::KVTOOL]);
+    // Only the quotes for control characters need more than Debian's `sh`.
+    let mut shell = Command::new(if commands.contains("$'") {
+        "bash"
+    } else {
+        "sh"
+    });
+    shell.args(["-c", &script, crate::support::KVTOOL]);
     let output = shell
         .env_clear()
         .current_dir(&keyspace.data)

@@ -18,9 +18,10 @@ pub(super) fn command(name: &str, flags: &[String], rest: &str) -> String {
     Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ")
 }
 
-/// Joins two commands. `load` alone would accept the empty output of a dump that has failed.
+/// Joins two commands. `load` would accept the empty output of a dump that has failed, and some
+/// shells lack `pipefail`, so such a dump ends with a line that `load` rejects.
 pub(super) fn pipeline(dump: &str, load: &str) -> String {
-    format!("(set -o pipefail; {dump} | {load})")
+    format!("({dump} || echo failed) | {load}")
 }
 
 /// Returns the commands that take a snapshot, except of kine, and then reverse the changes.
