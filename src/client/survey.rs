@@ -108,6 +108,12 @@ impl Reached {
         self.status.header.unwrap_or_default().revision
     }
 
+    /// Returns the names of the alarms, which a status lists as `memberID:1 alarm:NOSPACE`.
+    pub(crate) fn alarms(&self) -> impl Iterator<Item = &str> {
+        let entries = self.status.errors.iter();
+        entries.filter_map(|entry| Some(entry.rsplit_once("alarm:")?.1.trim()))
+    }
+
     pub(crate) fn role(&self) -> Role {
         match self.status.leader {
             0 => Role::Leaderless,

@@ -289,8 +289,6 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
         {
             note_quota(etcd_quota(bytes));
         }
-        // Only kvtool sends a warning. kine, which has no cluster ID, needs no leader.
-        let lacks_leader = server.role() == survey::Role::Leaderless && server.id.cluster != 0;
         let text = match Box::pin(survey::newer_than(&dialer, &server)).await {
             Some(newer) => format!(
                 "the snapshot lacks the latest writes: another member has revision {}, so save one \
@@ -298,16 +296,32 @@ async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
                 newer.revision(),
                 shell_word(newer.client.url())
             ),
-            None if lacks_leader && warning.is_none() => {
-                "the snapshot may lack the latest writes, because the member has no leader"
-                    .to_owned()
-            }
-            None => return Ok(warning),
+            None if warning.is_some() => return Ok(warning),
+            None => match why_outdated(&server).await {
+                Some(reason) => {
+                    format!("the snapshot may lack the latest writes, because {reason}")
+                }
+                None => return Ok(None),
+            },
         };
         progress::warn(&text);
         Ok(Some(text))
     };
     save_with(output, write).await
+}
+
+/// Returns why the data of a server that has sent no warning may be old.
+async fn why_outdated(server: &survey::Reached) -> Option<&'static str> {
+    // kine, which has no cluster ID, needs no leader.
+    if server.role() == survey::Role::Leaderless && server.id.cluster != 0 {
+        return Some("the member has no leader");
+    }
+    if server.alarms().any(|alarm| alarm == "CORRUPT") {
+        return Some("the CORRUPT alarm is active, as it is after a switch to a standby");
+    }
+    let standby = server.client.standby_status().await.ok()??;
+    let is_failing = !standby.errors.is_empty() && !standby.record?.is_promoted();
+    is_failing.then_some("the standby has an error, which `kvtool status` shows")
 }
 
 /// Creates `output` from what `write` puts into a temporary file. `write` may return a warning.

@@ -256,6 +256,32 @@ async fn quorum_of_each_single_member_can_be_ended_after_the_switch() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn snapshots_of_a_fenced_source_and_of_its_other_standby_have_a_warning() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("last.db");
+    let warning = |node: &Node| {
+        let mut save = std::process::Command::new(crate::support::KVTOOL);
+        save.args(["snapshot", "save", "--endpoints", &node.url()]);
+        let output = save.arg(&file).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    for (_, program) in versions().into_iter().chain([("kvtool", Program::Kvtool)]) {
+        let source = Node::start(program, &[]).await;
+        let promoted = Node::standby(&source.url(), &[]).await;
+        let other = Node::standby(&source.url(), &[]).await;
+        assert_eq!(warning(&source) + &warning(&other), "");
+        promoted.promote(&["--allow-direct-clients"]);
+        assert_eq!(warning(&promoted), "");
+        assert!(warning(&source).contains("the CORRUPT alarm"));
+        eventually("the copying stops", async || {
+            warning(&other).contains("may lack")
+        })
+        .await;
+    }
+}
+
 /// Ends the quorum, twice, and waits until the lease is no longer renewed.
 async fn ends_quorum(standby: &Node, mut renewals: Streaming<LeaseKeepAliveResponse>) {
     for _ in 0..2 {

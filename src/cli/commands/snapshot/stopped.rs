@@ -88,6 +88,7 @@ pub(super) async fn save(
             .is_some_and(|copy| is_sole_voter(&copy.path()));
     let may_be_behind = has_peers
         || standby.is_some_and(|it| !it.is_promoted())
+        || state.corrupt
         || may_be_abandoned
         || marker::is_rolled_back(&path)
         || marker::is_forked(&path);
