@@ -56,6 +56,7 @@ impl Members {
         let list = survey::list(&client).await?;
         let cluster = list.header.unwrap_or_default().cluster_id;
         let survey = Survey::take(dialer, list, Duration::MAX).await;
+        let is_balanced = (survey.given.iter()).all(|it| matches!(it, Err(Problem::Balanced(_))));
         for (server, endpoint) in survey.given.into_iter().zip(dialer.endpoints()) {
             if let Err(Problem::Rejected(_, status)) = server {
                 return Err(status).context(endpoint.url().to_owned());
@@ -70,6 +71,16 @@ impl Members {
         let asked = join_all(survey.members.iter().map(Member::ask)).await;
         let problems = Vec::from_iter(survey.members.iter().zip(&asked).filter_map(problem_of));
         let has_any = asked.iter().any(Result::is_ok);
+        if is_balanced && !has_any {
+            // A follower refuses what only the leader may do, and the request is then repeated.
+            let status = client.standby_status().await?.ok_or(Error::NotStandby)?;
+            let reached = vec![Member {
+                client,
+                is_leader: true,
+                status,
+            }];
+            return Ok(Self { reached, problems });
+        }
         let reached = asked.into_iter().filter(|asked| asked.is_ok() || !has_any);
         let reached = reached.collect::<Result<_>>()?;
         Ok(Self { reached, problems })

@@ -262,6 +262,32 @@ async fn members_behind_a_load_balancer_are_reached_at_their_own_urls() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn standby_that_advertises_only_a_load_balancer_can_be_promoted() {
+    let data = TempDir::new().unwrap();
+    let source = Server::start(&Program::Kvtool, data.path(), &[]);
+    let cluster = RaftCluster::new(2, &[]);
+    let urls = [0, 1].map(|number| cluster.endpoint(number));
+    let balancer = Proxy::new(&urls, |seen| {
+        seen.iter().filter(|it| Some(*it) == seen.last()).count()
+    });
+    let flags = [format!("--follow={}", source.endpoint())];
+    let _servers = [0, 1].map(|number| {
+        let address = urls[number].trim_start_matches("http://").parse().unwrap();
+        Server::run(member(&cluster, number, &balancer.url, &flags), address)
+    });
+    block_until("the first copy", || {
+        at(&urls.join(","), &["status", "--check"])
+            .output()
+            .unwrap()
+            .status
+            .success()
+    });
+    drop(source);
+    succeeded(at(&balancer.url, &["promote", "--force", "--yes"]));
+    succeeded(at(&urls[0], &["put", "key", "value"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn tunnels_stand_for_their_members_but_other_servers_do_not() {
     let data = TempDir::new().unwrap();
     let other = Server::start(&Program::Kvtool, data.path(), &[]);
