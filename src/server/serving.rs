@@ -345,6 +345,7 @@ impl Serving<'_> {
         }
         instance.close().await;
         if let Some(raft) = self.store.member() {
+            raft.decline_transfers();
             raft.step_down().await;
         }
         tracing::info!("stopped");

@@ -132,6 +132,36 @@ async fn member_lets_its_clients_go_and_applies_no_refused_write() {
 }
 
 #[tokio::test]
+async fn go_client_can_resume_its_renewals_before_its_watches_end() {
+    // The member is then cut off well before it has known no leader for three seconds.
+    let mut cluster = RaftCluster::new(3, &["--election-timeout=500"]);
+    cluster.start_all();
+    cluster.leader(&[0, 1, 2]).await;
+    let mut client = cluster.client(0).await;
+    let headers = [GO_CLIENT, ("hasleader", "true")];
+    let renewals = retry(async || {
+        client
+            .lease
+            .lease_keep_alive(with_headers(stream::pending(), &headers))
+            .await
+    });
+    let mut renewals = renewals.await.into_inner();
+    let events = retry(async || {
+        client
+            .watch
+            .watch(with_headers(stream::pending(), &headers))
+            .await
+    });
+    let mut events = events.await.into_inner();
+
+    signal_peers(&mut cluster, "STOP");
+    let end = tokio::time::timeout(TIMEOUT, renewals.message()).await;
+    assert_eq!(end.unwrap().unwrap_err().message(), NO_CONNECTION);
+    let end = tokio::time::timeout(TIMEOUT, events.message()).await;
+    assert_eq!(end.unwrap().unwrap_err().message(), NO_LEADER);
+}
+
+#[tokio::test]
 async fn unknown_clients_outlast_a_loss_of_the_quorum() {
     let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();

@@ -1,7 +1,8 @@
 //! What an instance serves if it was opened without a leader, or its member is cut off.
 
 use crate::api::grpc::conventions::{
-    CLIENT_API_VERSION, cut_off_error, is_from_own_client, requires_leader, wants_refusal,
+    CLIENT_API_VERSION, cut_off_error, is_from_own_client, needs_timeout, requires_leader,
+    wants_refusal,
 };
 use crate::error::Error;
 use crate::mvcc::Instance;
@@ -48,7 +49,8 @@ pub(super) fn failure_delay(instance: &Instance, metadata: &HeaderMap) -> Option
         return None;
     }
     if !wants_refusal(metadata) {
-        return (!instance.is_leaderless()).then_some(instance.options().request_timeout);
+        let waits = needs_timeout(metadata) || !instance.is_leaderless();
+        return waits.then_some(instance.options().request_timeout);
     }
     metadata
         .contains_key(&CLIENT_API_VERSION)

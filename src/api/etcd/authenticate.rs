@@ -128,9 +128,9 @@ impl Authenticator {
         Some(self.instance.store().member()?.election_timeout())
     }
 
-    /// Returns a future that completes when this server has lost its cluster, or a proxy its source.
-    pub(crate) fn cut_off(&self) -> impl Future<Output = ()> + Send + use<> {
-        self.instance.cut_off()
+    /// See [`Instance::cut_off`].
+    pub(crate) fn cut_off(&self, duration: Duration) -> impl Future<Output = ()> + Send + use<> {
+        self.instance.cut_off(duration)
     }
 
     /// Serves one watch stream for a client with these credentials. Its watchers count against

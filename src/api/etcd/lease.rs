@@ -2,14 +2,16 @@
 
 use super::authenticate::{Authenticator, credentials};
 use super::{termination, until};
-use crate::api::grpc::conventions::{to_etcd_status, wants_refusal};
+use crate::api::grpc::conventions::{error_to_retry, needs_timeout, to_etcd_status, wants_refusal};
 use crate::api::shutdown::Stopping;
 use crate::error::Error;
+use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::*;
 use futures_util::StreamExt;
 use prost::Message;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::time::{sleep, timeout_at};
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
@@ -67,6 +69,8 @@ impl lease_server::Lease for Lease {
         let authenticator = self.authenticator.clone();
         let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
         let wants_refusal = wants_refusal(request.metadata().as_ref());
+        let needs_timeout = needs_timeout(request.metadata().as_ref());
+        let refusal = error_to_retry(request.metadata().as_ref());
         let credentials = Arc::new(credentials(request.metadata(), request.extensions()));
         let responses = request.into_inner().map(move |request| {
             let (authenticator, credentials) = (authenticator.clone(), credentials.clone());
@@ -81,11 +85,11 @@ impl lease_server::Lease for Lease {
                         // failing the stream, which also renews other leases.
                         Err(Error::Timeout) if begin.elapsed() < ENDS_WITHIN => {}
                         // The renewal may have joined a read that had nearly timed out.
-                        Err(Error::NoLeader)
-                            if !wants_refusal
-                                && begin.elapsed() < instance.options().request_timeout =>
-                        {
-                            tokio::time::sleep(RETRY_PAUSE).await;
+                        Err(Error::NoLeader) if needs_timeout => {
+                            let deadline = begin + instance.options().request_timeout;
+                            let retrying =
+                                timeout_at(deadline.into(), renew_with_leader(&instance, request));
+                            return Ok(Box::pin(retrying).await.unwrap_or(Err(Error::NoLeader))?);
                         }
                         response => return Ok(response?),
                     }
@@ -97,15 +101,16 @@ impl lease_server::Lease for Lease {
         let authenticator = self.authenticator.clone();
         // The client must reach another member before its leases end. A proxy may still renew them.
         let cut_off = async move {
-            authenticator.cut_off().await;
+            authenticator.cut_off(Duration::ZERO).await;
             if !authenticator.is_cut_off() {
                 std::future::pending().await
             }
         };
         let end = async move {
             tokio::select! {
+                biased;
+                () = cut_off, if wants_refusal => refusal.into(),
                 error = ending => error.into(),
-                () = cut_off, if wants_refusal => Error::NoLeader.into(),
             }
         };
         Ok(Response::new(until(responses, end)))
@@ -134,12 +139,26 @@ impl lease_server::Lease for Lease {
     }
 }
 
+/// Repeats a renewal until there is a leader.
+async fn renew_with_leader(
+    instance: &Instance,
+    request: LeaseKeepAliveRequest,
+) -> Result<LeaseKeepAliveResponse, Error> {
+    loop {
+        sleep(RETRY_PAUSE).await;
+        match instance.lease_keep_alive(request).await {
+            Err(Error::NoLeader) => {}
+            response => return response,
+        }
+    }
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::lease_server::Lease as _;
     use super::*;
-    use crate::mvcc::{Instance, Options};
+    use crate::mvcc::Options;
     use crate::store::{Store, memory::Memory};
     use tonic_prost::ProstDecoder;
 

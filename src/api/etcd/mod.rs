@@ -126,8 +126,11 @@ fn termination(
 ) -> impl Future<Output = Error> + Send + use<> {
     let (mut lost, receiver) = oneshot::channel();
     if requires_leader(metadata.as_ref()) {
-        let (leadership, cut_off) = (authenticator.leadership(), authenticator.cut_off());
-        let limit = LEADERLESS_MAX.max(3 * authenticator.election_timeout().unwrap_or_default());
+        let election_timeout = authenticator.election_timeout().unwrap_or_default();
+        let leadership = authenticator.leadership();
+        // Clients take this error as final, so it must come no earlier than in etcd.
+        let cut_off = authenticator.cut_off(election_timeout);
+        let limit = LEADERLESS_MAX.max(3 * election_timeout);
         // Use a separate task, because the returned future is polled for every response of the
         // stream.
         crate::task::spawn(async move {

@@ -20,6 +20,7 @@ pub use cors::{Access, Allowed, host};
 use super::dispatch::middleware::Middleware;
 use super::forward;
 use super::grpc::call_metrics::{self, CountedResponseBody};
+use super::grpc::conventions::FROM_GATEWAY;
 use super::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
 use super::origin::Origin;
 use super::transport::ConnectionService;
@@ -306,7 +307,8 @@ impl Call {
         if self.parts.extensions.get::<SplitMessages>().is_some() {
             extensions.insert(SplitMessages);
         }
-        let metadata = metadata::of(&self.parts.headers);
+        let mut metadata = metadata::of(&self.parts.headers);
+        metadata.insert(FROM_GATEWAY, 1_u16.into());
         tonic::Request::from_parts(metadata, extensions, message)
     }
 

@@ -15,6 +15,9 @@ pub(crate) static REQUIRE_LEADER: HeaderName = HeaderName::from_static("hasleade
 /// Header in which etcd's Go client sends its API version.
 pub(crate) static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
 
+/// Header that the JSON gateway adds to its calls.
+pub(crate) const FROM_GATEWAY: &str = "kvtool-gateway";
+
 /// The beginning of the user agent of kvtool's own client.
 pub(crate) const OWN_USER_AGENT: &str = "kvtool";
 
@@ -67,12 +70,26 @@ pub(crate) fn wants_refusal(metadata: &HeaderMap) -> bool {
         || is_from_own_client(metadata)
 }
 
+/// Returns whether the call must take the whole request timeout to fail without a leader. Some of the
+/// gateway's clients, such as Patroni before 4.1, choose another endpoint only after a timeout.
+pub(crate) fn needs_timeout(metadata: &HeaderMap) -> bool {
+    metadata.contains_key(FROM_GATEWAY) && !wants_refusal(metadata)
+}
+
 /// Returns the error with which a member that is cut off refuses a call **before it begins**.
-///
-/// etcd's Go client sends a write to another endpoint only after the text of this error, from which it
-/// concludes that the write has had no effect.
 pub(crate) fn cut_off_error(metadata: &HeaderMap) -> Error {
-    if metadata.contains_key(&CLIENT_API_VERSION) && !requires_leader(metadata) {
+    if requires_leader(metadata) {
+        return Error::NoLeader;
+    }
+    error_to_retry(metadata)
+}
+
+/// Returns the error after which the client tries another endpoint.
+///
+/// etcd's Go client repeats a write only after the text of this error, from which it concludes that
+/// the write has had no effect. After `NoLeader`, it also ends the renewals that require a leader.
+pub(crate) fn error_to_retry(metadata: &HeaderMap) -> Error {
+    if metadata.contains_key(&CLIENT_API_VERSION) {
         return Error::relayed(Code::Unavailable, "there is no connection available");
     }
     Error::NoLeader

@@ -11,8 +11,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
-/// How long a member that is shutting down waits for its leadership transfer, in addition to an
-/// election timeout for the syncs.
+/// How long a member that is shutting down waits for its leadership transfer. While all members
+/// are connected, it adds an election timeout for their syncs.
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay before retrying a membership change that was blocked by another one.
 const CHANGE_PAUSE: Duration = Duration::from_millis(100);
@@ -177,7 +177,18 @@ impl Raft {
                     .await;
             }
         };
+        let overdue = async {
+            tokio::time::sleep(STEP_DOWN_TIMEOUT).await;
+            let deadline = Instant::now() + self.election_timeout;
+            // The successor may have stopped too, and writes wait until the transfer ends.
+            while Instant::now() < deadline && self.disconnected_member().is_none() {
+                tokio::time::sleep(STEP_DOWN_TIMEOUT / 10).await;
+            }
+        };
         // If the transfer fails, the other members fall back to an election.
-        let _ = tokio::time::timeout(STEP_DOWN_TIMEOUT + self.election_timeout, transfer).await;
+        tokio::select! {
+            () = transfer => {}
+            () = overdue => {}
+        }
     }
 }

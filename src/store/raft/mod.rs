@@ -196,7 +196,24 @@ impl Raft {
     /// Queues a message from a peer. The message is dropped if the queue's count or byte limit is
     /// reached.
     pub fn receive(&self, message: Message) {
-        self.driver.messages.send(message);
+        let is_declined = message.get_msg_type() == eraftpb::MessageType::MsgTimeoutNow
+            && self
+                .driver
+                .status
+                .declines_transfers
+                .load(Ordering::Relaxed);
+        if !is_declined {
+            self.driver.messages.send(message);
+        }
+    }
+
+    /// Ignores transfers of the leadership from now on. If this member began an election and then
+    /// exited, the others would wait for a whole election timeout.
+    pub(crate) fn decline_transfers(&self) {
+        self.driver
+            .status
+            .declines_transfers
+            .store(true, Ordering::Relaxed);
     }
 
     /// Reports that the leader's process has ended. The report is dropped if the driver is busy.
@@ -230,10 +247,18 @@ impl Raft {
         *self.driver.status.is_cut_off.borrow()
     }
 
-    /// Completes once this member [is cut off](Self::is_cut_off).
-    pub(crate) fn cut_off(&self) -> impl Future<Output = ()> + Send + use<> {
+    /// Completes once this member has been [cut off](Self::is_cut_off) for `duration`.
+    pub(crate) fn cut_off(&self, duration: Duration) -> impl Future<Output = ()> + Send + use<> {
         let sender = self.driver.status.is_cut_off.clone();
-        async move { _ = sender.subscribe().wait_for(|is_cut_off| *is_cut_off).await }
+        async move {
+            let mut is_cut_off = sender.subscribe();
+            while is_cut_off.wait_for(|it| *it).await.is_ok() {
+                let has_returned = is_cut_off.wait_for(|it| !*it);
+                if tokio::time::timeout(duration, has_returned).await.is_err() {
+                    return;
+                }
+            }
+        }
     }
 
     pub(crate) fn election_timeout(&self) -> Duration {

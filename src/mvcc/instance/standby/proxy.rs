@@ -85,12 +85,12 @@ impl Instance {
         self.store().member().is_some_and(|raft| raft.is_cut_off()) && self.proxy().is_none()
     }
 
-    /// Returns a future that completes when this server [is cut off](Self::is_cut_off), or is a proxy
-    /// that receives nothing from its source.
-    pub(crate) fn cut_off(&self) -> BoxFuture<'static, ()> {
+    /// Returns a future that completes when this server has been [cut off](Self::is_cut_off) for
+    /// `duration`, or is a proxy that receives nothing from its source.
+    pub(crate) fn cut_off(&self, duration: Duration) -> BoxFuture<'static, ()> {
         match (self.proxy(), self.store().member()) {
             (Some(source), _) => source.stalled(),
-            (None, Some(raft)) => raft.cut_off().boxed(),
+            (None, Some(raft)) => raft.cut_off(duration).boxed(),
             (None, None) => pending().boxed(),
         }
     }

@@ -26,6 +26,7 @@ pub(in crate::store::raft) struct Status {
     pub(in crate::store::raft) remote_changes: ChangeNotifier,
     /// Whether too few voters have free disk space to form a quorum.
     pub(in crate::store::raft) is_full: AtomicBool,
+    pub(in crate::store::raft) declines_transfers: AtomicBool,
     pub(in crate::store::raft) writer: Arc<WriterStatus>,
     pub(in crate::store::raft) is_disk_slow: AtomicBool,
     pub(in crate::store::raft) is_cut_off: watch::Sender<bool>,
@@ -68,6 +69,7 @@ impl Publisher {
                 progress: ArcSwap::from_pointee(Progress::default()),
                 remote_changes: ChangeNotifier::default(),
                 is_full: AtomicBool::default(),
+                declines_transfers: AtomicBool::default(),
                 writer: Arc::default(),
                 is_disk_slow: AtomicBool::default(),
                 is_cut_off: watch::Sender::new(false),

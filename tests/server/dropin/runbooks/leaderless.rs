@@ -85,6 +85,11 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
         assert!(!refused.message().contains("etcdserver: no leader"));
     }
 
+    // The gateway's clients go elsewhere only after a timeout.
+    let call = support::json::post(port, "/v3/kv/put", &[], r#"{"key":"aw=="}"#);
+    let waited = tokio::time::timeout(Duration::from_millis(500), call).await;
+    assert!(waited.is_err());
+
     // The same client gets the real keyspace once the quorum is back.
     let _other = site.start(&[1]);
     assert!(survivor.wait_for_log(READY));
