@@ -270,10 +270,11 @@ async fn standby_that_advertises_only_a_load_balancer_can_be_promoted() {
     let balancer = Proxy::new(&urls, |seen| {
         seen.iter().filter(|it| Some(*it) == seen.last()).count()
     });
-    let flags = [format!("--follow={}", source.endpoint())];
     let _servers = [0, 1].map(|number| {
         let address = urls[number].trim_start_matches("http://").parse().unwrap();
-        Server::run(member(&cluster, number, &balancer.url, &flags), address)
+        let mut command = member(&cluster, number, &balancer.url, &[]);
+        command.args(["--follow", &source.endpoint()]);
+        Server::run(command, address)
     });
     block_until("the first copy", || {
         at(&urls.join(","), &["status", "--check"])
