@@ -132,11 +132,11 @@ fn stalled_leader_gives_way_to_slow_followers_that_can_hold_an_election() {
 fn leader_that_finishes_its_syncs_risks_no_long_election() {
     let mut world = cluster_with(&[(SlowLog, 1), (SlowLog, 2), (SlowLog, 3)]);
     world.network.conditions.delay = (1, 1);
-    // The followers keep up only if no client writes.
-    world.clients.clear();
-    world.slow_sync = 8 * TICK;
-    world.slower_syncs.insert(1, 18 * TICK);
-    assert_eq!(world.leaders_during(60), [1]);
+    // The followers keep up only with a light load.
+    world.clients.truncate(1);
+    world.slow_sync = 9 * TICK;
+    world.slower_syncs.insert(1, 30 * TICK);
+    assert_eq!(world.leaders_during(40), [1]);
 }
 
 #[test]
