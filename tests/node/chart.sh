@@ -168,6 +168,7 @@ start_fdbserver() {
 # The chart creates its instance, loads a second client library, and follows the coordinators.
 check_foundationdb() {
     local library fdbcli='/shared/fdb/fdbcli -C /fdb/cluster-file --timeout 120 --exec'
+    local containers='kubectl get pods kvtool-0 kvtool-1 -o "jsonpath={.items[*].status.containerStatuses[*].containerID}"'
     needs 'the chart on FoundationDB' fdbserver fdbcli || return 0
     library=$(IFS=: && for directory in ${LD_LIBRARY_PATH:-} /usr/lib; do ls "$directory/libfdb_c.so" 2>/dev/null && break; done)
     install -D -t "$work/shared/fdb" "$(command -v fdbserver)" "$(command -v fdbcli)"
@@ -187,15 +188,18 @@ check_foundationdb() {
     make_client '--endpoints kvtool:2379'
     eventually on a '/client put greeting hello'
 
-    # The servers miss the move, and the old coordinator is gone.
-    on a 'pkill -STOP --full "^kvtool serve"'
+    # The servers miss the move, and the old coordinator is gone. Pausing them would not be enough,
+    # because the old coordinator's last message can wait in a socket, and names the new one.
+    on a 'iptables --insert OUTPUT --destination 10.244.0.0/16 --protocol tcp --source-port 4500 --jump DROP'
+    on a "$containers >before && grep containerd before"
     start_fdbserver 4501
     on a "$fdbcli 'exclude FORCE 10.0.0.5:4500' && $fdbcli 'coordinators 10.0.0.5:4501'
-        systemctl stop fdb-4500 && pkill -CONT --full '^kvtool serve'"
+        systemctl stop fdb-4500"
     change "foundationdb.connectionString=$(on a 'grep -v "^#" fdb/cluster-file')"
     patiently on a '/client get greeting | grep hello'
     patiently has_pods 2
-    on a 'kubectl logs kvtool-0 | grep "the cluster file has changed"'
+    # The client library of 7.3 may read the new file before kvtool does, and then nothing is logged.
+    on a "$containers | cmp before -"
 
     on a "$fdbcli 'writemode on; clearrange \"\" \\xff' && kubectl delete pod kvtool-0"
     patiently on a 'kubectl logs kvtool-0 | grep "FoundationDB has no instance"'
