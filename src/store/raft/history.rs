@@ -50,7 +50,7 @@ pub(crate) struct Generation {
     pub(crate) abandoned: Vec<Abandoned>,
 }
 
-/// The entries of one member up to an index.
+/// The entries of one member up to an index, or with [`Self::WHOLE`] those of its generation.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(crate) struct Abandoned {
     #[prost(fixed64, tag = "1")]
@@ -59,6 +59,19 @@ pub(crate) struct Abandoned {
     pub(crate) member: u64,
     #[prost(uint64, tag = "3")]
     pub(crate) index: u64,
+}
+
+impl Abandoned {
+    /// The index for a cluster that has a quorum. Until its members notice that they were given up,
+    /// it goes on committing entries and adding members. Releases before 0.7.0 apply this index only
+    /// to the named member.
+    pub(crate) const WHOLE: u64 = u64::MAX;
+
+    /// Returns whether this includes all that a member has committed.
+    pub(crate) fn covers(&self, generation: u64, member: u64, committed: u64) -> bool {
+        self.generation == generation
+            && (self.index == Self::WHOLE || self.member == member && committed <= self.index)
+    }
 }
 
 impl Generation {

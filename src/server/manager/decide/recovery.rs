@@ -245,14 +245,17 @@ pub(in crate::server) fn is_rolled_back(own: Peer<'_>, archived: &Archived) -> b
     is_ahead || backup.ancestors.contains(&own.id)
 }
 
-/// Returns the data that the operator gives up with `peers`. A cluster with a quorum goes on
-/// committing entries until its members notice, so it is given up as a whole.
+/// Returns the data that the operator gives up with `peers`. A cluster with a quorum is given up as
+/// a whole.
 fn abandon<'a>(survey: &Survey<'a>, peers: impl Iterator<Item = Peer<'a>>) -> Vec<Abandoned> {
     let mut abandoned = Vec::new();
     for peer in peers {
         let generation = peer.generation().map_or(0, |it| it.id);
         let (members, index) = match !peer.is_out() && survey.has_quorum(peer) {
-            true => (peer.cluster.members.keys().copied().collect(), u64::MAX),
+            true => (
+                peer.cluster.members.keys().copied().collect(),
+                Abandoned::WHOLE,
+            ),
             false => (vec![peer.id()], peer.committed().1),
         };
         for member in members {

@@ -119,10 +119,7 @@ impl<'a> Peer<'a> {
     pub(super) fn abandons(self, other: Self) -> bool {
         let generations = self.generation().zip(other.generation());
         generations.is_some_and(|(own, theirs)| {
-            own.abandoned.iter().any(|it| {
-                (it.generation, it.member) == (theirs.id, other.id())
-                    && other.committed().1 <= it.index
-            })
+            (own.abandoned.iter()).any(|it| it.covers(theirs.id, other.id(), other.committed().1))
         })
     }
 

@@ -125,7 +125,7 @@ impl World {
     }
 
     /// Also returns the writes that the responding members of the same cluster have committed.
-    fn plan(&mut self, number: usize, keep: Keep) -> Result<(Plan, Writes), String> {
+    pub(super) fn plan(&mut self, number: usize, keep: Keep) -> Result<(Plan, Writes), String> {
         let times_out = self.is_archive_slow && self.random.random_bool(0.5);
         let own = self.store(number);
         let is_related = |it: &&Store| it.facts.members.cluster_id == own.facts.members.cluster_id;
@@ -169,7 +169,12 @@ impl World {
         Ok((plan.map_err(|it| explain(&survey, it))?, known))
     }
 
-    fn carry_out(&mut self, number: usize, (plan, mut known): (Plan, Writes), keep: Keep) {
+    pub(super) fn carry_out(
+        &mut self,
+        number: usize,
+        (plan, mut known): (Plan, Writes),
+        keep: Keep,
+    ) {
         let (own, id) = (self.store(number).clone(), self.new_id());
         let archive = self.archive.as_ref().filter(|_| self.has_restore_from);
         let archive =

@@ -1,6 +1,7 @@
 //! Fixed orders of events after a recovery, and the side that must win.
 
 use super::super::advice::diagnose;
+use super::super::recovery::Keep;
 use super::{Disk, Process, World};
 
 impl World {
@@ -61,4 +62,28 @@ fn old_member_whose_quorum_has_joined_the_forced_one_does_not_stop_it() {
     world.pass(10, [0, 1, 0]);
     world.pass(5, [0; 3]);
     assert!(world.has_leader(0) && world.store(1).facts.is_forked);
+}
+
+/// The longer that cluster goes on, the further m2 gets: to a learner, to a state and to a vote.
+#[test]
+fn cluster_that_was_given_up_gains_no_claim_through_a_new_member() {
+    for (seconds, restarts_chosen) in (0..6).flat_map(|it| [(it, false), (it, true)]) {
+        let mut world = World::forced([0, 1, 2]);
+        world.pass(2, [0, 1, 1]);
+        world.pass(5, [0; 3]);
+        assert!(world.leads(0) && (1..3).all(|it| world.store(it).facts.is_forked));
+        let plan = world.plan(1, Keep::Own).unwrap();
+        world.carry_out(1, plan, Keep::Own);
+        let chosen = world.store(1).generation().cloned();
+        world.manage(2);
+        assert!(world.hosts[2].disk.store.is_none());
+        world.pass(seconds, [0, 1, 0]);
+        if restarts_chosen {
+            (world.hosts[1].process, world.hosts[1].network) = (Process::Down, 0);
+            world.manage(1);
+        }
+        world.pass(15, [0; 3]);
+        assert!(world.is_healthy(3), "{seconds} {restarts_chosen}");
+        assert_eq!(world.store(0).generation(), chosen.as_ref());
+    }
 }
