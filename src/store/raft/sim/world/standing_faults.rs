@@ -169,6 +169,7 @@ impl World {
 #[test]
 fn sound_quorum_serves_while_faults_stand() {
     let all = Scenario::all();
+    assert_eq!(all.len(), 1122, "`.ci/soak` needs one seed for each");
     let mut failures = Vec::new();
     for seed in seeds(40) {
         let scenario = all[(seed.wrapping_mul(STRIDE) % all.len() as u64) as usize];
