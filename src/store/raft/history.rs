@@ -237,6 +237,12 @@ impl History {
         self.terms.last().map_or(0, |it| it.number)
     }
 
+    /// Returns whether a batch of the last term is recorded. Until then, that term looks like any
+    /// other that has begun with the same number and index.
+    pub(crate) fn has_batch_of_term(&self) -> bool {
+        self.terms.last().is_some_and(|it| it.mark != NO_BATCH)
+    }
+
     /// Compares this member's entries with those of `other`.
     pub(crate) fn compare(&self, other: &Self) -> Relation {
         if self.generation.log != other.generation.log {

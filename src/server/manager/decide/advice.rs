@@ -1,7 +1,7 @@
 //! Explains the decisions of `recovery` to the operator.
 
 use super::recovery::{
-    Archived, Refusal, Sign, forks, is_in_quorum, is_newer, lacks, newest, sign_of_life,
+    Archived, Refusal, Sign, forks, is_in_quorum, is_newer, lacks, may_lack, newest, sign_of_life,
 };
 use super::survey::{Peer, Survey, names};
 use crate::advice::{copy_directory, raise_revision, save_snapshot};
@@ -137,8 +137,8 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
             discarding(best, "", "on the missing members")
         ),
         Some(forks) => format!(
-            "{text}. {advice} {}. The command gives up writes that {forks} has, so first compare \
-             the servers and the archive with --dry-run",
+            "{text}. {advice} {}. The command may give up writes that {forks} has, so first \
+             compare the servers and the archive with --dry-run",
             keep_own(best)
         ),
     }
@@ -210,6 +210,7 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
             .filter(|it| it.0.member_in(&peer.cluster).is_some());
         let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
         let ahead = survey.survivors().filter(|it| lacks(peer, *it));
+        let in_doubt = (survey.survivors()).filter(|it| may_lack(peer, *it) || may_lack(*it, peer));
         let is_behind_archive = backup.is_some_and(|(_, is_newer)| is_newer != Some(false))
             && (peer.server == own.server || !lacks(own, peer));
         let (term, index) = peer.last();
@@ -221,6 +222,7 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
             has: format!("generation {generation:x}, up to index {index} of term {term}"),
             loses: loses(&[
                 names(ahead).map(|names| format!("entries that {names} committed")),
+                names(in_doubt).map(|names| format!("possibly the last entries of {names}")),
                 is_behind_archive.then(|| "writes that the archive has".into()),
                 is_unread.then(|| "possibly writes in the archive, which was not read".into()),
                 (!silent.is_empty()).then(|| {

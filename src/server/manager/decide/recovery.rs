@@ -124,10 +124,22 @@ pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
     !is_in_log && !keeper.abandons(other)
 }
 
-/// Returns the survivors of the same cluster that have committed entries which `keeper` lacks.
+/// Returns whether only Raft's election restriction suggests that the uncommitted end of `keeper`'s
+/// log has what `other` has committed. Old copies can elect a leader that lacks those entries, so
+/// they are certain to be there only if that end continues a term which both members have recorded.
+pub(super) fn may_lack(keeper: Peer<'_>, other: Peer<'_>) -> bool {
+    let is_one_term = keeper.report.history.as_ref().is_some_and(|it| {
+        it.has_batch_of_term() && [keeper.last().0, other.committed().0] == [it.term(); 2]
+    });
+    keeper.compare(other) == Relation::Behind
+        && !(is_one_term || lacks(keeper, other) || keeper.abandons(other))
+}
+
+/// Returns the survivors of the same cluster that have committed entries which `keeper` may lack.
 pub(super) fn forks<'a>(survey: &Survey<'a>, keeper: Peer<'a>) -> impl Iterator<Item = Peer<'a>> {
     let is_related = move |it: &Peer<'_>| it.cluster.cluster_id == keeper.cluster.cluster_id;
-    (survey.survivors().filter(is_related)).filter(move |it| lacks(keeper, *it))
+    let is_ahead = move |it: &Peer<'_>| lacks(keeper, *it) || may_lack(keeper, *it);
+    survey.survivors().filter(is_related).filter(is_ahead)
 }
 
 /// Returns the survivor with the newest log.

@@ -1,7 +1,8 @@
 //! Fixed orders of events after a recovery, and the side that must win.
 
-use super::super::advice::diagnose;
-use super::super::recovery::Keep;
+use super::super::advice::{choices, diagnose};
+use super::super::recovery::{Archived, Keep};
+use super::store::Content;
 use super::{Disk, Process, World};
 
 impl World {
@@ -85,5 +86,62 @@ fn cluster_that_was_given_up_gains_no_claim_through_a_new_member() {
         world.pass(15, [0; 3]);
         assert!(world.is_healthy(3), "{seconds} {restarts_chosen}");
         assert_eq!(world.store(0).generation(), chosen.as_ref());
+    }
+}
+
+/// Returns five servers of which m0 and m1 survive, and have continued their logs with these entries.
+/// A digit begins a term that is so much later than the last shared one, a letter is a write, and a
+/// bar commits the entries before it.
+fn survivors(logs: [&str; 2]) -> World {
+    let mut world = World::formed(5, 5);
+    (0..5).for_each(|it| world.hosts[it].process = Process::Down);
+    for (number, entries) in logs.into_iter().enumerate() {
+        let store = world.store_mut(number);
+        let shared = store.term;
+        store.commit(store.log.len());
+        for entry in entries.chars() {
+            if let Some(later) = entry.to_digit(10) {
+                store.term = shared + u64::from(later);
+                store.append(Content::Nothing);
+            } else if entry == '|' {
+                store.commit(store.log.len());
+            } else {
+                store.append(Content::Write(entry.into()));
+            }
+        }
+    }
+    for _ in 0..20 {
+        (0..2).for_each(|it| world.manage(it));
+        world.tick();
+    }
+    world
+}
+
+/// Old copies can elect a leader that lacks committed entries, even in a term that was used before.
+#[test]
+fn later_log_that_old_copies_may_have_begun_is_not_kept_without_a_choice() {
+    for logs in [
+        ["1xy", "a|"],
+        ["a1xy", "ab|"],
+        ["1xy", "1a|"],
+        ["2xy", "1a|"],
+        ["1|xy", "1a|"],
+    ] {
+        let mut world = survivors(logs);
+        let refusal = world.plan(0, Keep::Newest).unwrap_err();
+        assert!(refusal.contains("writes that m1 has"), "{logs:?} {refusal}");
+        let asked = world.ask(0);
+        let choices = choices(&world.survey(&asked), &Archived::Nothing);
+        assert!(choices[0].loses.contains("m1") && choices[1].loses.contains("m0"));
+    }
+}
+
+#[test]
+fn later_log_that_must_have_the_committed_entries_is_kept() {
+    for logs in [["ab", "a|"], ["1a|bc", "1ab|"], ["a|1b", "a|"]] {
+        let mut world = survivors(logs);
+        let plan = world.plan(0, Keep::Newest).unwrap();
+        world.carry_out(0, plan, Keep::Newest);
+        assert!(world.events.contains("is forced"), "{logs:?}");
     }
 }
