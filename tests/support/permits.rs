@@ -2,10 +2,11 @@
 //! then fail on its timeouts.
 
 use std::cell::RefCell;
+use std::num::NonZeroUsize;
 use std::sync::{Condvar, Mutex};
 
 /// Most members are idle most of the time.
-const PERMITS_PER_CORE: usize = 6;
+const PERMITS_PER_CORE: NonZeroUsize = NonZeroUsize::new(6).unwrap();
 
 static TAKEN: Mutex<usize> = Mutex::new(0);
 static RETURNED: Condvar = Condvar::new();
@@ -26,13 +27,19 @@ thread_local! {
     static HELD: RefCell<Option<Permits>> = const { RefCell::new(None) };
 }
 
+/// Returns how many servers may run at once.
+pub fn total() -> usize {
+    let per_core = super::env_number("KVTOOL_TEST_SERVERS_PER_CORE", PERMITS_PER_CORE);
+    per_core.get() * std::thread::available_parallelism().map_or(1, usize::from)
+}
+
 /// Waits until the machine has capacity for this many more servers. Only the first call of a test
 /// counts, because two tests that wait with permits could wait for each other.
 pub fn take(servers: usize) {
     if HELD.with_borrow(Option::is_some) {
         return;
     }
-    let all = PERMITS_PER_CORE * std::thread::available_parallelism().map_or(1, usize::from);
+    let all = total();
     let wanted = servers.min(all);
     let _next = NEXT.lock().expect("the lock is not poisoned");
     let taken = TAKEN.lock().expect("the lock is not poisoned");

@@ -14,7 +14,7 @@ mod site;
 
 use crate::support::random::Random;
 use crate::support::wait::TIMEOUT;
-use crate::support::{needs, note, skip};
+use crate::support::{needs, note, permits, skip};
 use clients::Clients;
 use faults::{Condition, Fault, KINDS, Kind};
 use parking_lot::Mutex;
@@ -40,8 +40,8 @@ const SAMPLE: [&str; 9] = [
     "3:Stop@1+MoveLeader@1",
 ];
 
-/// The number of scenarios that run at once. Each of them mostly waits.
-const CONCURRENCY: usize = 3;
+/// A scenario has three members or five, and mostly waits.
+const PERMITS_PER_SCENARIO: usize = 4;
 
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a fault stands before the next step.
@@ -91,7 +91,7 @@ fn the_rules_hold_while_faults_stand() {
         }
     };
     thread::scope(|scope| {
-        for _ in 0..CONCURRENCY {
+        for _ in 0..permits::total().div_ceil(PERMITS_PER_SCENARIO) {
             scope.spawn(work);
         }
     });
