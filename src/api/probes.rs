@@ -9,6 +9,7 @@ use crate::mvcc::reader::stored_alarms;
 use crate::pb::etcdserverpb::{AlarmType, RangeRequest};
 use crate::store::raft::HAS_FORKED;
 use crate::store::{Leadership, Store, StoreError};
+use crate::timers;
 use axum::Router;
 use axum::extract::{FromRef, Query, Request, State};
 use axum::http::{Method, StatusCode, header};
@@ -18,6 +19,7 @@ use axum::routing::{MethodRouter, any, get};
 use bytes::Bytes;
 use std::sync::Arc;
 use tokio::sync::watch;
+use tokio::time::timeout;
 use tonic::Status;
 
 /// The pairs of a query string, in order and with repeats.
@@ -381,13 +383,24 @@ impl Subject {
         }
     }
 
+    /// Gives a read up after the request timeout, because a read from a member's disk has no timeout
+    /// of its own.
+    async fn within_timeout<T>(&self, read: impl Future<Output = Result<T>>) -> Result<T> {
+        let limit = match self {
+            Self::Serving(instance) if instance.store().member().is_none() => return read.await,
+            Self::Serving(instance) => instance.options().request_timeout,
+            Self::Starting(_) => timers::request_timeout_min(),
+        };
+        timeout(limit, read).await.unwrap_or(Err(Error::Timeout))
+    }
+
     async fn alarms(&self) -> Result<Vec<AlarmType>> {
         let raised = match self {
-            Self::Serving(instance) => instance.raised().await?,
+            Self::Serving(instance) => self.within_timeout(instance.raised()).await?,
             Self::Starting(starting) => match &starting.member {
                 // A corrupt state may be unreadable, and liveness must hold while it is repaired.
                 Some((store, instance)) if store.corruption().is_none() => {
-                    stored_alarms(store, instance).await?
+                    self.within_timeout(stored_alarms(store, instance)).await?
                 }
                 _ => Vec::new(),
             },
@@ -422,7 +435,7 @@ impl Subject {
             Self::Serving(instance) if serializable && instance.store().is_own_copy_behind() => {
                 self.alarms().await.map(drop)
             }
-            Self::Serving(instance) => instance.range(request).await.map(drop),
+            Self::Serving(instance) => self.within_timeout(instance.range(request)).await.map(drop),
             Self::Starting(_) if serializable => self.alarms().await.map(drop),
             Self::Starting(_) if self.lacks_leader() => Err(Error::NoLeader),
             Self::Starting(_) => {

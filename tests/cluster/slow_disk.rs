@@ -702,6 +702,48 @@ async fn single_member_with_a_hung_disk_is_not_ready() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn probes_respond_if_reads_hang_and_no_peer_can_serve_them() {
+    let mut cluster = RaftCluster::new(1, &["--cache-bytes=0"]);
+    cluster.start(0);
+    assert!(cluster.server(0).wait_for_log("ready to serve"));
+    let mut client = cluster.client(0).await;
+    let value = Vec::from_iter((0..20_000).map(|_| rand::random::<u8>()));
+    let keys = Vec::from_iter((0..64).map(|number| format!("old/{number}")));
+    join_all(keys.iter().map(|key| put(&client, key, value.clone()))).await;
+    // This moves the data to new files, of which no block is cached.
+    let defragmented = client.maintenance.defragment(DefragmentRequest {});
+    defragmented.await.unwrap();
+    put(&client, "new", "").await;
+    let (pid, port) = (cluster.server(0).pid(), cluster.server(0).port());
+    let Some(stall) = SyncFault::stall_reads(pid).await else {
+        return skip(TEST, "strace is missing or cannot attach");
+    };
+    // These reads take all threads, so that those of the probes wait too.
+    for key in keys {
+        let range = RangeRequest {
+            key: key.into(),
+            ..Default::default()
+        };
+        let mut kv = client.kv.clone();
+        tokio::spawn(async move { kv.range(range).await });
+    }
+    let all_respond_with = async |status: &str, text: &str| {
+        let probes = ["/livez", "/health?serializable=true"].map(|path| get(port, path));
+        let responses = timeout(TIMEOUT, join_all(probes)).await;
+        let is_expected = |it: &String| it.starts_with(status) && it.contains(text);
+        responses
+            .expect("the probes respond")
+            .iter()
+            .all(is_expected)
+    };
+    let fail = async || all_respond_with("HTTP/1.1 503", "timed out").await;
+    eventually("the probes fail", fail).await;
+    drop(stall);
+    let pass = async || all_respond_with("HTTP/1.1 200", "").await;
+    eventually("the probes pass", pass).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn single_member_stops_and_acknowledges_nothing_if_a_sync_fails() {
     let mut cluster = RaftCluster::new(1, &[]);
     cluster.start(0);
