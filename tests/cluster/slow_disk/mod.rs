@@ -1,6 +1,7 @@
 //! Delays the syncs of one of three members, and checks that kvtool serves whatever etcd serves.
-//! Also checks a single member whose syncs hang or fail.
 #![allow(clippy::unwrap_used)]
+
+mod single_member;
 
 use crate::storage::compression::kvtool;
 use crate::support::client::{Client, get};
@@ -371,24 +372,31 @@ async fn stalled_member_serves_everything_and_is_reported() {
     }
 }
 
+fn large_value() -> Vec<u8> {
+    Vec::from_iter((0..20_000).map(|_| rand::random::<u8>()))
+}
+
+/// Writes `count` keys that the member must read from its disk, and returns them.
+async fn put_uncached(client: &Client, count: usize, value: &[u8]) -> Vec<String> {
+    let keys = Vec::from_iter((0..count).map(|number| format!("old/{number}")));
+    join_all(keys.iter().map(|key| put(client, key, value.to_vec()))).await;
+    // This moves the data to new files, of which no block is cached.
+    let mut maintenance = client.maintenance.clone();
+    maintenance.defragment(DefragmentRequest {}).await.unwrap();
+    put(client, "new", "").await;
+    keys
+}
+
 /// More reads hang than the member has threads, and one of them is its sequencer's if it leads.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn member_whose_reads_hang_completes_them_through_a_peer() {
-    let value = Vec::from_iter((0..20_000).map(|_| rand::random::<u8>()));
+    let value = large_value();
     for is_leader in [false, true] {
         let mut cluster = RaftCluster::new(3, &["--cache-bytes=0"]);
         cluster.start_all();
         let sick = (cluster.leader(&[0, 1, 2]).await + usize::from(!is_leader)) % 3;
-        let mut client = cluster.client(sick).await;
-        let keys = Vec::from_iter((0..16).map(|number| format!("old/{number}")));
-        join_all(keys.iter().map(|key| put(&client, key, value.clone()))).await;
-        // This moves the data to new files, of which no block is cached.
-        client
-            .maintenance
-            .defragment(DefragmentRequest {})
-            .await
-            .unwrap();
-        put(&client, "new", "").await;
+        let client = cluster.client(sick).await;
+        let keys = put_uncached(&client, 16, &value).await;
         let Some(_stall) = SyncFault::stall_reads(cluster.server(sick).pid()).await else {
             return skip(TEST, "strace is missing or cannot attach");
         };
@@ -678,82 +686,4 @@ async fn follower_keeps_forwarding_renewals_to_a_leader_that_syncs() {
     let (_, renewed) = tokio::join!(put, renewal);
     assert_eq!(renewed.unwrap().unwrap().ttl, 60);
     assert_eq!(forwarded(&mut cluster, "refused").await, refused);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn single_member_with_a_hung_disk_is_not_ready() {
-    let mut cluster = RaftCluster::new(1, &[]);
-    cluster.start(0);
-    assert!(cluster.server(0).wait_for_log("ready to serve"));
-    let (pid, port) = (cluster.server(0).pid(), cluster.server(0).port());
-    let Some(_delay) = SyncFault::delay(pid, 60 * RESPONSE_LIMIT).await else {
-        return skip(TEST, "strace is missing or cannot attach");
-    };
-    let put = put_request("a", "");
-    cluster.client(0).await.kv.put(put).await.unwrap_err();
-    let unready = async {
-        while !get(port, "/readyz").await.contains("the disk") {
-            sleep(Duration::from_millis(200)).await;
-        }
-    };
-    timeout(TIMEOUT, unready).await.unwrap();
-    assert!(get(port, "/health").await.starts_with("HTTP/1.1 503"));
-    assert!(get(port, "/livez").await.starts_with("HTTP/1.1 200"));
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn probes_respond_if_reads_hang_and_no_peer_can_serve_them() {
-    let mut cluster = RaftCluster::new(1, &["--cache-bytes=0"]);
-    cluster.start(0);
-    assert!(cluster.server(0).wait_for_log("ready to serve"));
-    let mut client = cluster.client(0).await;
-    let value = Vec::from_iter((0..20_000).map(|_| rand::random::<u8>()));
-    let keys = Vec::from_iter((0..64).map(|number| format!("old/{number}")));
-    join_all(keys.iter().map(|key| put(&client, key, value.clone()))).await;
-    // This moves the data to new files, of which no block is cached.
-    let defragmented = client.maintenance.defragment(DefragmentRequest {});
-    defragmented.await.unwrap();
-    put(&client, "new", "").await;
-    let (pid, port) = (cluster.server(0).pid(), cluster.server(0).port());
-    let Some(stall) = SyncFault::stall_reads(pid).await else {
-        return skip(TEST, "strace is missing or cannot attach");
-    };
-    // These reads take all threads, so that those of the probes wait too.
-    for key in keys {
-        let range = RangeRequest {
-            key: key.into(),
-            ..Default::default()
-        };
-        let mut kv = client.kv.clone();
-        tokio::spawn(async move { kv.range(range).await });
-    }
-    let all_respond_with = async |status: &str, text: &str| {
-        let probes = ["/livez", "/health?serializable=true"].map(|path| get(port, path));
-        let responses = timeout(TIMEOUT, join_all(probes)).await;
-        let is_expected = |it: &String| it.starts_with(status) && it.contains(text);
-        responses
-            .expect("the probes respond")
-            .iter()
-            .all(is_expected)
-    };
-    let fail = async || all_respond_with("HTTP/1.1 503", "timed out").await;
-    eventually("the probes fail", fail).await;
-    drop(stall);
-    let pass = async || all_respond_with("HTTP/1.1 200", "").await;
-    eventually("the probes pass", pass).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn single_member_stops_and_acknowledges_nothing_if_a_sync_fails() {
-    let mut cluster = RaftCluster::new(1, &[]);
-    cluster.start(0);
-    assert!(cluster.server(0).wait_for_log("ready to serve"));
-    let mut client = cluster.client(0).await;
-    let put = put_request("a", "");
-    client.kv.put(put.clone()).await.unwrap();
-    let Some(_fault) = SyncFault::inject(cluster.server(0).pid(), "error=EIO").await else {
-        return skip(TEST, "strace is missing or cannot attach");
-    };
-    client.kv.put(put).await.unwrap_err();
-    assert!(!cluster.server(0).wait_exit().success());
 }
