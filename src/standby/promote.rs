@@ -8,6 +8,7 @@ use super::{checks, describe, fence, former_source};
 use crate::client::Dialer;
 use crate::client::endpoint::Endpoint;
 use crate::error::Error;
+use crate::mvcc::instance::standby::Update;
 use crate::mvcc::keyspace::bump::{BUMP_MARGIN, clock_warning, revision_after, revision_at_least};
 use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::standby::{StandbyRecord, Step};
@@ -23,6 +24,9 @@ use std::error::Error as _;
 use std::io::ErrorKind;
 use tokio::sync::mpsc;
 use tonic::Code;
+
+const RECOVERED: &str = "the standby was recovered, and its lost members may have been promoted: \
+    any writes that they accepted are lost, so the promotion raises the revision";
 
 /// Sends the result of `work`, which ends early if the client is gone.
 async fn respond<T>(mut reply: Reply<T>, work: impl Future<Output = Result<T>>) {
@@ -92,10 +96,21 @@ async fn promote(standby: &Standby<'_>, request: PromoteRequest) -> Result<Promo
         Plan::Switch => {
             // The leader is about to abort an expired switch.
             standby.wait_for(|it| !it.is_switching()).await;
-            checks::check(standby, &request, &mut response).await?;
+            let is_first = checks::check(standby, &request, &mut response).await?;
+            match standby.instance.pending_floor().await? {
+                floor if !is_first => announce(floor, &mut response),
+                // Clients have seen only the source's revisions.
+                1.. if !request.dry_run => {
+                    standby.instance.update(vec![Update::ClearFloor]).await?
+                }
+                _ => {}
+            }
             Some(Step::Switch)
         }
-        Plan::AlreadySwitching => None,
+        Plan::AlreadySwitching => {
+            announce(standby.instance.pending_floor().await?, &mut response);
+            None
+        }
         Plan::Abort => abort(standby).await.map(|()| None)?,
         Plan::EndQuorum => former_source::end_quorum(standby).await.map(|()| None)?,
         Plan::Force { bump } => {
@@ -106,6 +121,7 @@ async fn promote(standby: &Standby<'_>, request: PromoteRequest) -> Result<Promo
             let given = if request.is_default_bump { 0 } else { bump };
             let above_source = revision_after(own + missing, BUMP_MARGIN, now_ms);
             let floor = revision_at_least(own, given, now_ms).max(above_source);
+            let floor = floor.max(standby.instance.pending_floor().await?);
             if bump > 0 {
                 response.new_revision = floor;
                 response.warnings.extend(clock_warning(floor, now_ms));
@@ -123,6 +139,14 @@ async fn promote(standby: &Standby<'_>, request: PromoteRequest) -> Result<Promo
         commit(&standby.instance, step).await?;
     }
     Ok(response)
+}
+
+/// Reports that the switch raises the revision to `floor`, unless that is 0.
+fn announce(floor: i64, response: &mut PromoteResponse) {
+    response.new_revision = floor;
+    response
+        .warnings
+        .extend((floor > 0).then(|| RECOVERED.to_owned()));
 }
 
 async fn abort(standby: &Standby<'_>) -> Result<()> {

@@ -51,8 +51,8 @@ To make a Raft learner a voting member, use `kvtool member promote`.
 JSON and YAML fields:
   outcome (ready, promoted, already_promoted or aborted), revision (the last one from the source;
   null before the promotion), fence (the member ID of the alarm, or null), comparison (hashes, keys
-  or null), lag_revisions and lag_seconds (before the promotion), new_revision (to which --force
-  raises and compacts, or null; an estimate in a dry run), quorum_ended, warnings")]
+  or null), lag_revisions and lag_seconds (before the promotion), new_revision (to which the
+  promotion raises and compacts, or null; an estimate in a dry run), quorum_ended, warnings")]
 pub struct PromoteArgs {
     /// Run the checks, but do not switch
     #[arg(long)]

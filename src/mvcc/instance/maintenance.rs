@@ -447,14 +447,12 @@ impl Instance {
     }
 
     /// Raises the revision if `force-new-cluster` has run, or FoundationDB was restored, since the
-    /// instance was last open. Clients may have seen further revisions. A standby's revisions are its source's.
+    /// instance was last open. Clients may have seen further revisions. A standby's revisions are its
+    /// source's, so it leaves this to its promotion.
     pub(super) async fn pass_revision_floor(&self, record: Option<Bytes>) -> Result<()> {
         let inner = &self.inner;
         let is_copy = (self.standby_record()).is_some_and(|it| !it.borrow().is_promoted());
-        let Some(record) = record.filter(|_| inner.store.is_shared() && !is_copy) else {
-            return Ok(());
-        };
-        let floor = i64::from_be_bytes(identity::fixed(record, "floor")?);
+        let floor = identity::floor(record.filter(|_| inner.store.is_shared() && !is_copy))?;
         if self.state().revision < floor {
             let revision = self.skip_revisions(0, floor).await?;
             tracing::warn!(

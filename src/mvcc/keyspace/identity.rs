@@ -22,6 +22,8 @@ pub const META_SOURCE: &str = "source";
 pub const META_BUMPED: &str = "bumped";
 /// The metadata record with the bump of a restore, which exists until the keyspace is first opened.
 pub(crate) const META_PENDING_BUMP: &str = "pending bump";
+/// The metadata record at [`FLOOR_KEY`](crate::store::directory::FLOOR_KEY).
+pub(crate) const META_FLOOR: &str = "floor";
 /// The format version while a restore is in progress. Builds that do not know it reject it as a
 /// newer format.
 pub(crate) const UNFINISHED: u32 = u32::MAX;
@@ -155,6 +157,11 @@ pub(crate) async fn try_create(store: &Store, key: &Bytes, ops: Vec<Op>) -> Resu
         Err(ApplyError::Conflict | ApplyError::Unknown) => Ok(false),
         Err(error) => Err(error.into()),
     }
+}
+
+/// Returns the revision in a [`META_FLOOR`] record, or 0 without one.
+pub(crate) fn floor(record: Option<Bytes>) -> Result<i64> {
+    record.map_or(Ok(0), |it| fixed(it, META_FLOOR).map(i64::from_be_bytes))
 }
 
 pub(crate) fn fixed<const N: usize>(record: Bytes, name: &'static str) -> Result<[u8; N]> {

@@ -7,6 +7,7 @@ mod drill;
 mod fence;
 mod promote;
 mod proxy;
+mod recovered;
 mod relay;
 mod resync;
 pub mod site;

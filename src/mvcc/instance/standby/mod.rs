@@ -11,6 +11,7 @@ use super::maintenance::InstanceStatus;
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Rules;
+use crate::mvcc::keyspace::identity::{self, META_FLOOR};
 use crate::mvcc::keyspace::standby::{META, META_MEMBERS, StandbyRecord};
 use crate::mvcc::keyspace::{AuthState, LeaseRecord, State};
 use crate::mvcc::lease;
@@ -238,6 +239,13 @@ impl Instance {
         let (view, _) = self.view(true).await?;
         let stored = view.get(&self.inner.layout.meta(META_MEMBERS)).await?;
         Ok(stored.unwrap_or_default())
+    }
+
+    /// Returns the revision to which the promotion must rise because of a recovery, or 0.
+    pub(crate) async fn pending_floor(&self) -> Result<i64> {
+        let (view, state) = self.view(false).await?;
+        let floor = identity::floor(view.get(&self.inner.layout.meta(META_FLOOR)).await?)?;
+        Ok(if floor > state.revision { floor } else { 0 })
     }
 
     /// Returns the users and roles of the keyspace itself.

@@ -6,6 +6,7 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Rules, new_secret};
+use crate::mvcc::keyspace::identity::{self, META_FLOOR};
 use crate::mvcc::keyspace::standby::{
     FormerSource, META, META_MEMBERS, META_NEW_COPY, Mismatch, StandbyRecord, Step,
 };
@@ -44,6 +45,8 @@ pub(crate) enum Update {
     Members(Bytes),
     /// Stops the copying for good.
     Mismatch(Mismatch),
+    /// Keeps an earlier recovery of the standby from raising the revision at the promotion.
+    ClearFloor,
     /// Changes the phase.
     Step(Step),
     /// Records what has become of the source after the promotion.
@@ -132,13 +135,11 @@ impl Update {
             }
             Self::Members(ref urls) => overlay.set_meta(META_MEMBERS, urls.clone()),
             Self::Mismatch(mismatch) => record.set_mismatch(mismatch),
+            Self::ClearFloor => clear_floor(overlay),
             Self::Step(step) => {
                 record.take(step, revision);
                 if record.is_promoted() {
-                    promote(overlay, &record).await?;
-                }
-                if let Step::Force { bump: 1.., floor } = step {
-                    skip_to(overlay, floor);
+                    promote(overlay, &record, step).await?;
                 }
             }
             Self::FormerSource(source) if record.guards_source() => {
@@ -162,7 +163,9 @@ impl Update {
     }
 }
 
-async fn promote(overlay: &mut Overlay, record: &StandbyRecord) -> Result<()> {
+async fn promote(overlay: &mut Overlay, record: &StandbyRecord, step: Step) -> Result<()> {
+    // The members that a recovery has removed may have been promoted, and have served further revisions.
+    let recovered = identity::floor(overlay.meta(META_FLOOR).await?)?;
     // No copy that is being made may replace a keyspace that accepts writes.
     overlay.set_meta(META_NEW_COPY, Bytes::new());
     // A copy of kine lacks this key, and a kube-apiserver that has seen it panics if it is missing.
@@ -170,7 +173,16 @@ async fn promote(overlay: &mut Overlay, record: &StandbyRecord) -> Result<()> {
         overlay.put("compact_rev_key".into(), "0".into(), 0).await?;
         overlay.end_transaction();
     }
+    match step {
+        Step::Force { bump: 0, .. } => clear_floor(overlay),
+        Step::Force { floor, .. } => skip_to(overlay, floor.max(recovered)),
+        _ => skip_to(overlay, recovered),
+    }
     Ok(())
+}
+
+fn clear_floor(overlay: &mut Overlay) {
+    overlay.set_meta(META_FLOOR, Bytes::copy_from_slice(&0_i64.to_be_bytes()));
 }
 
 fn skip_to(overlay: &mut Overlay, revision: i64) {
