@@ -46,8 +46,8 @@ fn discarding(peer: Peer<'_>, flags: &str, loss: &str) -> String {
     let (save, note) = match member.and_then(|member| member.client_urls.first()) {
         Some(url) if !peer.is_out() => (
             format!("{} --endpoints={}", save_snapshot!(), shell_word(url)),
-            ". The snapshot may need TLS flags or --all-tenants; if none can be saved, copy the \
-             data directory instead",
+            ". The snapshot may need TLS flags, --user or --all-tenants; if none can be saved, copy \
+             the data directory instead",
         ),
         _ => (
             copy_directory(&directory(peer)),
