@@ -12,4 +12,5 @@ pub mod raft;
 pub mod raft_faults;
 pub mod slow_disk;
 pub mod slow_link;
+pub mod unconfirmed_login;
 pub mod upgrade;

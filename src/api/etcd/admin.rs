@@ -58,7 +58,7 @@ impl backend_server::Backend for Backend {
         &self,
         request: Request<GetFoundationDbRequest>,
     ) -> Result<Response<GetFoundationDbResponse>, Status> {
-        let instance = self.0.open(&request).await?;
+        let instance = self.0.open_even_without_leader(&request).await?;
         let mut status = None;
         if let Store::Fdb(store) = instance.store() {
             instance.check_operator().await?;
@@ -116,7 +116,7 @@ impl standby_server::Standby for Standby {
         &self,
         request: Request<GetStandbyRequest>,
     ) -> Result<Response<StandbyStatus>, Status> {
-        let instance = self.0.open(&request).await?;
+        let instance = self.0.open_even_without_leader(&request).await?;
         Ok(Response::new(instance.standby_status().await?))
     }
 

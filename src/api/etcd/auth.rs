@@ -32,9 +32,15 @@ impl Auth {
         let instance = self.authenticator.open(&request).await?;
         let (metadata, extensions, request) = request.into_parts();
         let user = Arc::from(request.name.as_str());
-        // Other clients take one member's token to the next.
-        let may_use_own_copy = is_from_own_client(metadata.as_ref());
-        let response = instance.log_in(request, may_use_own_copy).await?;
+
+        // Other clients take one member's token to the next, which would reject an unconfirmed one.
+        // This check only spares them that error. Anyone can claim the name, and gains no right.
+        let response = if is_from_own_client(metadata.as_ref()) {
+            instance.authenticate_even_without_leader(request).await?
+        } else {
+            instance.authenticate(request).await?
+        };
+
         // A client that only watches has no other call that shows its user to the connection.
         if let Some(origin) = extensions.get::<Arc<Origin>>() {
             origin.remember_login(&response.token.as_str().into(), &user);

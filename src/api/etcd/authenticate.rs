@@ -42,23 +42,28 @@ impl Authenticator {
         self.open_from(&credentials, origin).await
     }
 
+    /// Like [`open`](Self::open), for the calls that make up a member's status and for its snapshot.
+    /// Only these accept a login that was made without a leader, while there is still none.
+    pub(super) async fn open_even_without_leader<T>(
+        &self,
+        request: &Request<T>,
+    ) -> Result<Instance, Status> {
+        let origin = request.extensions().get().map(Arc::<Origin>::as_ref);
+        let credentials = credentials_of(request.metadata().as_ref(), origin);
+        let instance = self
+            .instance
+            .admit_even_without_leader(&credentials)
+            .await?;
+        Ok(with_origin(instance, &credentials, origin))
+    }
+
     async fn open_from(
         &self,
         credentials: &Credentials,
         origin: Option<&Origin>,
     ) -> Result<Instance, Status> {
         let instance = self.open_for(credentials).await?;
-        let Some(origin) = origin else {
-            return Ok(instance);
-        };
-        remember_login(origin, credentials, &instance);
-        Ok(match instance.is_audited() {
-            true => instance.with_remote(Remote {
-                address: origin.peer,
-                certificate: origin.common_name().map(str::to_owned),
-            }),
-            false => instance,
-        })
+        Ok(with_origin(instance, credentials, origin))
     }
 
     /// Returns the shared handle if authentication is disabled.
@@ -149,6 +154,22 @@ impl Authenticator {
     pub fn end_of_watches(&self) -> Error {
         self.instance.end_of_watches()
     }
+}
+
+/// Makes the caller known to its connection, and the connection to the audit log.
+fn with_origin(instance: Instance, credentials: &Credentials, origin: Option<&Origin>) -> Instance {
+    let Some(origin) = origin else {
+        return instance;
+    };
+    remember_login(origin, credentials, &instance);
+
+    if !instance.is_audited() {
+        return instance;
+    }
+    instance.with_remote(Remote {
+        address: origin.peer,
+        certificate: origin.common_name().map(str::to_owned),
+    })
 }
 
 /// Lets the connection name the user of `instance` for later calls with the same token.

@@ -82,7 +82,10 @@ impl cluster_server::Cluster for Cluster {
         &self,
         request: Request<MemberListRequest>,
     ) -> Result<Response<MemberListResponse>, Status> {
-        let instance = self.authenticator.open(&request).await?;
+        let instance = self
+            .authenticator
+            .open_even_without_leader(&request)
+            .await?;
         let linearizable = request.into_inner().linearizable;
         Ok(Response::new(MemberListResponse {
             members: instance.members(linearizable).await?,

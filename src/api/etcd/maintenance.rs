@@ -1,6 +1,6 @@
 //! `etcdserverpb.Maintenance`.
 
-use super::authenticate::Authenticator;
+use super::authenticate::{Authenticator, credentials};
 use crate::api::origin::Origin;
 use crate::api::version::EtcdVersion;
 use crate::error::Error;
@@ -119,7 +119,10 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
-        let instance = self.authenticator.open(&request).await?;
+        let instance = self
+            .authenticator
+            .open_even_without_leader(&request)
+            .await?;
         let status = match instance.store() {
             Store::Fdb(_) => timeout(FDB_STATUS_TIMEOUT, instance.status())
                 .await
@@ -212,7 +215,10 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<SnapshotRequest>,
     ) -> Result<Response<Self::SnapshotStream>, Status> {
-        let instance = self.authenticator.open(&request).await?;
+        let instance = self
+            .authenticator
+            .open_even_without_leader(&request)
+            .await?;
         let origin = request.extensions().get::<Arc<Origin>>();
         if self.authenticator.is_for_operators() && origin.is_some_and(|it| it.selected().is_none())
         {
@@ -222,6 +228,9 @@ impl maintenance_server::Maintenance for Maintenance {
         let starting = instance.stream_snapshot(version.storage().to_string());
         let line = json!({"action": "snapshot"});
         let (parts, warning) = instance.audited(line, starting).await?;
+        let credentials = credentials(request.metadata(), request.extensions());
+        instance.recheck_unconfirmed_login(&credentials).await?;
+
         let mut response = Response::new(messages(parts, version.to_string()));
         if let Some(warning) = warning.and_then(|text| text.parse().ok()) {
             response.metadata_mut().insert(WARNING_HEADER, warning);

@@ -23,6 +23,7 @@ mod tokens;
 pub use change::new_secret;
 pub use password::{COSTS, Passwords};
 pub use rules::{Need, Rules, RulesCache, has_role};
+pub(crate) use tokens::unconfirmed;
 pub use tokens::{Jwt, TokenError, TokenOptions, Tokens};
 
 pub use crate::pb::kvtool::peer::v1::AuthChange;
@@ -70,6 +71,14 @@ pub struct Credentials {
     pub token: Option<Arc<str>>,
     /// The name in a verified client certificate.
     pub certified: Option<Arc<str>>,
+}
+
+impl Credentials {
+    /// Returns the token if it comes from a login on a member without a leader.
+    pub(crate) fn unconfirmed_token(&self) -> Option<&str> {
+        let token = self.token.as_deref();
+        token.filter(|token| unconfirmed::is_unconfirmed(token))
+    }
 }
 
 impl fmt::Debug for Credentials {

@@ -122,6 +122,10 @@ impl Instance {
 
     /// Identifies the caller while authentication is enabled.
     async fn identify_caller(&self, credentials: &Credentials) -> Result<Caller> {
+        if let Some(token) = credentials.unconfirmed_token() {
+            return self.confirm_login(token).await;
+        }
+
         self.catch_up().await?;
         let rules = self.rules().await?;
         let Inner {
@@ -188,7 +192,7 @@ impl Instance {
     }
 
     /// Returns the latest rules that this server knows.
-    async fn rules(&self) -> Result<Arc<Rules>> {
+    pub(super) async fn rules(&self) -> Result<Arc<Rules>> {
         let publisher = &self.inner.publisher;
         if let Some(rules) = publisher.rules.get(publisher.state().auth) {
             return Ok(rules);
@@ -360,79 +364,6 @@ impl Instance {
         })
     }
 
-    /// Verifies a user's password and issues a token. Any token sent with the request is ignored.
-    ///
-    /// # Errors
-    ///
-    /// Fails if authentication is disabled, the user name or password is wrong, or the user has no
-    /// password.
-    pub async fn authenticate(&self, request: AuthenticateRequest) -> Result<AuthenticateResponse> {
-        self.log_in(request, false).await
-    }
-
-    /// Like [`authenticate`](Self::authenticate). With `may_use_own_copy`, a member needs no leader,
-    /// but the other members may reject the token.
-    pub(crate) async fn log_in(
-        &self,
-        request: AuthenticateRequest,
-        may_use_own_copy: bool,
-    ) -> Result<AuthenticateResponse> {
-        self.check_rate(0)?;
-        let AuthenticateRequest { name, password } = request;
-        // Drop the part of the password that bcrypt ignores before waiting for anything.
-        let password = Passwords::truncate(password);
-        let Inner {
-            passwords,
-            tokens,
-            publisher,
-            ..
-        } = &*self.inner;
-        // An operator needs a status and a snapshot most when the quorum is lost. The members that
-        // know of a newer password reject this token, and only they can refuse a login.
-        if may_use_own_copy
-            && self.inner.store.leaderless_copy().is_some()
-            && let Ok(rules) = self.rules().await
-            && let Some(user) = rules.users.get(&name).filter(|_| rules.state.enabled)
-            && !user.options.is_some_and(|options| options.no_password)
-            && passwords
-                .verify(&name, password.clone(), user.password.clone())
-                .await?
-        {
-            return Ok(AuthenticateResponse {
-                header: Some(self.header()),
-                token: tokens.assign(&name, &rules, publisher.clock.now_ms())?,
-            });
-        }
-        if self.is_leaderless() {
-            return Err(self.leaderless_error());
-        }
-        let mut verified = None;
-        loop {
-            let (header, rules) = self.newest_rules_unchecked().await?;
-            if !rules.state.enabled {
-                return Err(Error::AuthNotEnabled);
-            }
-            let user = rules.users.get(&name).ok_or(Error::AuthFailed)?;
-            if user.options.is_some_and(|options| options.no_password) {
-                return Err(Error::NoPasswordUser);
-            }
-            let hash = user.password.clone();
-            if verified.as_ref() == Some(&hash) {
-                return Ok(AuthenticateResponse {
-                    header: Some(header),
-                    token: tokens.assign(&name, &rules, publisher.clock.now_ms())?,
-                });
-            }
-            let verifying = passwords.verify(&name, password.clone(), hash.clone());
-            if !verifying.await? {
-                return Err(Error::AuthFailed);
-            }
-            // Verification is slow, and a JWT issued under outdated rules would be rejected. So
-            // read the rules again, and repeat the verification only if the password has changed.
-            verified = Some(hash);
-        }
-    }
-
     /// Turns authentication on, and makes `password` that of the user root. Other servers may be doing
     /// the same.
     pub(crate) async fn require_root_password(&self, password: &str) -> Result<()> {
@@ -573,7 +504,7 @@ impl Instance {
     }
 
     /// Like [`newest_rules`](Self::newest_rules), but without the checks.
-    async fn newest_rules_unchecked(&self) -> Result<(ResponseHeader, Arc<Rules>)> {
+    pub(super) async fn newest_rules_unchecked(&self) -> Result<(ResponseHeader, Arc<Rules>)> {
         let state = self.inner.read_index.newest().await?;
         Ok((self.header_at(state.revision), self.rules().await?))
     }

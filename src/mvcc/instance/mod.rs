@@ -8,6 +8,7 @@ pub mod corruption_check;
 mod kv;
 mod leaderless;
 mod lease;
+mod login;
 mod maintenance;
 mod members;
 mod observe;

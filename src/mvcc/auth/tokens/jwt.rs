@@ -137,6 +137,10 @@ impl Jwt {
         }
     }
 
+    pub(super) fn can_sign(&self) -> bool {
+        !matches!(*self.key, Key::Pair { private: None, .. })
+    }
+
     /// Issues a token for a user. Returns `None` if there is no private key.
     pub fn assign(&self, user: &str, revision: u64) -> Option<String> {
         let claims = Claims {

@@ -2,6 +2,7 @@
 
 mod jwt;
 mod simple;
+pub(crate) mod unconfirmed;
 
 pub use jwt::{Jwt, TokenError};
 
@@ -59,6 +60,14 @@ impl Tokens {
             Self::Jwt(jwt) => jwt
                 .assign(user, rules.state.revision)
                 .ok_or(Error::VerifyOnly),
+        }
+    }
+
+    /// Returns whether users can log in with a password.
+    pub(crate) fn can_assign(&self) -> bool {
+        match self {
+            Self::Simple(_) => true,
+            Self::Jwt(jwt) => jwt.can_sign(),
         }
     }
 

@@ -64,13 +64,7 @@ impl Simple {
 
     /// Issues a token for a user.
     pub fn assign(&self, user: &str, rules: &Rules, now_ms: i64) -> String {
-        let nonce = rand::random::<[u8; NONCE_BYTES]>();
-        let body = [&now_ms.to_be_bytes()[..], &nonce, user.as_bytes()].concat();
-        let password = rules.users.get(user).map(|user| user.password.clone());
-        let key = hmac::Key::new(hmac::HMAC_SHA256, &rules.secret);
-        let signature = hmac::sign(&key, &signed(&body, &password.unwrap_or_default()));
-        let encode = |bytes: &[u8]| URL_SAFE_NO_PAD.encode(bytes);
-        format!("{}.{}", encode(&body), encode(signature.as_ref()))
+        sign(user, rules, &rules.secret, now_ms)
     }
 
     /// Returns the user of a valid token and records the use.
@@ -88,7 +82,7 @@ impl Simple {
                 }
             }
         }
-        let (user, issued_ms) = read(token, rules)?;
+        let (user, issued_ms) = read(token, rules, &rules.secret)?;
         if now_ms.saturating_sub(issued_ms.max(last_ms)) >= self.ttl_ms {
             return None;
         }
@@ -111,6 +105,19 @@ impl Simple {
     }
 }
 
+/// Returns a token that is signed with `secret` and the user's password hash.
+pub(super) fn sign(user: &str, rules: &Rules, secret: &[u8], now_ms: i64) -> String {
+    let nonce = rand::random::<[u8; NONCE_BYTES]>();
+    let body = [&now_ms.to_be_bytes()[..], &nonce, user.as_bytes()].concat();
+
+    let password = rules.users.get(user).map(|user| user.password.clone());
+    let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
+    let signature = hmac::sign(&key, &signed(&body, &password.unwrap_or_default()));
+
+    let encode = |bytes: &[u8]| URL_SAFE_NO_PAD.encode(bytes);
+    format!("{}.{}", encode(&body), encode(signature.as_ref()))
+}
+
 /// Returns the bytes to sign. The length prefix makes the boundary between name and hash
 /// unambiguous.
 fn signed(body: &[u8], password: &[u8]) -> Vec<u8> {
@@ -118,14 +125,18 @@ fn signed(body: &[u8], password: &[u8]) -> Vec<u8> {
 }
 
 /// Returns a token's user and issue time if its signature is valid.
-fn read(token: &str, rules: &Rules) -> Option<(String, i64)> {
+pub(super) fn read(token: &str, rules: &Rules, secret: &[u8]) -> Option<(String, i64)> {
+    if secret.is_empty() {
+        return None;
+    }
+
     let (body, signature) = token.split_once('.')?;
     let body = URL_SAFE_NO_PAD.decode(body).ok()?;
     let signature = URL_SAFE_NO_PAD.decode(signature).ok()?;
     let (time, rest) = body.split_first_chunk::<TIME_BYTES>()?;
     let user = std::str::from_utf8(rest.get(NONCE_BYTES..)?).ok()?;
+
     let User { password, .. } = &**rules.users.get(user)?;
-    let secret = Some(&rules.secret).filter(|secret| !secret.is_empty())?;
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
     hmac::verify(&key, &signed(&body, password), &signature).ok()?;
     Some((user.to_owned(), i64::from_be_bytes(*time)))

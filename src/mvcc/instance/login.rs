@@ -1,0 +1,179 @@
+//! Logins with a password.
+//!
+//! An ordinary login checks the password against the newest users, and so needs a quorum. But an
+//! operator needs a member's status and a snapshot most when the quorum is lost. A member without a
+//! leader therefore also accepts an *unconfirmed* login, by its own copy of the users.
+//!
+//! That copy may be outdated, so an unconfirmed login gives only the status and a snapshot, and only
+//! while the member has no leader. Every other use of its token first checks the user and the
+//! password against the newest users, as an ordinary login would have done.
+
+use super::{Inner, Instance};
+use crate::error::{Error, Result};
+use crate::mvcc::auth::{Caller, Credentials, Passwords, Rules, unconfirmed};
+use crate::mvcc::keyspace::clock::now_ms;
+use crate::pb::etcdserverpb::{AuthenticateRequest, AuthenticateResponse};
+
+impl Instance {
+    /// Verifies a user's password and issues a token. Any token sent with the request is ignored.
+    ///
+    /// # Errors
+    ///
+    /// Fails if authentication is disabled, the user name or password is wrong, or the user has no
+    /// password.
+    pub async fn authenticate(&self, request: AuthenticateRequest) -> Result<AuthenticateResponse> {
+        self.check_rate(0)?;
+
+        // Drop the part of the password that bcrypt ignores before waiting for anything.
+        let password = Passwords::truncate(request.password);
+        self.log_in_with_quorum(&request.name, password).await
+    }
+
+    /// Like [`authenticate`](Self::authenticate), but a member without a leader makes an unconfirmed
+    /// login. Its token is valid only on this server.
+    pub(crate) async fn authenticate_even_without_leader(
+        &self,
+        request: AuthenticateRequest,
+    ) -> Result<AuthenticateResponse> {
+        self.check_rate(0)?;
+        let password = Passwords::truncate(request.password);
+
+        // The member's own copy never refuses a login, because the user or the password may be newer
+        // than that copy.
+        if self.knows_no_leader()
+            && let Some(token) = self.log_in_by_own_copy(&request.name, &password).await?
+        {
+            return Ok(AuthenticateResponse {
+                header: Some(self.header()),
+                token,
+            });
+        }
+
+        self.log_in_with_quorum(&request.name, password).await
+    }
+
+    async fn log_in_with_quorum(
+        &self,
+        name: &str,
+        password: Vec<u8>,
+    ) -> Result<AuthenticateResponse> {
+        if self.is_leaderless() {
+            return Err(self.leaderless_error());
+        }
+
+        let Inner {
+            passwords,
+            tokens,
+            publisher,
+            ..
+        } = &*self.inner;
+        let mut verified = None;
+        loop {
+            let (header, rules) = self.newest_rules_unchecked().await?;
+            if !rules.state.enabled {
+                return Err(Error::AuthNotEnabled);
+            }
+            let user = rules.users.get(name).ok_or(Error::AuthFailed)?;
+            if user.options.is_some_and(|options| options.no_password) {
+                return Err(Error::NoPasswordUser);
+            }
+
+            let hash = user.password.clone();
+            if verified.as_ref() == Some(&hash) {
+                return Ok(AuthenticateResponse {
+                    header: Some(header),
+                    token: tokens.assign(name, &rules, publisher.clock.now_ms())?,
+                });
+            }
+
+            let verifying = passwords.verify(name, password.clone(), hash.clone());
+            if !verifying.await? {
+                return Err(Error::AuthFailed);
+            }
+
+            // Verification is slow, and a JWT issued under outdated rules would be rejected. So
+            // read the rules again, and repeat the verification only if the password has changed.
+            verified = Some(hash);
+        }
+    }
+
+    /// Returns an unconfirmed token if this member's copy has the user with that password.
+    async fn log_in_by_own_copy(&self, name: &str, password: &[u8]) -> Result<Option<String>> {
+        let Ok(rules) = self.rules().await else {
+            return Ok(None);
+        };
+        let Some(user) = rules.users.get(name) else {
+            return Ok(None);
+        };
+        let has_no_password = user.options.is_some_and(|options| options.no_password);
+        if !rules.state.enabled || has_no_password || !self.inner.tokens.can_assign() {
+            return Ok(None);
+        }
+
+        let passwords = &self.inner.passwords;
+        let verifying = passwords.verify(name, password.to_owned(), user.password.clone());
+        if !verifying.await? {
+            return Ok(None);
+        }
+        Ok(Some(unconfirmed::assign(name, &rules, now_ms())))
+    }
+
+    /// Like [`admit`](Self::admit), for the calls that make up a member's status and for its
+    /// snapshot. Only these accept an unconfirmed login without a quorum.
+    pub(crate) async fn admit_even_without_leader(
+        &self,
+        credentials: &Credentials,
+    ) -> Result<Self> {
+        if let Some(token) = credentials.unconfirmed_token()
+            && self.knows_no_leader()
+            && !self.is_for_operators
+        {
+            let rules = self.rules().await?;
+            if rules.state.enabled {
+                return Ok(self.acting_as(owner_of(token, &rules)));
+            }
+        }
+        self.admit(credentials).await
+    }
+
+    /// Identifies the owner of an unconfirmed token by the newest users.
+    pub(super) async fn confirm_login(&self, token: &str) -> Result<Caller> {
+        if self.is_leaderless() {
+            return Err(self.leaderless_error());
+        }
+        if self.is_cut_off() {
+            return Err(Error::NoLeader);
+        }
+
+        let (_, rules) = self.newest_rules_unchecked().await?;
+        Ok(owner_of(token, &rules))
+    }
+
+    /// Fails if `credentials` are those of an unconfirmed login that is no longer valid.
+    ///
+    /// A snapshot calls this once it has chosen its state. While it waited, the member may have
+    /// found a leader and received data that the user must not read.
+    pub(crate) async fn recheck_unconfirmed_login(&self, credentials: &Credentials) -> Result<()> {
+        if credentials.unconfirmed_token().is_none() {
+            return Ok(());
+        }
+
+        self.catch_up().await?;
+        let caller = self.admit_even_without_leader(credentials).await?;
+        caller.check_admin().await
+    }
+
+    fn knows_no_leader(&self) -> bool {
+        self.inner.store.leaderless_copy().is_some()
+    }
+}
+
+fn owner_of(token: &str, rules: &Rules) -> Caller {
+    match unconfirmed::user(token, rules, now_ms()) {
+        Some(name) => Caller::User {
+            name,
+            revision: rules.state.revision,
+        },
+        None => Caller::Stranger,
+    }
+}
