@@ -81,12 +81,15 @@ impl Contents {
         self.counts = Counts::new(revision);
     }
 
-    pub fn apply(&mut self, to: i64, changes: Vec<(Bytes, Option<Current>)>, adds: bool) {
+    /// Applies the changes that lead to revision `to`. Keys outside the cached segments are added
+    /// only if `adds_keys` is set. Active fills buffer the changes in either case.
+    pub fn apply(&mut self, to: i64, changes: Vec<(Bytes, Option<Current>)>, adds_keys: bool) {
         for (key, current) in changes {
-            let is_kept = adds || self.segment_of(&key).is_some();
+            let is_kept = adds_keys || self.segment_of(&key).is_some();
             if !is_kept && self.fills.is_empty() {
                 continue;
             }
+
             let (key, current) = match current.map(|current| stored(&key, current)) {
                 Some((key, current)) => (key, Some(current)),
                 None => (Bytes::copy_from_slice(&key), None),
@@ -104,22 +107,24 @@ impl Contents {
         let (start, _, Some(keys)) = self.counts.bucket_of(key) else {
             return false;
         };
-        let mut left = keys / 2;
+
+        let mut remaining = keys / 2;
         let mut expected = start;
         let Some((first, _)) = self.segment_of(start) else {
             return false;
         };
+
         for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
             let from = segment.lower_bound(start);
             if begin > expected {
                 return false;
             }
-            if let Some((middle, _)) = segment.items.get(from + left) {
+            if let Some((middle, _)) = segment.items.get(from + remaining) {
                 let middle = Bytes::copy_from_slice(middle);
                 self.counts.split_at(&middle, keys / 2);
                 return true;
             }
-            left -= segment.count - from;
+            remaining -= segment.count - from;
             match &segment.end {
                 Some(end) => expected = end,
                 None => return false,
@@ -131,6 +136,7 @@ impl Contents {
     /// Returns the number of items in a range, if it is fully cached.
     pub fn count_items(&self, start: &Bytes, end: &Bytes) -> Option<usize> {
         let (first, _) = self.segment_of(start)?;
+
         let mut count = 0;
         let mut expected = first;
         for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
@@ -174,6 +180,7 @@ impl Contents {
         if self.segment_of(from).is_some() {
             return None;
         }
+
         let after = (Bound::Excluded(from), Bound::Unbounded);
         let mut after = self.segments.range::<Bytes, _>(after);
         // Single-key segments are included in the read-ahead.
@@ -212,17 +219,19 @@ impl Contents {
             }
             return;
         };
-        let (before, blobs_before) = (segment.bytes, segment.blob_bytes);
+
+        let (bytes_before, blobs_before) = (segment.bytes, segment.blob_bytes);
         segment.set(key, current);
         self.blob_bytes = self.blob_bytes + segment.blob_bytes - blobs_before;
-        self.bytes = self.bytes + segment.bytes - before;
+        self.bytes = self.bytes + segment.bytes - bytes_before;
+
         if segment.is_idle() {
             let start = start.clone();
             self.remove(&start);
         } else if segment.count > SEGMENT_ITEMS_MAX {
             let middle = Bytes::copy_from_slice(&segment.items[segment.count / 2].0);
             self.split_at(&middle);
-        } else if segment.count < SEGMENT_ITEMS_MAX / 4 && segment.bytes < before {
+        } else if segment.count < SEGMENT_ITEMS_MAX / 4 && segment.bytes < bytes_before {
             let start = start.clone();
             self.merge_with_next(&start);
         }
@@ -243,6 +252,7 @@ impl Contents {
             !self.overlaps_neighbor(&start, &segment),
             "a key must belong to at most one segment"
         );
+
         self.bytes += segment.bytes;
         self.blob_bytes += segment.blob_bytes;
         if let Some(replaced) = self.segments.insert(start, segment) {
@@ -276,6 +286,7 @@ impl Contents {
         let Some((start, _)) = self.segment_of(key).filter(|(start, _)| *start != key) else {
             return;
         };
+
         let start = start.clone();
         if let Some(segment) = self.remove(&start) {
             let at = segment.lower_bound(key);
@@ -300,10 +311,12 @@ impl Contents {
         let Some(end) = segment.end.clone() else {
             return;
         };
+
         let next = self.segments.get(&end);
         if next.is_none_or(|next| next.count + segment.count > SEGMENT_ITEMS_MAX / 2) {
             return;
         }
+
         if let (Some(lower), Some(upper)) = (self.remove(start), self.remove(&end)) {
             let used = lower.used.into_inner() || upper.used.into_inner();
             let mut items = Arc::unwrap_or_clone(lower.items);
@@ -315,29 +328,32 @@ impl Contents {
         }
     }
 
+    /// Replaces what is cached of `range` with `items`, which are all of its live keys.
     pub fn cover(&mut self, range: &KeyRange, items: &[Item]) {
         let (start, end) = bounds(&range.detached());
         self.split_at(&start);
         if let Some(end) = &end {
             self.split_at(end);
         }
+
         let to = end.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
         let within = self
             .segments
             .range::<Bytes, _>((Bound::Included(&start), to));
-        let known: Vec<Bytes> = within.map(|(start, _)| start.clone()).collect();
-        for start in known {
+        let replaced: Vec<Bytes> = within.map(|(start, _)| start.clone()).collect();
+        for start in replaced {
             self.remove(&start);
         }
+
         let mut from = start;
         let mut rest = items;
         loop {
-            let (some, after) = rest.split_at(rest.len().min(SEGMENT_ITEMS_MAX / 2));
+            let (chunk, after) = rest.split_at(rest.len().min(SEGMENT_ITEMS_MAX / 2));
             let next = after.first().map(|(key, _)| Bytes::copy_from_slice(key));
-            let own = |(key, current): &Item| stored(key, current.clone());
+            let detach = |(key, current): &Item| stored(key, current.clone());
             let segment = Segment::new(
                 next.clone().or_else(|| end.clone()),
-                some.iter().map(own).collect(),
+                chunk.iter().map(detach).collect(),
             );
             self.insert(from, segment.with_used(true));
             match next {
@@ -348,6 +364,8 @@ impl Contents {
         }
     }
 
+    /// Returns the count of a range and at least its first `limit` items, or `None` if the cache
+    /// cannot provide both.
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Option<Snapshot> {
         let mut snapshot = Snapshot {
             revision: self.revision,
@@ -380,13 +398,15 @@ impl Contents {
             });
             return Some(snapshot);
         }
+
         let (start, end) = bounds(range);
         if limit == 0
             && let Some(count) = self.count(&start, end.as_ref())
         {
             return Some(Snapshot { count, ..snapshot });
         }
-        let mut is_counted = true;
+
+        let mut may_use_counts = true;
         let (first, _) = self.segment_of(&start)?;
         let mut expected = first;
         for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
@@ -394,6 +414,7 @@ impl Contents {
                 return None;
             }
             segment.mark_used();
+
             let is_last = match (&end, &segment.end) {
                 (Some(end), Some(segment_end)) => end <= segment_end,
                 (_, segment_end) => segment_end.is_none(),
@@ -407,10 +428,12 @@ impl Contents {
                 Some(end) if is_last => segment.lower_bound(end),
                 _ => segment.count,
             };
-            let is_enough = snapshot.count >= limit;
-            if is_enough
+
+            // Beyond the limit only the count matters, which the buckets may already know.
+            let had_enough = snapshot.count >= limit;
+            if had_enough
                 && !is_last
-                && is_counted
+                && may_use_counts
                 && let Some(segment_end) = &segment.end
                 && let Some(boundary) = self.counts.boundary(begin.max(&start), segment_end)
             {
@@ -418,9 +441,10 @@ impl Contents {
                     snapshot.count += segment.lower_bound(boundary) - from + rest;
                     return Some(snapshot);
                 }
-                is_counted = false;
+                may_use_counts = false;
             }
-            if !is_enough {
+
+            if !had_enough {
                 if segment.has_long_blobs {
                     return None;
                 }
@@ -431,10 +455,11 @@ impl Contents {
             if is_last {
                 return Some(snapshot);
             }
+
             expected = segment.end.as_ref()?;
             // A bucket boundary may lie within the requested items, and nothing but counts may be
             // cached after them.
-            if !is_enough
+            if !had_enough
                 && snapshot.count >= limit
                 && let Some(boundary) = self.counts.boundary(&start, expected)
                 && let Some(before) = self.count_items(&start, boundary)
@@ -451,9 +476,9 @@ impl Contents {
     /// key's header is far smaller and is all that most writes need.
     pub fn shrink(&mut self, capacity_bytes: usize) {
         // The first pass may only clear the `used` flags, and the second may only drop blobs.
-        let mut left = 3 * self.segments.len() + 1;
-        while self.bytes > capacity_bytes && left > 0 {
-            left -= 1;
+        let mut steps_left = 3 * self.segments.len() + 1;
+        while self.bytes > capacity_bytes && steps_left > 0 {
+            steps_left -= 1;
             let after = (Bound::Excluded(&self.hand), Bound::Unbounded);
             let next = match self.segments.range_mut::<Bytes, _>(after).next() {
                 None => self.segments.iter_mut().next(),
@@ -462,10 +487,12 @@ impl Contents {
             let Some((start, segment)) = next else {
                 return;
             };
+
             self.hand = start.clone();
             if std::mem::take(segment.used.get_mut()) {
                 continue;
             }
+
             let has_spare_blobs = self.blob_bytes > capacity_bytes / BLOB_SHARE_DIVISOR;
             if has_spare_blobs && segment.blob_bytes > 0 {
                 let freed = segment.drop_blobs();

@@ -16,7 +16,7 @@ impl Caches {
     pub(crate) fn open(&self, capacity_bytes: usize, revision: i64) -> Arc<Cache> {
         let cache = Arc::new(Cache::new(capacity_bytes, revision));
         let mut caches = self.0.lock();
-        caches.retain(|it| it.strong_count() > 0);
+        caches.retain(|cache| cache.strong_count() > 0);
         caches.push(Arc::downgrade(&cache));
         cache
     }
@@ -25,8 +25,9 @@ impl Caches {
     /// equal part, or more while the others do not use theirs. Returns the bytes in use.
     pub(crate) fn divide(&self, each_bytes: usize, total_bytes: usize) -> usize {
         let caches = Vec::from_iter(self.0.lock().iter().filter_map(Weak::upgrade));
-        let used = || caches.iter().map(|it| it.used_bytes()).sum::<usize>();
+        let used = || caches.iter().map(|cache| cache.used_bytes()).sum::<usize>();
         let (before, count) = (used(), caches.len());
+
         for cache in &caches {
             let own = cache.used_bytes();
             let bytes = match total_bytes.checked_sub(before) {

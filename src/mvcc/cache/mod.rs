@@ -184,21 +184,24 @@ impl Cache {
             self.recount_needed.notify_one();
             return;
         }
-        let mut large = Vec::new();
+
+        let mut keys_in_large_buckets = Vec::new();
         for transition in transitions {
             let key = transition.key.clone();
             if inner.counts.record(transition) {
-                large.push(key);
+                keys_in_large_buckets.push(key);
             }
         }
         inner.counts.advance(to);
+
         match admission {
             Admission::CountsOnly => inner.clear_items(),
             _ if self.is_enabled() => inner.apply(to, changes, admission == Admission::All),
             _ => {}
         }
         inner.revision = to;
-        for key in large {
+
+        for key in keys_in_large_buckets {
             if !inner.split_bucket(&key) {
                 self.recount_needed.notify_one();
             }
@@ -280,7 +283,10 @@ impl Cache {
     pub fn newest(&self, key: &[u8]) -> Option<(i64, Option<Current>)> {
         let inner = self.inner.read();
         let found = inner.get(key)?;
-        if found.as_ref().is_some_and(|it| it.value.held().is_none()) {
+        if found
+            .as_ref()
+            .is_some_and(|current| current.value.held().is_none())
+        {
             return None;
         }
         self.record_lookups(1, 0);
@@ -343,7 +349,7 @@ impl Cache {
             capacity_bytes: self.capacity_bytes(),
             bytes: inner.bytes,
             stretches: inner.segments.len(),
-            items: inner.segments.values().map(|known| known.count).sum(),
+            items: inner.segments.values().map(|segment| segment.count).sum(),
             hits: self.hits.get(),
             misses: self.misses.get(),
             forgotten: inner.evictions,
@@ -355,6 +361,7 @@ impl Cache {
         if !self.is_enabled() {
             return self.fill_counts();
         }
+
         let mut inner = self.inner.write();
         if let KeyRange::Point(key) = range
             && !self.is_nearly_filled(inner.bytes - inner.blob_bytes)
@@ -363,6 +370,7 @@ impl Cache {
             inner.missed = Some(gap);
             self.read_ahead_needed.notify_one();
         }
+
         if inner.fills.len() >= FILLS_MAX {
             return self.fill_counts();
         }
@@ -408,6 +416,7 @@ impl Fill {
         if let KeyRange::Span(start, end) = range {
             inner.counts.cover(revision, start, end.as_ref(), items);
         }
+
         let Some(buffer) = self.id.and_then(|id| inner.fills.get(&id)) else {
             return;
         };
@@ -418,11 +427,13 @@ impl Fill {
         if self.added_bytes.fetch_add(bytes, Ordering::Relaxed) > capacity_bytes / 2 {
             return;
         }
+
         // An older view lacks changes that were not buffered. A newer view would mix its data with
         // the cache's older data.
         if !(buffer.since..=inner.revision).contains(&revision) {
             return;
         }
+
         let later = buffer
             .changes
             .iter()
@@ -458,6 +469,7 @@ impl Fill {
         if self.added_bytes.fetch_add(bytes, Ordering::Relaxed) >= capacity_bytes / 2 {
             return;
         }
+
         let inner = &mut *self.cache.inner.write();
         items.iter().for_each(|item| inner.add_blob(item));
         inner.shrink(capacity_bytes);

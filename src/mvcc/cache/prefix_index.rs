@@ -23,8 +23,8 @@ impl PrefixIndex {
             // Every key between two keys shares their common prefix.
             [(first, _), .., (last, _)] => {
                 let is_same = |(one, other): &(&u8, &u8)| one == other;
-                let alike = first.iter().zip(last.iter()).take_while(is_same).count();
-                &first[..alike]
+                let common_bytes = first.iter().zip(last.iter()).take_while(is_same).count();
+                &first[..common_bytes]
             }
         };
         Self {
@@ -42,6 +42,7 @@ impl PrefixIndex {
             // Without the common prefix, the key sorts before or after all items.
             return Err(if key < &*self.common { 0 } else { items.len() });
         };
+
         let head = head(rest);
         let from = self.heads.partition_point(|at| *at < head);
         let same = self.heads[from..].iter().take_while(|at| **at == head);

@@ -51,6 +51,7 @@ impl Segment {
                 .is_sorted_by(|key, next| key < next),
             "the keys of a segment must ascend and precede its end"
         );
+
         let item_bytes: usize = items
             .iter()
             .map(|(key, current)| size_bytes(key, current))
@@ -109,6 +110,7 @@ impl Segment {
             true => 0,
             false => self.unread_changes + 1,
         };
+
         let index = self.find(&key);
         let items = Arc::make_mut(&mut self.items);
         if let Ok(index) = index {
@@ -120,6 +122,7 @@ impl Segment {
             self.blob_bytes += blob_bytes(current);
             self.has_long_blobs |= is_long_blob(current);
         }
+
         match (index, current) {
             (Ok(index), Some(current)) => items[index] = (key, current),
             (Ok(index), None) => {
@@ -149,6 +152,7 @@ impl Segment {
         let Some(index) = self.find(key).ok().filter(is_wanted) else {
             return 0;
         };
+
         let (_, current) = &mut Arc::make_mut(&mut self.items)[index];
         current.value = loaded.detached();
         let added = blob_bytes(current);

@@ -72,6 +72,7 @@ impl Snapshot {
             }
             self.parts.pop_front();
         }
+
         let header = |(key, current): &Item| {
             let blob = current.value.blob();
             let value = blob.map_or_else(|| current.value.clone(), Value::Blob);

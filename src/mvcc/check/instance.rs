@@ -37,33 +37,39 @@ pub(crate) async fn check(
     if state.corrupt {
         findings.add(Kind::Alarm, "the CORRUPT alarm is raised".to_owned());
     }
+
     let mut checker = Checker {
         reader,
         findings,
         progress,
         unused_blobs: BTreeSet::new(),
     };
-    // The blobs come first. A change then refers to each of them, or compaction has removed both.
+
+    // The blobs are listed first. The history must then refer to each of them, unless compaction
+    // has removed both the blob and its change in the meantime.
     let mut subspaces = SUBSPACES.to_vec();
     subspaces.sort_by_key(|(letter, _)| *letter != b'b');
     for (letter, name) in subspaces {
         if let Err(error) = checker.subspace(letter).await {
             let what = format!("the subspace {} ({name}) to its end", char::from(letter));
             checker.findings.add_damage(&what, error)?;
+            // Without the whole history, blobs that are in use would be reported as orphans.
             if letter == b'h' {
                 checker.unused_blobs.clear();
             }
         }
     }
+
     checker.orphans().await?;
     Ok(state.revision)
 }
 
-/// Returns whether an instance that nobody writes passes the check, and has no later changes than its
-/// state record admits.
+/// Returns whether an instance without writers passes the check, and has no changes beyond the
+/// revision in its state record.
 pub(crate) async fn is_sound(reader: &KeyspaceReader) -> Result<bool> {
     let mut findings = Findings::default();
     check(reader, &mut findings, &|_| ()).await?;
+
     let (view, state) = reader.view().await?;
     let (_, end) = reader.layout.subspace(b'h');
     let later = view
@@ -106,6 +112,7 @@ impl Checker<'_> {
             let (_, state) = self.reader.view().await?;
             end = changes::after(&self.reader.layout, last_written(&state));
         }
+
         let mut expired = 0;
         loop {
             // Large values can make a whole page outlast its view.
@@ -131,6 +138,7 @@ impl Checker<'_> {
         let layout = &self.reader.layout;
         let limit = PageLimit { items, ..PAGE };
         let page = view.scan(from, end, limit, Direction::Forward).await?;
+
         let rules = Rules {
             view: &view,
             layout,
@@ -145,6 +153,7 @@ impl Checker<'_> {
                 Found::BlobReference(id) => _ = self.unused_blobs.remove(&id),
             }
         }
+
         let what = match letter {
             b'c' => "keys",
             b'h' => "changes",
@@ -157,6 +166,7 @@ impl Checker<'_> {
             .iter()
             .map(|(key, value)| key.len() + value.len());
         (self.progress)(sizes.sum::<usize>() as u64);
+
         // Reads from a local disk never suspend, so an interrupt would go unnoticed.
         tokio::task::yield_now().await;
         let last = page.items.last().filter(|_| page.more);
@@ -215,7 +225,9 @@ impl Rules<'_> {
     /// Returns the change at a revision, if it is a change of `key`.
     async fn change_of(&self, key: &Bytes, at: Revision) -> Result<Option<Change>> {
         let record = self.view.get(&self.layout.history(at)).await?;
-        let change = record.map(|it| Change::decode(at, it)).transpose()?;
+        let change = record
+            .map(|record| Change::decode(at, record))
+            .transpose()?;
         Ok(change.filter(|change| change.key == *key))
     }
 
@@ -226,6 +238,7 @@ impl Rules<'_> {
         let mut problem = |kind: Kind, text: String| {
             found.push(Found::Problem(kind, format!("key {} {text}", quoted(&key))));
         };
+
         if main > last_written(&self.state) {
             problem(Kind::History, format!("has the future revision {main}"));
         }
@@ -240,6 +253,7 @@ impl Rules<'_> {
                 format!("has no change at its revision {main}"),
             ),
         }
+
         if lease != 0 && !self.has(self.layout.lease(lease)).await? {
             problem(
                 Kind::Lease,
@@ -264,6 +278,7 @@ impl Rules<'_> {
             let message = format!("key {} at revision {} {text}", quoted(key), at.main);
             found.push(Found::Problem(kind, message));
         };
+
         if let Some(blob) = blob {
             match blob::read(self.view, self.layout, &blob).await {
                 Err(Error::CorruptRecord { .. }) => {
@@ -276,6 +291,7 @@ impl Rules<'_> {
                 read => drop(read?),
             }
         }
+
         match lookup::current(self.view, self.layout, key).await? {
             Some(current) if current.revision() < at => {
                 let older = current.mod_revision;
@@ -292,7 +308,9 @@ impl Rules<'_> {
             }
             _ => {}
         }
-        // Compaction removes the remaining records in several steps.
+
+        // Compaction removes records in several steps, so the index entry and the replaced version
+        // must exist only for changes above the compacted revision.
         if at.main > self.state.compacted {
             if let Some(expected) = change.index_record()
                 && self.view.get(&self.layout.index(key, at)).await? != Some(expected)
@@ -329,10 +347,12 @@ impl Rules<'_> {
         if at.main <= self.state.compacted {
             return Ok(Vec::new());
         }
+
         let change = self.change_of(&key, at).await?;
         if change.is_some_and(|change| change.put.is_some() == is_put) {
             return Ok(Vec::new());
         }
+
         let message = format!(
             "the index lists a {} of key {} at revision {}, which the history lacks",
             if is_put { "put" } else { "deletion" },

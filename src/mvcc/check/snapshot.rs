@@ -46,6 +46,7 @@ pub(crate) fn check(
         Ok(())
     });
     findings.count("keys", live.len());
+
     match walked {
         Ok(()) => {
             let checked = check_leases(reader, &live, findings);
@@ -55,6 +56,7 @@ pub(crate) fn check(
             findings.add_damage(&format!("the changes after revision {newest}"), error)?
         }
     }
+
     let checked = check_other_buckets(reader, findings);
     checked.or_else(|error| findings.add_damage("the buckets", error))?;
     Ok(newest)
@@ -70,16 +72,20 @@ fn follow(
     if kv.key.is_empty() {
         return None;
     }
-    let now = Live {
+
+    let latest = Live {
         create_revision: kv.create_revision,
         version: kv.version,
         lease: kv.lease,
     };
     let before = match change.is_deletion {
         true => live.remove(&kv.key[..]),
-        false => live.insert(Box::from(&kv.key[..]), now),
+        false => live.insert(Box::from(&kv.key[..]), latest),
     };
-    let (created, version) = before.map_or((main, 0), |it| (it.create_revision, it.version));
+    let (created, version) = before.map_or((main, 0), |previous| {
+        (previous.create_revision, previous.version)
+    });
+
     let problem = if !change.is_deletion && kv.mod_revision != main {
         format!("claims to be modified at revision {}", kv.mod_revision)
     } else if main <= compacted {

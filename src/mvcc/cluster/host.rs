@@ -65,6 +65,7 @@ impl Host {
         {
             return result.clone();
         }
+
         let state = self.layout.state();
         let read = store.view_and_get(&state, Consistency::Linearizable).await;
         let result = read.map(drop).map_err(Into::into);

@@ -11,8 +11,9 @@ use tokio::time::Instant;
 const WAIT_MAX: Duration = Duration::from_millis(8);
 /// A commit is occasional if the previous one of its instance ended this long before.
 const IDLE_MIN: Duration = Duration::from_millis(20);
-/// The number of commits that are worth waiting for, and the number that is enough.
+/// Commits wait only if at least this many are expected to arrive within the longest wait.
 const GROUP_MIN: u32 = 2;
+/// A group waits no longer than it takes this many commits to arrive, on average.
 const GROUP_MAX: u32 = 8;
 /// The number of commits over which the time between two is averaged.
 const AVERAGED_COMMITS: u32 = 16;
@@ -32,11 +33,13 @@ impl Pacer {
         if idle < IDLE_MIN {
             return None;
         }
+
         let average = self.arrivals.map_or(IDLE_MIN, |(last, average)| {
             let gap = now.duration_since(last).min(IDLE_MIN);
             (average * (AVERAGED_COMMITS - 1) + gap) / AVERAGED_COMMITS
         });
         self.arrivals = Some((now, average));
+
         let begin = || (average * GROUP_MIN <= WAIT_MAX).then(|| WAIT_MAX.min(average * GROUP_MAX));
         self.group = (self.group.filter(|at| *at > now)).or_else(|| Some(now + begin()?));
         self.group

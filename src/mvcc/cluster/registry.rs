@@ -57,6 +57,7 @@ impl Registration {
                 Err(ApplyError::Conflict | ApplyError::Unknown) => {}
                 Err(error) => return Err(error.into()),
             }
+
             found = get(&self.job, &key).await?;
             if found.as_ref() == Some(&encode(&self.record)) {
                 return Ok(());
@@ -114,6 +115,7 @@ impl Registration {
                 }
             }
         };
+
         if let Err(error) = with_shutdown_timeout(withdrawn).await {
             tracing::debug!(%error, "could not remove this server's registry record; leaving it to garbage \
                  collection");
@@ -152,7 +154,7 @@ pub async fn server_older_than(
     Ok(None)
 }
 
-/// Returns a server's encoded record. A commit that it guards need not read it again.
+/// Returns a server's encoded record, which [`Registration::write`] can use as its guard.
 pub(crate) async fn stored(
     store: &Store,
     layout: &Layout,

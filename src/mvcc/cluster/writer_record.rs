@@ -101,13 +101,14 @@ pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(S
         batch
             .ops
             .push(Op::Set(layout.meta(META_CLOCK), stamp.encode()));
-        // A later writer may have saved its own stamp. A conflict does not prove that, so the record
-        // must then stay.
+        // The guard keeps this stamp from replacing one that a later writer has saved. A conflict
+        // does not prove that there is such a stamp, so the writer record stays in that case too.
         batch.guard = Some(Guard {
             key: layout.state(),
             expected: Some(state.encode()),
         });
     }
+
     let removal = async { Ok(store.apply(batch).await?) };
     if let Err(error) = with_shutdown_timeout(removal).await {
         tracing::debug!(%error, "could not remove the writer record; leaving it to garbage collection");
@@ -128,15 +129,20 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
             .await?
             .map(State::decode)
             .transpose()?;
-        let last = state.map(|state| job.layout.writer(state.batch.writer));
+        let last_writer = state.map(|state| job.layout.writer(state.batch.writer));
+
         for (key, record) in &page.items {
             let written_ms = WriterRecord::decode(record.clone())?.written_ms;
-            if *key == own || Some(key) == last.as_ref() || now_ms - written_ms < STALE_AGE_MS {
+            if *key == own
+                || Some(key) == last_writer.as_ref()
+                || now_ms - written_ms < STALE_AGE_MS
+            {
                 continue;
             }
             if !job.leads() {
                 return Ok(collected);
             }
+
             let batch = Batch {
                 id: job.batch_id(),
                 // If the writer has updated its record since the scan, it may need it to resolve a
@@ -154,6 +160,7 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
                 Err(error) => return Err(Error::from(error)),
             }
         }
+
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),
             _ => return Ok(collected),

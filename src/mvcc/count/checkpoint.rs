@@ -41,6 +41,7 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
     if !(state.compacted..=state.revision).contains(&record.revision) {
         return Ok(None);
     }
+
     let (mut from, end) = layout.counts_pieces(record.token);
     let mut chunks = 0;
     let mut buckets = Vec::new();
@@ -55,6 +56,7 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
             _ => break,
         }
     }
+
     let is_ascending = buckets.is_sorted_by(|(one, _), (next, _)| one < next);
     let is_whole = buckets.first().is_some_and(|(start, _)| start.is_empty());
     if chunks != record.pieces as usize || !is_ascending || !is_whole {
@@ -63,6 +65,7 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
             detail: "the key count checkpoint is missing a chunk",
         });
     }
+
     let revision = record.revision;
     Ok(Some(Checkpoint { revision, buckets }))
 }
@@ -72,6 +75,7 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
     let layout = &job.layout;
     let before = view.get(&layout.counts()).await?;
     let token = crate::random::random();
+
     let mut ops = Vec::new();
     let mut chunks = 0;
     for chunk in into_chunks(checkpoint.buckets) {
@@ -85,6 +89,7 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
         ops.push(Op::Set(layout.counts_piece(token, chunks), record));
         chunks += 1;
     }
+
     let record = CountsRecord {
         revision: checkpoint.revision,
         token,

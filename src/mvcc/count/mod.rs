@@ -120,11 +120,13 @@ impl Counts {
         if !(self.since..=self.revision).contains(&others.revision) {
             return false;
         }
-        let later = |transition: &KeyTransition| transition.revision <= others.revision;
-        let later = self.recent.partition_point(later);
+
+        let is_included = |transition: &KeyTransition| transition.revision <= others.revision;
+        let later = self.recent.partition_point(is_included);
         for transition in self.recent.range(later..) {
             others.record(transition.clone());
         }
+
         std::mem::swap(&mut self.starts, &mut others.starts);
         std::mem::swap(&mut self.keys, &mut others.keys);
         self.starts_bytes = self.starts.iter().map(Bytes::len).sum();
@@ -150,6 +152,7 @@ impl Counts {
             (None, _) => None,
         };
         self.keys[bucket] = after;
+
         let created = transition.came;
         self.recent_bytes += transition.key.len();
         while (self.recent.len() >= RECENT_MAX || self.recent_bytes > RECENT_BYTES_MAX)
@@ -163,9 +166,10 @@ impl Counts {
             key: Bytes::copy_from_slice(&transition.key),
             ..transition
         });
+
         // Ask again every `grain` keys in case an earlier split did not happen.
-        let beyond = after.and_then(|keys| keys.checked_sub(2 * self.grain + 1));
-        created && beyond.is_some_and(|beyond| beyond % self.grain == 0)
+        let excess = after.and_then(|keys| keys.checked_sub(2 * self.grain + 1));
+        created && excess.is_some_and(|excess| excess % self.grain == 0)
     }
 
     /// Returns the first bucket boundary in `from..=to`.
@@ -193,6 +197,7 @@ impl Counts {
         if self.starts[first] != from {
             return None;
         }
+
         let (last, cut) = self.last(first, end);
         let whole = self.keys[first..last]
             .iter()
@@ -210,11 +215,13 @@ impl Counts {
         if !(self.since..=self.revision).contains(&revision) {
             return Count::Unknowable;
         }
+
         let bound = end.map(AsRef::as_ref);
         match self.sum(from, bound) {
             Some(Sum { whole, cut: None }) => {
-                let was = whole.checked_add_signed(-self.delta_since(revision, from, bound));
-                was.map_or(Count::Unknowable, Count::Known)
+                let at_revision =
+                    whole.checked_add_signed(-self.delta_since(revision, from, bound));
+                at_revision.map_or(Count::Unknowable, Count::Known)
             }
             _ => self.missing(from, end),
         }
@@ -226,6 +233,7 @@ impl Counts {
         if self.starts[first] != *from || end.is_some_and(|end| !self.can_begin(end)) {
             return Count::Unknowable;
         }
+
         let (last, cut) = self.last(first, end.map(AsRef::as_ref));
         let mut ranges: Vec<(Bytes, Option<Bytes>)> = Vec::new();
         let mut add = |start: Bytes, until: Option<Bytes>| match ranges.last_mut() {
@@ -240,6 +248,7 @@ impl Counts {
         if let Some((start, until)) = cut.filter(|_| self.keys[last] != Some(0)) {
             add(start, Some(until));
         }
+
         let ranges = ranges.into_iter();
         Count::Missing(ranges.map(|(from, to)| KeyRange::Span(from, to)).collect())
     }
@@ -275,11 +284,16 @@ impl Counts {
         if !is_usable {
             return;
         }
-        let now = |counts: &Self, from: &[u8], to: Option<&[u8]>| {
+
+        // Counts the keys of a subrange at the latest revision.
+        let count_latest = |counts: &Self, from: &[u8], to: Option<&[u8]>| {
             let position = |key: &[u8]| items.partition_point(|(at, _)| at.as_ref() < key);
             let found = to.map_or(items.len(), position) - position(from);
             found.checked_add_signed(counts.delta_since(revision, from, to))
         };
+
+        // Make `start` a boundary. If its bucket has a known count, that takes all keys from `start`
+        // to the end of the bucket.
         let first = self.bucket(start);
         if self.starts[first] != *start {
             let bucket_end = self.end(first).cloned();
@@ -288,7 +302,7 @@ impl Counts {
                 (Some(bucket_end), Some(end)) => bucket_end <= end,
                 (None, Some(_)) => false,
             };
-            let above = now(self, start, bucket_end.as_deref());
+            let above = count_latest(self, start, bucket_end.as_deref());
             match self.keys[first] {
                 Some(keys) if reaches_end => {
                     let below = above.and_then(|above| keys.checked_sub(above));
@@ -298,27 +312,32 @@ impl Counts {
                 None => self.split(first, start, None),
             }
         }
+
+        // Make `end` a boundary.
         if let Some(end) = end {
             let last = self.bucket(end);
             if self.starts[last] != *end {
-                let below = now(self, &self.starts[last].clone(), Some(end));
+                let below = count_latest(self, &self.starts[last].clone(), Some(end));
                 self.split(last, end, below);
             }
         }
+
+        // Set the count of each bucket in the range, and split those that are too large.
         let mut bucket = self.bucket(start);
         while bucket < end.map_or(self.starts.len(), |end| self.bucket(end)) {
             let (from, to) = (self.starts[bucket].clone(), self.end(bucket).cloned());
-            let found = now(self, &from, to.as_deref());
+            let found = count_latest(self, &from, to.as_deref());
             if self.keys[bucket].is_some() && self.keys[bucket] != found {
                 debug_assert_eq!(self.keys[bucket], found, "keys from {from:?} to {to:?}");
                 tracing::error!(known = ?self.keys[bucket], ?found, "cached key count does not match the store; correcting it");
             }
             self.keys[bucket] = found;
+
             if found.is_some_and(|found| found > 2 * self.grain) {
                 let first = items.partition_point(|(at, _)| *at < from);
                 let middle = items.get(first + self.grain).map(|(key, _)| key);
                 if let Some(middle) = middle.filter(|key| to.as_ref().is_none_or(|to| *key < to)) {
-                    let below = now(self, &from, Some(middle));
+                    let below = count_latest(self, &from, Some(middle));
                     self.split(bucket, middle, below);
                 }
             }
@@ -349,6 +368,7 @@ impl Counts {
             Some(above) => (below, Some(above)),
             None => (None, None),
         };
+
         self.keys[bucket] = below;
         self.starts_bytes += key.len();
         self.starts.insert(bucket + 1, Bytes::copy_from_slice(key));
@@ -360,18 +380,19 @@ impl Counts {
         if self.starts.len() <= BUCKETS_MIN && self.starts_bytes <= STARTS_BYTES_MAX {
             return;
         }
-        let known: usize = self.keys.iter().flatten().sum();
-        let limit = (2 * known / self.grain).clamp(BUCKETS_MIN, BUCKETS_MAX);
+        let known_keys: usize = self.keys.iter().flatten().sum();
+        let limit = (2 * known_keys / self.grain).clamp(BUCKETS_MIN, BUCKETS_MAX);
         if self.starts.len() <= limit && self.starts_bytes <= STARTS_BYTES_MAX {
             return;
         }
+
         loop {
             self.merge_up_to(self.grain);
             // Stop well below the limits so that merges are infrequent.
             if self.starts.len() <= limit / 4 * 3 && self.starts_bytes <= STARTS_BYTES_MAX / 4 * 3 {
                 return;
             }
-            if self.grain > known {
+            if self.grain > known_keys {
                 // The known counts are too fragmented to merge, so start over.
                 (self.starts, self.keys) = (vec![Bytes::new()], vec![None]);
                 (self.starts_bytes, self.grain) = (0, GRAIN);

@@ -59,6 +59,7 @@ impl Scan {
             self.samples.push(Bytes::copy_from_slice(key));
         }
         self.keys += page.len();
+
         while self.samples_bytes > SAMPLES_BYTES_MAX {
             self.samples = self.samples.drain(..).skip(1).step_by(2).collect();
             self.samples_bytes = self.samples.iter().map(sample_bytes).sum();
@@ -88,8 +89,10 @@ impl Scans {
     /// Returns a scan at `revision` whose range ends with `range`.
     pub(crate) fn find(&self, revision: i64, range: &KeyRange) -> Option<Arc<Scan>> {
         let mut scans = self.0.lock();
-        let index = scans.iter().position(|it| {
-            it.revision == revision && it.start <= *range.start() && it.end.as_ref() == range.end()
+        let index = scans.iter().position(|scan| {
+            scan.revision == revision
+                && scan.start <= *range.start()
+                && scan.end.as_ref() == range.end()
         })?;
         let scan = scans.remove(index)?;
         scans.push_front(scan.clone());
@@ -101,6 +104,7 @@ impl Scans {
         if scan.keys.saturating_sub(wanted) < 4 * STEP {
             return;
         }
+
         let (mut scans, mut bytes) = (self.0.lock(), 0);
         scans.push_front(Arc::new(scan));
         scans.truncate(SCANS_MAX);
