@@ -72,7 +72,8 @@ impl Contents {
     pub fn clear_items(&mut self) {
         self.segments.clear();
         self.fills.clear();
-        (self.bytes, self.blob_bytes) = (0, 0);
+        self.bytes = 0;
+        self.blob_bytes = 0;
     }
 
     pub fn reset(&mut self, revision: i64) {
@@ -165,9 +166,12 @@ impl Contents {
 
     pub fn count_at(&self, revision: i64, from: &Bytes, end: Option<&Bytes>) -> Count {
         // Cached items are valid only for the latest revision.
-        let newest = || self.count(from, end).map(Count::Known);
-        let known = (revision == self.revision).then(newest).flatten();
-        known.unwrap_or_else(|| self.counts.count(revision, from, end))
+        if revision == self.revision
+            && let Some(count) = self.count(from, end)
+        {
+            return Count::Known(count);
+        }
+        self.counts.count(revision, from, end)
     }
 
     /// Returns the range from `key` up to the next densely cached range, or `None` if the keys
@@ -220,7 +224,8 @@ impl Contents {
             return;
         };
 
-        let (bytes_before, blobs_before) = (segment.bytes, segment.blob_bytes);
+        let bytes_before = segment.bytes;
+        let blobs_before = segment.blob_bytes;
         segment.set(key, current);
         self.blob_bytes = self.blob_bytes + segment.blob_bytes - blobs_before;
         self.bytes = self.bytes + segment.bytes - bytes_before;
@@ -291,15 +296,10 @@ impl Contents {
         if let Some(segment) = self.remove(&start) {
             let at = segment.lower_bound(key);
             let used = segment.used.load(Ordering::Relaxed);
-            let (lower, upper) = (segment.items[..at].to_vec(), segment.items[at..].to_vec());
-            self.insert(
-                start,
-                Segment::new(Some(key.clone()), lower).with_used(used),
-            );
-            self.insert(
-                key.clone(),
-                Segment::new(segment.end, upper).with_used(used),
-            );
+            let lower = Segment::new(Some(key.clone()), segment.items[..at].to_vec());
+            let upper = Segment::new(segment.end, segment.items[at..].to_vec());
+            self.insert(start, lower.with_used(used));
+            self.insert(key.clone(), upper.with_used(used));
         }
     }
 
@@ -367,35 +367,22 @@ impl Contents {
     /// Returns the count of a range and at least its first `limit` items, or `None` if the cache
     /// cannot provide both.
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Option<Snapshot> {
-        let mut snapshot = Snapshot {
-            revision: self.revision,
-            count: 0,
-            parts: VecDeque::new(),
-        };
+        let mut snapshot = self.empty_snapshot();
         if range.is_empty() {
             return Some(snapshot);
         }
         if let KeyRange::Point(key) = range {
-            let (_, segment) = self.segment_of(key)?;
-            segment.mark_used();
-            let (from, to) = match segment.find(key) {
-                Ok(index) => (index, index + 1),
-                Err(index) => (index, index),
-            };
-            let items = segment.items.clone();
-            if limit > 0
-                && items[from..to]
+            let part = self.point_part(key)?;
+            let has_long_blob = || {
+                part.items()
                     .iter()
                     .any(|(_, current)| is_long_blob(current))
-            {
+            };
+            if limit > 0 && has_long_blob() {
                 return None;
             }
-            snapshot.count = to - from;
-            snapshot.parts.push_back(Part {
-                segment: items,
-                from,
-                to,
-            });
+            snapshot.count = part.to - part.from;
+            snapshot.parts.push_back(part);
             return Some(snapshot);
         }
 
@@ -406,8 +393,34 @@ impl Contents {
             return Some(Snapshot { count, ..snapshot });
         }
 
+        self.span_snapshot(&start, end.as_ref(), limit)
+    }
+
+    fn empty_snapshot(&self) -> Snapshot {
+        Snapshot {
+            revision: self.revision,
+            count: 0,
+            parts: VecDeque::new(),
+        }
+    }
+
+    /// Returns the part of a segment that holds `key`. It is empty if the key does not exist.
+    fn point_part(&self, key: &[u8]) -> Option<Part> {
+        let (_, segment) = self.segment_of(key)?;
+        segment.mark_used();
+        let (from, to) = match segment.find(key) {
+            Ok(index) => (index, index + 1),
+            Err(index) => (index, index),
+        };
+        let segment = segment.items.clone();
+        Some(Part { segment, from, to })
+    }
+
+    /// Builds a snapshot from the adjacent segments between `start` and `end`.
+    fn span_snapshot(&self, start: &Bytes, end: Option<&Bytes>, limit: usize) -> Option<Snapshot> {
+        let mut snapshot = self.empty_snapshot();
         let mut may_use_counts = true;
-        let (first, _) = self.segment_of(&start)?;
+        let (first, _) = self.segment_of(start)?;
         let mut expected = first;
         for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
             if !is_same(begin, expected) {
@@ -415,16 +428,16 @@ impl Contents {
             }
             segment.mark_used();
 
-            let is_last = match (&end, &segment.end) {
+            let is_last = match (end, &segment.end) {
                 (Some(end), Some(segment_end)) => end <= segment_end,
                 (_, segment_end) => segment_end.is_none(),
             };
-            let from = if begin < &start {
-                segment.lower_bound(&start)
+            let from = if begin < start {
+                segment.lower_bound(start)
             } else {
                 0
             };
-            let to = match &end {
+            let to = match end {
                 Some(end) if is_last => segment.lower_bound(end),
                 _ => segment.count,
             };
@@ -435,9 +448,9 @@ impl Contents {
                 && !is_last
                 && may_use_counts
                 && let Some(segment_end) = &segment.end
-                && let Some(boundary) = self.counts.boundary(begin.max(&start), segment_end)
+                && let Some(boundary) = self.counts.boundary(begin.max(start), segment_end)
             {
-                if let Some(rest) = self.count(boundary, end.as_ref()) {
+                if let Some(rest) = self.count(boundary, end) {
                     snapshot.count += segment.lower_bound(boundary) - from + rest;
                     return Some(snapshot);
                 }
@@ -461,9 +474,9 @@ impl Contents {
             // cached after them.
             if !had_enough
                 && snapshot.count >= limit
-                && let Some(boundary) = self.counts.boundary(&start, expected)
-                && let Some(before) = self.count_items(&start, boundary)
-                && let Some(rest) = self.count(boundary, end.as_ref())
+                && let Some(boundary) = self.counts.boundary(start, expected)
+                && let Some(before) = self.count_items(start, boundary)
+                && let Some(rest) = self.count(boundary, end)
             {
                 snapshot.count = before + rest;
                 return Some(snapshot);
@@ -498,8 +511,9 @@ impl Contents {
                 let freed = segment.drop_blobs();
                 self.bytes -= freed;
                 self.blob_bytes -= freed;
-            // Keeping single keys would make the search for the next blob long.
             } else if !has_spare_blobs || segment.count <= 1 {
+                // A single key is evicted even while there are blobs to spare, because keeping such
+                // segments would make the search for the next blob long.
                 self.remove(&self.hand.clone());
                 self.evictions += 1;
             }

@@ -26,7 +26,8 @@ impl Caches {
     pub(crate) fn divide(&self, each_bytes: usize, total_bytes: usize) -> usize {
         let caches = Vec::from_iter(self.0.lock().iter().filter_map(Weak::upgrade));
         let used = || caches.iter().map(|cache| cache.used_bytes()).sum::<usize>();
-        let (before, count) = (used(), caches.len());
+        let before = used();
+        let count = caches.len();
 
         for cache in &caches {
             let own = cache.used_bytes();

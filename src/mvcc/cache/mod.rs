@@ -434,11 +434,11 @@ impl Fill {
             return;
         }
 
-        let later = buffer
+        // The changes since the view's revision bring the items up to the cache's revision.
+        let later: Vec<_> = buffer
             .changes
             .iter()
-            .filter(|(at, key, _)| *at > revision && range.contains(key));
-        let later: Vec<_> = later
+            .filter(|(at, key, _)| *at > revision && range.contains(key))
             .map(|(_, key, current)| (key.clone(), current.clone()))
             .collect();
         inner.cover(range, items);
@@ -471,7 +471,9 @@ impl Fill {
         }
 
         let inner = &mut *self.cache.inner.write();
-        items.iter().for_each(|item| inner.add_blob(item));
+        for item in items {
+            inner.add_blob(item);
+        }
         inner.shrink(capacity_bytes);
     }
 }

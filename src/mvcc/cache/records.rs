@@ -29,7 +29,10 @@ impl<K: Hash + Eq, V: Clone> RecordCache<K, V> {
 
     /// Returns whether the next batch drops the records of the earlier ones.
     pub(crate) fn is_full(&self) -> bool {
-        (self.0.lock().as_ref()).is_some_and(|it| it.1.len() > RECORDS_MAX)
+        let cached = self.0.lock();
+        cached
+            .as_ref()
+            .is_some_and(|(_, records)| records.len() > RECORDS_MAX)
     }
 
     /// Records a batch that leads from `before` to `after`, with all the records that it has changed.
@@ -38,7 +41,7 @@ impl<K: Hash + Eq, V: Clone> RecordCache<K, V> {
         let mut cached = self.0.lock();
         let kept = cached
             .take()
-            .filter(|it| it.0 == *before && it.1.len() <= RECORDS_MAX);
+            .filter(|(at, records)| at == before && records.len() <= RECORDS_MAX);
         let mut records = kept.map(|(_, records)| records).unwrap_or_default();
         records.extend(changed);
         *cached = Some((after, records));

@@ -106,10 +106,8 @@ impl Segment {
 
     /// Sets or deletes a key. A key and version being set must come from [`stored`].
     pub(super) fn set(&mut self, key: Bytes, current: Option<Current>) {
-        self.unread_changes = match std::mem::take(self.read.get_mut()) {
-            true => 0,
-            false => self.unread_changes + 1,
-        };
+        let was_read = std::mem::take(self.read.get_mut());
+        self.unread_changes = if was_read { 0 } else { self.unread_changes + 1 };
 
         let index = self.find(&key);
         let items = Arc::make_mut(&mut self.items);
@@ -145,13 +143,13 @@ impl Segment {
     /// Caches the loaded blob of `loaded`, if that blob is the key's value and is not cached.
     /// Returns the bytes added.
     pub(super) fn add_blob(&mut self, key: &[u8], loaded: &Value) -> usize {
-        let is_wanted = |index: &usize| {
-            let unloaded = self.items[*index].1.value.unloaded();
-            unloaded.is_some() && unloaded == loaded.blob()
-        };
-        let Some(index) = self.find(key).ok().filter(is_wanted) else {
+        let Ok(index) = self.find(key) else {
             return 0;
         };
+        let unloaded = self.items[index].1.value.unloaded();
+        if unloaded.is_none() || unloaded != loaded.blob() {
+            return 0;
+        }
 
         let (_, current) = &mut Arc::make_mut(&mut self.items)[index];
         current.value = loaded.detached();

@@ -80,8 +80,11 @@ impl Snapshot {
         };
         let items = self.parts.iter().flat_map(Part::items);
         let items = Vec::from_iter(items.take(limit).map(header));
+        if items.is_empty() {
+            return None;
+        }
         let more = items.len() < self.count;
-        (!items.is_empty()).then_some((items, more))
+        Some((items, more))
     }
 
     /// Returns the next items in key order and whether there are more.

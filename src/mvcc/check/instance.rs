@@ -118,7 +118,10 @@ impl Checker<'_> {
             // Large values can make a whole page outlast its view.
             let items = (PAGE.items >> expired).max(1);
             match self.page(letter, &from, &end, items).await {
-                Ok(Some(next)) => (from, expired) = (next, 0),
+                Ok(Some(next)) => {
+                    from = next;
+                    expired = 0;
+                }
                 Ok(None) => return Ok(()),
                 Err(Error::Store(StoreError::ViewExpired)) if expired < EXPIRED_MAX => expired += 1,
                 Err(error) => return Err(error),
@@ -169,8 +172,10 @@ impl Checker<'_> {
 
         // Reads from a local disk never suspend, so an interrupt would go unnoticed.
         tokio::task::yield_now().await;
-        let last = page.items.last().filter(|_| page.more);
-        Ok(last.map(|(key, _)| successor(key)))
+        match page.items.last() {
+            Some((key, _)) if page.more => Ok(Some(successor(key))),
+            _ => Ok(None),
+        }
     }
 
     /// Reports the unused blobs that compaction has not removed since they were listed.
@@ -232,8 +237,10 @@ impl Rules<'_> {
     }
 
     async fn current(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
-        let (key, current) = (self.layout.user_key(store_key), Current::decode(value)?);
-        let (main, lease) = (current.mod_revision, current.lease);
+        let key = self.layout.user_key(store_key);
+        let current = Current::decode(value)?;
+        let main = current.mod_revision;
+        let lease = current.lease;
         let mut found = Vec::new();
         let mut problem = |kind: Kind, text: String| {
             found.push(Found::Problem(kind, format!("key {} {text}", quoted(&key))));
@@ -394,10 +401,10 @@ impl Rules<'_> {
         let mut name = store_key.slice(self.layout.head_bytes()..);
         let id = name.try_get_u128().map_err(|_| malformed('b'))?;
         // A staged blob is being written, or garbage collection will remove it.
-        Ok(match self.has(self.layout.staged(id)).await? {
-            true => Vec::new(),
-            false => vec![Found::Blob(id)],
-        })
+        if self.has(self.layout.staged(id)).await? {
+            return Ok(Vec::new());
+        }
+        Ok(vec![Found::Blob(id)])
     }
 }
 

@@ -96,7 +96,8 @@ impl Findings {
 
     pub(crate) fn add_alarms(&mut self, alarms: &[AlarmMember]) {
         for alarm in alarms {
-            let (name, member) = (alarm.alarm().as_str_name(), alarm.member_id);
+            let name = alarm.alarm().as_str_name();
+            let member = alarm.member_id;
             let message = format!("the {name} alarm is raised for member {member:x}");
             match alarm.alarm() {
                 AlarmType::Corrupt => self.add(Kind::Alarm, message),

@@ -29,7 +29,8 @@ pub(crate) fn check(
                 progress((change.kv.key.len() + change.kv.value.len()) as u64);
                 let main = change.at.main;
                 if main - 1 > newest {
-                    let (first, last) = (newest + 1, main - 1);
+                    let first = newest + 1;
+                    let last = main - 1;
                     let message = format!("revisions {first} to {last} are missing");
                     findings.add(Kind::History, message);
                 }
@@ -68,7 +69,8 @@ fn follow(
     live: &mut BTreeMap<Box<[u8]>, Live>,
     compacted: i64,
 ) -> Option<String> {
-    let (kv, main) = (&change.kv, change.at.main);
+    let kv = &change.kv;
+    let main = change.at.main;
     if kv.key.is_empty() {
         return None;
     }
@@ -78,9 +80,10 @@ fn follow(
         version: kv.version,
         lease: kv.lease,
     };
-    let before = match change.is_deletion {
-        true => live.remove(&kv.key[..]),
-        false => live.insert(Box::from(&kv.key[..]), latest),
+    let before = if change.is_deletion {
+        live.remove(&kv.key[..])
+    } else {
+        live.insert(Box::from(&kv.key[..]), latest)
     };
     let (created, version) = before.map_or((main, 0), |previous| {
         (previous.create_revision, previous.version)
@@ -92,7 +95,10 @@ fn follow(
         // The previous version may have been deleted.
         return None;
     } else if change.is_deletion {
-        (version == 0).then(|| "is deleted, but did not exist".to_owned())?
+        if version != 0 {
+            return None;
+        }
+        "is deleted, but did not exist".to_owned()
     } else if (kv.create_revision, kv.version) != (created, version.saturating_add(1)) {
         format!(
             "has version {} and create revision {}, but its history implies {} and {created}",

@@ -40,8 +40,11 @@ impl Pacer {
         });
         self.arrivals = Some((now, average));
 
-        let begin = || (average * GROUP_MIN <= WAIT_MAX).then(|| WAIT_MAX.min(average * GROUP_MAX));
-        self.group = (self.group.filter(|at| *at > now)).or_else(|| Some(now + begin()?));
+        if self.group.is_some_and(|send_at| send_at > now) {
+            return self.group;
+        }
+        let is_worth_waiting = average * GROUP_MIN <= WAIT_MAX;
+        self.group = is_worth_waiting.then(|| now + WAIT_MAX.min(average * GROUP_MAX));
         self.group
     }
 }

@@ -147,7 +147,8 @@ pub async fn server_older_than(
     for (_, stored) in records(view, layout).await? {
         let record = PeerRecord::decode(stored.clone())?;
         let mut rest = stored.get(record.encode().len()..).unwrap_or_default();
-        if rest.try_get_u32().unwrap_or(UNANNOUNCED) < version && !is_stale(&record, now_ms) {
+        let supported = rest.try_get_u32().unwrap_or(UNANNOUNCED);
+        if supported < version && !is_stale(&record, now_ms) {
             return Ok(Some(record.name));
         }
     }

@@ -133,10 +133,8 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
 
         for (key, record) in &page.items {
             let written_ms = WriterRecord::decode(record.clone())?.written_ms;
-            if *key == own
-                || Some(key) == last_writer.as_ref()
-                || now_ms - written_ms < STALE_AGE_MS
-            {
+            let is_needed = *key == own || Some(key) == last_writer.as_ref();
+            if is_needed || now_ms - written_ms < STALE_AGE_MS {
                 continue;
             }
             if !job.leads() {

@@ -81,9 +81,9 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
     for chunk in into_chunks(checkpoint.buckets) {
         let record = chunk.encode();
         let bytes: usize = ops.iter().map(Op::size_bytes).sum();
-        if bytes + record.len() > BATCH_BYTES.min(job.store.limits().batch_bytes / 2)
-            && !apply(job, &before, std::mem::take(&mut ops)).await?
-        {
+        let is_batch_full =
+            bytes + record.len() > BATCH_BYTES.min(job.store.limits().batch_bytes / 2);
+        if is_batch_full && !apply(job, &before, std::mem::take(&mut ops)).await? {
             return Ok(false);
         }
         ops.push(Op::Set(layout.counts_piece(token, chunks), record));

@@ -202,9 +202,9 @@ impl Counts {
         let whole = self.keys[first..last]
             .iter()
             .copied()
-            .sum::<Option<usize>>();
+            .sum::<Option<usize>>()?;
         Some(Sum {
-            whole: whole?,
+            whole,
             // Any part of an empty bucket is empty too.
             cut: cut.filter(|_| self.keys[last] != Some(0)),
         })
@@ -237,7 +237,7 @@ impl Counts {
         let (last, cut) = self.last(first, end.map(AsRef::as_ref));
         let mut ranges: Vec<(Bytes, Option<Bytes>)> = Vec::new();
         let mut add = |start: Bytes, until: Option<Bytes>| match ranges.last_mut() {
-            Some(range) if range.1.as_ref() == Some(&start) => range.1 = until,
+            Some((_, last_end)) if last_end.as_ref() == Some(&start) => *last_end = until,
             _ => ranges.push((start, until)),
         };
         for bucket in first..last {
@@ -245,7 +245,9 @@ impl Counts {
                 add(self.starts[bucket].clone(), self.end(bucket).cloned());
             }
         }
-        if let Some((start, until)) = cut.filter(|_| self.keys[last] != Some(0)) {
+        if let Some((start, until)) = cut
+            && self.keys[last] != Some(0)
+        {
             add(start, Some(until));
         }
 
@@ -265,8 +267,8 @@ impl Counts {
 
     fn find(&self, is_wanted: impl Fn(&Option<usize>) -> bool) -> Option<KeyRange> {
         let bucket = self.keys.iter().position(is_wanted)?;
-        let (start, end) = (self.starts[bucket].clone(), self.end(bucket).cloned());
-        Some(KeyRange::Span(start, end))
+        let start = self.starts[bucket].clone();
+        Some(KeyRange::Span(start, self.end(bucket).cloned()))
     }
 
     /// Returns the start, end and count of the bucket that contains `key`.
@@ -325,7 +327,8 @@ impl Counts {
         // Set the count of each bucket in the range, and split those that are too large.
         let mut bucket = self.bucket(start);
         while bucket < end.map_or(self.starts.len(), |end| self.bucket(end)) {
-            let (from, to) = (self.starts[bucket].clone(), self.end(bucket).cloned());
+            let from = self.starts[bucket].clone();
+            let to = self.end(bucket).cloned();
             let found = count_latest(self, &from, to.as_deref());
             if self.keys[bucket].is_some() && self.keys[bucket] != found {
                 debug_assert_eq!(self.keys[bucket], found, "keys from {from:?} to {to:?}");
@@ -335,8 +338,9 @@ impl Counts {
 
             if found.is_some_and(|found| found > 2 * self.grain) {
                 let first = items.partition_point(|(at, _)| *at < from);
-                let middle = items.get(first + self.grain).map(|(key, _)| key);
-                if let Some(middle) = middle.filter(|key| to.as_ref().is_none_or(|to| *key < to)) {
+                if let Some((middle, _)) = items.get(first + self.grain)
+                    && to.as_ref().is_none_or(|to| middle < to)
+                {
                     let below = count_latest(self, &from, Some(middle));
                     self.split(bucket, middle, below);
                 }
@@ -357,14 +361,14 @@ impl Counts {
 
     fn split(&mut self, bucket: usize, key: &[u8], below: Option<usize>) {
         let keys = self.keys[bucket];
-        let above = keys.zip(below).map(|(keys, below)| {
+        let above = keys.zip(below).and_then(|(keys, below)| {
             debug_assert!(
                 below <= keys,
                 "part of a bucket has more keys than the bucket"
             );
             keys.checked_sub(below)
         });
-        let (below, above) = match above.flatten() {
+        let (below, above) = match above {
             Some(above) => (below, Some(above)),
             None => (None, None),
         };
@@ -394,8 +398,10 @@ impl Counts {
             }
             if self.grain > known_keys {
                 // The known counts are too fragmented to merge, so start over.
-                (self.starts, self.keys) = (vec![Bytes::new()], vec![None]);
-                (self.starts_bytes, self.grain) = (0, GRAIN);
+                self.starts = vec![Bytes::new()];
+                self.keys = vec![None];
+                self.starts_bytes = 0;
+                self.grain = GRAIN;
                 return;
             }
             self.grain *= 2;

@@ -105,9 +105,10 @@ impl Scans {
             return;
         }
 
-        let (mut scans, mut bytes) = (self.0.lock(), 0);
+        let mut scans = self.0.lock();
         scans.push_front(Arc::new(scan));
         scans.truncate(SCANS_MAX);
+        let mut bytes = 0;
         scans.retain(|scan| {
             bytes += scan.bytes();
             bytes <= SCANS_BYTES_MAX
