@@ -153,6 +153,7 @@ pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes>
         let chunk = view.get(&layout.blob(blob.id, 0)).await?;
         return compression::expand(chunk.ok_or_else(incomplete)?, blob.len_bytes as usize);
     }
+
     let count = blob.len_bytes.div_ceil(BLOB_CHUNK_BYTES as u64);
     let count = u32::try_from(count).map_err(|_| incomplete())?;
     let at_once = LOAD_BYTES / BLOB_CHUNK_BYTES;
@@ -198,7 +199,9 @@ pub(crate) async fn read_all(
 ) -> Result<Vec<Bytes>> {
     let loading = load(view, layout, values.iter_mut());
     loading.await?;
-    let reads = values.iter().map(|it| lookup::value(view, layout, it));
+    let reads = values
+        .iter()
+        .map(|value| lookup::value(view, layout, value));
     try_join_all(Vec::from_iter(reads)).await
 }
 
@@ -243,10 +246,11 @@ async fn stage_as(
     value: &Bytes,
     now_ms: i64,
 ) -> Result<(), ApplyError> {
-    let mark = StagedBlob { begun_ms: now_ms }.encode();
-    let mut ops = vec![Op::Set(layout.staged(blob.id), mark)];
+    let marker = StagedBlob { begun_ms: now_ms }.encode();
+    let mut ops = vec![Op::Set(layout.staged(blob.id), marker)];
     let mut bytes = 0;
     let max_bytes = store.target_batch_bytes();
+
     for chunk in chunks(layout, blob, value) {
         if bytes + chunk.size_bytes() > max_bytes {
             let full = std::mem::take(&mut ops);
@@ -285,14 +289,15 @@ pub async fn collect_orphans(job: &Job, marks: &mut Marks, now_ms: i64) -> Resul
     loop {
         let view = job.store.view(Consistency::Linearizable).await?;
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
-        for (key, mark) in &page.items {
+        for (key, marker) in &page.items {
             let id = layout.staged_id(key)?;
-            let since = known.get(&id).copied().unwrap_or_else(Instant::now);
-            marks.insert(id, since);
-            let age_ms = now_ms - StagedBlob::decode(mark.clone())?.begun_ms;
-            if since.elapsed() < ORPHAN_AGE && age_ms < STALE_AGE_MS {
+            let first_seen = known.get(&id).copied().unwrap_or_else(Instant::now);
+            marks.insert(id, first_seen);
+            let age_ms = now_ms - StagedBlob::decode(marker.clone())?.begun_ms;
+            if first_seen.elapsed() < ORPHAN_AGE && age_ms < STALE_AGE_MS {
                 continue;
             }
+
             if !job.leads() {
                 return Ok(collected);
             }
@@ -304,6 +309,7 @@ pub async fn collect_orphans(job: &Job, marks: &mut Marks, now_ms: i64) -> Resul
                 Err(error) => return Err(error.into()),
             }
         }
+
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),
             _ => return Ok(collected),

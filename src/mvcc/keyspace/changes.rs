@@ -43,13 +43,18 @@ pub async fn page_with_values(
     until: i64,
 ) -> Result<Page> {
     let (mut changes, mut next) = scan(view, layout, start, until, VALUES_PAGE).await?;
+
+    // End the page early if its blobs are too large to load at once.
     let puts = changes.iter().map(|(_, change)| change.put.as_ref());
     let count = blob::loaded_at_once(puts.map(|put| put.map(|put| &put.value)));
     if let Some((at, _)) = changes.get(count) {
         next = Some(layout.history(*at));
         changes.truncate(count);
     }
-    let values = changes.iter_mut().filter_map(|(_, it)| it.value_mut());
+
+    let values = changes
+        .iter_mut()
+        .filter_map(|(_, change)| change.value_mut());
     let loading = blob::load(view, layout, values);
     loading.await?;
     Ok((changes, next))
@@ -66,6 +71,7 @@ async fn scan(
     if *start >= end {
         return Ok((Vec::new(), None));
     }
+
     let page = view.scan(start, &end, limit, Direction::Forward).await?;
     let next = page.items.last().filter(|_| page.more);
     let next = next.map(|(key, _)| successor(key));
@@ -111,11 +117,12 @@ pub(crate) async fn last_value_sizes(
 ) -> Result<(u64, u64)> {
     let ((start, _), end) = (layout.subspace(b'h'), after(layout, until));
     let page = view.scan(&start, &end, SEARCH_PAGE, Direction::Backward);
+
     let (mut chunks, mut inline_bytes, mut blob_bytes) = (Vec::new(), 0, 0);
     for (key, record) in page.await?.items {
         let (_, change) = decode(layout, &key, record)?;
         inline_bytes += change.value_bytes() as u64;
-        if let Some(blob) = change.put.and_then(|it| it.value.blob()) {
+        if let Some(blob) = change.put.and_then(|put| put.value.blob()) {
             chunks.push(layout.blob(blob.id, 0));
             blob_bytes += blob.len_bytes.min(BLOB_CHUNK_BYTES as u64);
         }
@@ -123,8 +130,9 @@ pub(crate) async fn last_value_sizes(
             break;
         }
     }
+
     let chunks = view.get_many(&chunks).await?.into_iter().flatten();
-    let stored_bytes: u64 = chunks.map(|it| it.len() as u64).sum();
+    let stored_bytes: u64 = chunks.map(|chunk| chunk.len() as u64).sum();
     Ok((inline_bytes + blob_bytes, inline_bytes + stored_bytes))
 }
 

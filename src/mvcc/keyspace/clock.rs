@@ -116,6 +116,7 @@ impl Clock {
         let mut ahead_ms = self.ahead_ms.lock();
         ahead_ms.push(since_ms - time_ms - COMMIT_MS);
         let least_ms = ahead_ms.iter().copied().min().unwrap_or_default();
+
         if time_ms > until_ms {
             self.advance(time_ms);
         } else if least_ms > 0 {

@@ -14,7 +14,7 @@ use zstd::zstd_safe::{
 /// What Kubernetes' objects have in common. It is part of format 6, so it must never change.
 const DICTIONARY: &[u8] = include_bytes!("dictionary.zstd");
 /// Level 5 would save a twelfth more, in over twice the time. zstd copies its tables for each chunk
-/// above 16 KiB, so they are smaller than the level's, which costs no space.
+/// above 16 KiB, so they are set smaller than the level's default. That does not worsen the ratio.
 const PARAMETERS: [CParameter; 4] = [
     CParameter::CompressionLevel(3),
     CParameter::HashLog(14),
@@ -57,6 +57,7 @@ pub(crate) fn compress(chunk: Bytes) -> Bytes {
     if looks_random(&chunk) {
         return chunk;
     }
+
     let bytes_max = chunk.len() - chunk.len().div_ceil(SAVING_PART_MIN);
     let mut frame = Vec::with_capacity(bytes_max);
     let written = COMPRESSOR.with_borrow_mut(|context| {
@@ -64,15 +65,18 @@ pub(crate) fn compress(chunk: Bytes) -> Bytes {
         context.reset(ResetDirective::SessionOnly)?;
         context.compress2(&mut frame, &chunk)
     });
+
     let padding = (chunk.len() / RATIO_MAX).saturating_sub(frame.len());
     if padding > SKIPPABLE_HEADER_BYTES {
         frame.put_u32_le(SKIPPABLE_FRAME);
         frame.put_u32_le((padding - SKIPPABLE_HEADER_BYTES) as u32);
-        // The storage engine would compress zeros in some of its files, and not in others.
+        // The padding is random, because the storage engine would compress zeros in some of its
+        // files and not in others.
         let start = frame.len();
         frame.put_bytes(0, padding - SKIPPABLE_HEADER_BYTES);
         rand::fill(&mut frame[start..]);
     }
+
     match written.is_ok() && frame.len() <= bytes_max {
         // A copy does not keep the unused capacity alive.
         true => Bytes::copy_from_slice(&frame),
@@ -90,7 +94,7 @@ fn looks_random(chunk: &[u8]) -> bool {
     {
         is_seen[usize::from(*byte)] = true;
     }
-    is_seen.into_iter().filter(|it| *it).count() > DISTINCT_PROBES_MAX
+    is_seen.into_iter().filter(|is_seen| *is_seen).count() > DISTINCT_PROBES_MAX
 }
 
 /// Returns whether `stored` can be a form of a chunk of `len_bytes`, without expanding it.
@@ -122,8 +126,8 @@ pub(crate) fn expand_into(stored: &[u8], len_bytes: usize, out: &mut BytesMut) -
 
 fn expand_frame(frame: &[u8], len_bytes: usize, out: &mut (impl WriteBuf + ?Sized)) -> Result<()> {
     if is_form_of(frame, len_bytes) {
-        let written =
-            EXPANDER.with_borrow_mut(|it| it.decompress_using_ddict(out, frame, &FOR_EXPANSION));
+        let written = EXPANDER
+            .with_borrow_mut(|context| context.decompress_using_ddict(out, frame, &FOR_EXPANSION));
         if written == Ok(len_bytes) {
             return Ok(());
         }

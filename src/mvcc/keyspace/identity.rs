@@ -53,12 +53,15 @@ pub(crate) fn newest_format(store: &Store) -> u32 {
 pub(crate) async fn starts_compressed(store: &Store, name: &str) -> Result<bool> {
     let mut others = store.instances().await?;
     others.retain(|(other, _)| other != name);
+
     for others in others.chunks(STATES_AT_ONCE) {
-        let keys = others.iter().map(|(_, it)| Layout::new(it.clone()).state());
+        let keys = others
+            .iter()
+            .map(|(_, prefix)| Layout::new(prefix.clone()).state());
         let keys = Vec::from_iter(keys);
         let view = store.view(Consistency::Linearizable).await?;
         let mut states = view.get_many(&keys).await?.into_iter().flatten();
-        if states.any(|it| State::decode(it).is_ok_and(|it| !it.compresses())) {
+        if states.any(|record| State::decode(record).is_ok_and(|state| !state.compresses())) {
             return Ok(false);
         }
     }
@@ -161,7 +164,9 @@ pub(crate) async fn try_create(store: &Store, key: &Bytes, ops: Vec<Op>) -> Resu
 
 /// Returns the revision in a [`META_FLOOR`] record, or 0 without one.
 pub(crate) fn floor(record: Option<Bytes>) -> Result<i64> {
-    record.map_or(Ok(0), |it| fixed(it, META_FLOOR).map(i64::from_be_bytes))
+    record.map_or(Ok(0), |record| {
+        fixed(record, META_FLOOR).map(i64::from_be_bytes)
+    })
 }
 
 pub(crate) fn fixed<const N: usize>(record: Bytes, name: &'static str) -> Result<[u8; N]> {

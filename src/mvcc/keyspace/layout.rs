@@ -373,6 +373,7 @@ fn unescape(escaped: Bytes) -> Result<Bytes> {
     if !body.contains(&0) {
         return Ok(escaped.slice(..body.len()));
     }
+
     let mut out = BytesMut::with_capacity(body.len());
     let mut rest = body.iter();
     while let Some(byte) = rest.next() {

@@ -49,8 +49,8 @@ impl Stamp {
         self.lease_ms.unwrap_or(self.record.time_ms)
     }
 
-    /// Encodes the record for subspace `w`. The lease clock takes the place in which older versions
-    /// expect the time for leases, and the keyspace time is appended.
+    /// Encodes the record for subspace `w`. Older versions take the time for leases from `time_ms`, so
+    /// that field holds the lease clock, and the keyspace time is appended.
     pub fn encode(&self) -> Bytes {
         let Some(time_ms) = self.lease_ms else {
             return self.record.encode();
@@ -220,6 +220,7 @@ impl LeaseClock {
         if stamp.record.sequence <= inner.observed {
             return;
         }
+
         (inner.observed, inner.follows_older) = (stamp.record.sequence, stamp.lease_ms.is_none());
         let (time_ms, leads) = (stamp.time_ms(), stamp.record.leads);
         // A leader adds no margin to its deadlines, even if it has been replaced without knowing.
@@ -229,10 +230,11 @@ impl LeaseClock {
         };
         let allowed_ms = inner.allowed_ms.replace(latest_ms);
         if stamp.record.sequence > published + 1 {
-            // The writer may have used up the tolerance of the batches that this server has missed.
-            // Their stamps follow the one that it has seen last.
+            // This server has missed batches, and the writer may have used up the tolerance for their
+            // stamps. Those follow the last stamp that this server has seen, so keep to its limit.
             latest_ms = allowed_ms.unwrap_or(time_ms).clamp(time_ms, latest_ms);
         }
+
         let now_ms = inner.now_ms();
         if now_ms > latest_ms {
             inner.set(latest_ms);

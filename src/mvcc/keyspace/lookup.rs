@@ -51,7 +51,8 @@ pub async fn currents(
     for record in view.get_many(&keys).await? {
         found.push(record.map(Current::decode).transpose()?);
     }
-    let values = found.iter_mut().flatten().map(|it| &mut it.value);
+
+    let values = found.iter_mut().flatten().map(|current| &mut current.value);
     let loading = blob::load(view, layout, values);
     loading.await?;
     Ok(found)

@@ -286,7 +286,8 @@ impl Value {
 
     /// Returns the bytes if they are in memory and not compressed.
     pub fn bytes(&self) -> Option<&Bytes> {
-        self.held().filter(|it| it.len() as u64 == self.len_bytes())
+        self.held()
+            .filter(|held| held.len() as u64 == self.len_bytes())
     }
 
     /// Returns the bytes if they are in memory, and expands them if necessary.
@@ -396,6 +397,7 @@ impl Change {
         let inline = inline.map_or(&[][..], AsRef::as_ref);
         let mut own = Bytes::from([&self.key[..], inline].concat());
         let key = own.split_to(self.key.len());
+
         let put = self.put.as_ref().map(|put| Current {
             value: match &put.value {
                 Value::Inline(_) => Value::Inline(own),
@@ -419,9 +421,13 @@ impl Change {
         let flags = [
             (IS_PUT, self.put.is_some()),
             (HAS_REPLACED, self.replaced.is_some()),
-            (REPLACED_BLOB, self.replaced.is_some_and(|it| it.is_blob)),
+            (
+                REPLACED_BLOB,
+                self.replaced.is_some_and(|replaced| replaced.is_blob),
+            ),
         ];
         out.put_u8(flags.iter().map(|(bit, set)| bit * u8::from(*set)).sum());
+
         put_varint(out, self.key.len() as u64);
         out.put_slice(&self.key);
         if let Some(Replaced { revision, .. }) = self.replaced {
@@ -445,6 +451,7 @@ impl Change {
             return Err(truncated('h'));
         }
         let key = record.split_to(key_len);
+
         let replaced = if flags & HAS_REPLACED != 0 {
             Some(Replaced {
                 revision: Revision {
@@ -498,6 +505,7 @@ impl State {
                 .map(|(bit, set)| u8::from(set) << bit)
                 .sum(),
         );
+
         out.put_u64(self.batch.writer);
         out.put_u64(self.batch.sequence);
         if let Some(format) = self.fenced_format() {
@@ -518,6 +526,7 @@ impl State {
         if record.len() < STATE_BYTES {
             return Err(truncated('m'));
         }
+
         let revision = record.get_i64();
         let compacted = record.get_i64();
         let flags = record.get_u8();
@@ -531,6 +540,7 @@ impl State {
             }
             fence::check_format(format)?;
         }
+
         let auth = match record.len() {
             0 => AuthState::default(),
             8 => AuthState {
@@ -539,6 +549,7 @@ impl State {
             },
             _ => return Err(truncated('m')),
         };
+
         Ok(Self {
             revision,
             compacted,

@@ -160,16 +160,16 @@ impl Renewals {
         Some(self.0.lock().get(primary, lease)?.left_ms(now_ms))
     }
 
-    /// Adds or replaces a lease. Returns `false` if this server is not `primary`, has no room or is
-    /// shutting down.
+    /// Adds or replaces a lease. Returns `false` if this server is not `primary`, has reached
+    /// [`LEASES_MAX`] or is shutting down.
     pub(crate) fn insert(&self, primary: u64, lease: i64, renewal: Renewal) -> bool {
         let mut inner = self.0.lock();
-        let has_room = inner.leases.len() < LEASES_MAX || inner.leases.contains_key(&lease);
-        let is_taken = inner.id == primary && has_room && !inner.is_closed;
-        if is_taken {
+        let has_capacity = inner.leases.len() < LEASES_MAX || inner.leases.contains_key(&lease);
+        let is_accepted = inner.id == primary && has_capacity && !inner.is_closed;
+        if is_accepted {
             inner.leases.insert(lease, renewal);
         }
-        is_taken
+        is_accepted
     }
 
     /// Adds a lease of an earlier primary, unless it is already known.
@@ -188,6 +188,7 @@ impl Renewals {
         let Some(known) = found.filter(|it| it.min_sequence <= sequence) else {
             return false;
         };
+
         *known = Renewal {
             renewed_ms: now_ms.max(known.renewed_ms),
             stays_ms: known.ttl_ms,
@@ -214,6 +215,7 @@ impl Renewals {
                 due_ms => next_ms = Some(next_ms.map_or(due_ms, |it| it.min(due_ms))),
             }
         }
+
         // The map's order differs between two runs of a simulation.
         due.sort_unstable();
         (due, next_ms)

@@ -136,6 +136,7 @@ pub async fn hold(store: &Store, layout: &Layout, holder: u64) -> Result<()> {
             Err(Error::Store(StoreError::ViewExpired)) => continue,
             Err(error) => return Err(error),
         };
+
         let batch = Batch {
             id: BatchId::NOBODY,
             guard: Some(Progress::guard(Some(before), layout)),
@@ -147,6 +148,7 @@ pub async fn hold(store: &Store, layout: &Layout, holder: u64) -> Result<()> {
             Err(error) => return Err(error.into()),
         }
     }
+
     let message = "cannot pause compaction: its progress keeps changing";
     Err(StoreError::Unavailable(message.into()).into())
 }
@@ -182,6 +184,7 @@ pub(crate) async fn released(
         let since = known.get(&record).copied();
         (record, since.unwrap_or_else(Instant::now))
     }));
+
     let is_held = holders
         .values()
         .any(|since| since.elapsed() < HOLD_DURATION);

@@ -35,6 +35,7 @@ impl SessionRecord {
 
     /// Encodes the record for subspace `w`.
     pub(crate) fn encode(&self, now_ms: i64) -> Bytes {
+        // Each revision is stored as its distance below this number, so that 0 can mean none.
         let above = self.executed.values().flatten().max().unwrap_or(&0) + 1;
         let mut out = BytesMut::with_capacity(24 + 4 * self.executed.len());
         out.put_u64(self.oldest);
@@ -42,7 +43,10 @@ impl SessionRecord {
         out.put_i64(above);
         for (number, revision) in &self.executed {
             put_varint(&mut out, number - self.oldest);
-            put_varint(&mut out, revision.map_or(0, |it| above.abs_diff(it)));
+            put_varint(
+                &mut out,
+                revision.map_or(0, |revision| above.abs_diff(revision)),
+            );
         }
         out.freeze()
     }
@@ -52,6 +56,7 @@ impl SessionRecord {
             return Err(truncated('w'));
         }
         let (oldest, _written_ms, above) = (record.get_u64(), record.get_i64(), record.get_i64());
+
         let mut executed = BTreeMap::new();
         while !record.is_empty() {
             let number = oldest.saturating_add(get_varint(&mut record, 'w')?);

@@ -121,7 +121,7 @@ impl StandbyRecord {
         )
     }
 
-    /// Returns whether the source has alarms, which kine has not.
+    /// Returns whether the source supports the alarms that fence it. kine does not.
     pub(crate) fn can_fence(&self) -> bool {
         self.source != 0
     }
@@ -144,13 +144,13 @@ impl StandbyRecord {
     /// Returns whether this record was written after `other`.
     pub(crate) fn is_after(&self, other: &Self) -> bool {
         // The version alone is not enough, because a leader that runs 0.2.0 drops it.
-        let order = |it: &Self| {
+        let order = |record: &Self| {
             (
-                it.fence,
-                it.phase,
-                it.leases_started,
-                it.complete_ms,
-                it.version,
+                record.fence,
+                record.phase,
+                record.leases_started,
+                record.complete_ms,
+                record.version,
             )
         };
         order(self) > order(other)
