@@ -128,8 +128,9 @@ pub(crate) fn clear_runs(layout: &Layout, mut blobs: Vec<BlobRef>) -> Vec<Op> {
     let runs = blobs.chunk_by(|one, next| next.id - one.id <= 1);
     let clear_run = |run: &[BlobRef]| match run {
         [first, .., last] => {
-            let (start, end) = (layout.blob_range(first.id), layout.blob_range(last.id));
-            Op::ClearRange(start.0, end.1)
+            let (start, _) = layout.blob_range(first.id);
+            let (_, end) = layout.blob_range(last.id);
+            Op::ClearRange(start, end)
         }
         _ => clear(layout, &run[0]),
     };
@@ -184,7 +185,9 @@ pub fn load<'a>(
             return Ok(());
         }
         for (value, chunk) in values.into_iter().zip(view.get_immutable(&keys).await?) {
-            chunk.into_iter().for_each(|chunk| value.load(chunk));
+            if let Some(chunk) = chunk {
+                value.load(chunk);
+            }
         }
         Ok(())
     })

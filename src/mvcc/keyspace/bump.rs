@@ -36,20 +36,22 @@ pub(crate) fn revision_after(known: i64, bump: i64, now_ms: i64) -> i64 {
     let excess = (bump - BUMP_MARGIN).min(i64::MAX / 2 - known).max(0);
     let highest = known + excess;
     let by_clock = clock_revision(highest, now_ms);
-    match by_clock > highest {
-        true => by_clock,
-        false => highest.saturating_add(BUMP_MARGIN),
+    if by_clock > highest {
+        by_clock
+    } else {
+        highest.saturating_add(BUMP_MARGIN)
     }
 }
 
 /// Like [`revision_after`], for a `bump` that an operator has given. The revision rises by at least
 /// that number, even if it then passes the clock.
 pub(crate) fn revision_at_least(known: i64, bump: i64, now_ms: i64) -> i64 {
-    match revision_after(known, bump, now_ms) {
-        // The result still depends on the time, so a repeated restore gets other revisions.
-        revision if revision - known < bump => revision.saturating_add(bump.min(BUMP_MARGIN)),
-        revision => revision,
+    let revision = revision_after(known, bump, now_ms);
+    if revision - known >= bump {
+        return revision;
     }
+    // The result still depends on the time, so a repeated restore gets other revisions.
+    revision.saturating_add(bump.min(BUMP_MARGIN))
 }
 
 /// Returns a warning if the clock would not raise a later recovery from older data above `revision`.
@@ -65,14 +67,15 @@ pub(crate) fn clock_warning(revision: i64, now_ms: i64) -> Option<String> {
         ));
     }
 
-    (revision > clock_revision(revision, now_ms + SKEW_MS)).then(|| {
-        format!(
-            "the revision is ahead of the clock, which shows {time}: until the clock catches up, a \
-             recovery from the same or older data needs --bump-revision {} minus the revision of \
-             that data",
-            revision.saturating_add(BUMP_MARGIN)
-        )
-    })
+    if revision <= clock_revision(revision, now_ms + SKEW_MS) {
+        return None;
+    }
+    Some(format!(
+        "the revision is ahead of the clock, which shows {time}: until the clock catches up, a \
+         recovery from the same or older data needs --bump-revision {} minus the revision of \
+         that data",
+        revision.saturating_add(BUMP_MARGIN)
+    ))
 }
 
 /// Logs the [`clock_warning`] for a revision that a server has chosen.
@@ -85,12 +88,14 @@ pub(crate) fn log_clock_warning(revision: i64) {
 /// Returns the revision for a time, on the clock of an instance that is at `revision`. It is 0 for a
 /// time that is plainly wrong.
 pub(crate) fn clock_revision(revision: i64, time_ms: i64) -> i64 {
-    match revision < LONG {
-        _ if !PLAUSIBLE_MS.contains(&time_ms) => 0,
-        true => (time_ms - EPOCH_MS).saturating_mul(REVISIONS_PER_MS),
-        // 0.3.0 and 0.4.0 count microseconds, so an instance that they have raised keeps that clock.
-        false => time_ms.saturating_mul(1000).saturating_add(BUMP_MARGIN),
+    if !PLAUSIBLE_MS.contains(&time_ms) {
+        return 0;
     }
+    if revision >= LONG {
+        // 0.3.0 and 0.4.0 count microseconds, so an instance that they have raised keeps that clock.
+        return time_ms.saturating_mul(1000).saturating_add(BUMP_MARGIN);
+    }
+    (time_ms - EPOCH_MS).saturating_mul(REVISIONS_PER_MS)
 }
 
 /// Returns the least Raft term of a cluster that keeps its ID through a recovery. Clients such as

@@ -73,8 +73,10 @@ async fn scan(
     }
 
     let page = view.scan(start, &end, limit, Direction::Forward).await?;
-    let next = page.items.last().filter(|_| page.more);
-    let next = next.map(|(key, _)| successor(key));
+    let next = match page.items.last() {
+        Some((key, _)) if page.more => Some(successor(key)),
+        _ => None,
+    };
     let change = |(key, record): (Bytes, Bytes)| decode(layout, &key, record);
     let changes: Result<Vec<_>> = page.items.into_iter().map(change).collect();
     Ok((changes?, next))
@@ -115,10 +117,13 @@ pub(crate) async fn last_value_sizes(
     layout: &Layout,
     until: i64,
 ) -> Result<(u64, u64)> {
-    let ((start, _), end) = (layout.subspace(b'h'), after(layout, until));
+    let (start, _) = layout.subspace(b'h');
+    let end = after(layout, until);
     let page = view.scan(&start, &end, SEARCH_PAGE, Direction::Backward);
 
-    let (mut chunks, mut inline_bytes, mut blob_bytes) = (Vec::new(), 0, 0);
+    let mut chunks = Vec::new();
+    let mut inline_bytes = 0;
+    let mut blob_bytes = 0;
     for (key, record) in page.await?.items {
         let (_, change) = decode(layout, &key, record)?;
         inline_bytes += change.value_bytes() as u64;

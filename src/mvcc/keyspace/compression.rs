@@ -77,21 +77,18 @@ pub(crate) fn compress(chunk: Bytes) -> Bytes {
         rand::fill(&mut frame[start..]);
     }
 
-    match written.is_ok() && frame.len() <= bytes_max {
-        // A copy does not keep the unused capacity alive.
-        true => Bytes::copy_from_slice(&frame),
-        false => chunk,
+    if written.is_err() || frame.len() > bytes_max {
+        return chunk;
     }
+    // A copy does not keep the unused capacity alive.
+    Bytes::copy_from_slice(&frame)
 }
 
 /// Recognizes encrypted and compressed data in far less time than zstd would.
 fn looks_random(chunk: &[u8]) -> bool {
     let mut is_seen = [false; 256];
-    for byte in chunk
-        .iter()
-        .step_by((chunk.len() / PROBES) | 1)
-        .take(PROBES)
-    {
+    let step = (chunk.len() / PROBES) | 1;
+    for byte in chunk.iter().step_by(step).take(PROBES) {
         is_seen[usize::from(*byte)] = true;
     }
     is_seen.into_iter().filter(|is_seen| *is_seen).count() > DISTINCT_PROBES_MAX
@@ -99,8 +96,11 @@ fn looks_random(chunk: &[u8]) -> bool {
 
 /// Returns whether `stored` can be a form of a chunk of `len_bytes`, without expanding it.
 pub(crate) fn is_form_of(stored: &[u8], len_bytes: usize) -> bool {
-    let announced = || get_frame_content_size(stored).ok().flatten();
-    stored.len() == len_bytes || stored.len() < len_bytes && announced() == Some(len_bytes as u64)
+    if stored.len() >= len_bytes {
+        return stored.len() == len_bytes;
+    }
+    let announced = get_frame_content_size(stored).ok().flatten();
+    announced == Some(len_bytes as u64)
 }
 
 /// Returns the chunk of `len_bytes` that is stored as `stored`.

@@ -19,13 +19,13 @@ pub(super) fn format_of(sequence: u64) -> Option<u32> {
 
 /// Rejects a format that this build does not support.
 pub(crate) fn check_format(found: u32) -> Result<()> {
-    match found <= VERSION {
-        true => Ok(()),
-        false => Err(Error::NewerFormat {
+    if found > VERSION {
+        return Err(Error::NewerFormat {
             found,
             supported: VERSION,
-        }),
+        });
     }
+    Ok(())
 }
 
 impl State {

@@ -42,10 +42,7 @@ pub async fn dense_until(view: &View, layout: &Layout) -> Result<i64> {
 
 /// Returns the format that a keyspace in `store` has at least, once it has been opened.
 pub(crate) fn newest_format(store: &Store) -> u32 {
-    match store.packs() {
-        true => PACKED_FORMAT,
-        false => FORMAT,
-    }
+    if store.packs() { PACKED_FORMAT } else { FORMAT }
 }
 
 /// Returns whether a keyspace that is created as `name` belongs to a new cluster, and so has compressed

@@ -69,8 +69,10 @@ impl Stamp {
         const FIRST_BYTES: usize = 25;
         let mut record = WriterRecord::decode(encoded.clone())?;
         let mut appended = encoded.get(FIRST_BYTES..).unwrap_or_default();
-        let keyspace_ms = appended.try_get_i64().ok();
-        let lease_ms = keyspace_ms.map(|time_ms| std::mem::replace(&mut record.time_ms, time_ms));
+        let lease_ms = match appended.try_get_i64() {
+            Ok(keyspace_ms) => Some(std::mem::replace(&mut record.time_ms, keyspace_ms)),
+            Err(_) => None,
+        };
         Ok(Self { record, lease_ms })
     }
 }
@@ -109,9 +111,10 @@ struct Inner {
 impl Inner {
     fn time_us(&self, now: Instant) -> i128 {
         let elapsed = now - self.confirmed;
-        let counted = match elapsed < MIN_OUTAGE {
-            true => elapsed,
-            false => OUTAGE_COUNTS,
+        let counted = if elapsed < MIN_OUTAGE {
+            elapsed
+        } else {
+            OUTAGE_COUNTS
         };
         self.confirmed_us + counted.as_micros() as i128
     }
@@ -121,10 +124,12 @@ impl Inner {
     }
 
     fn set(&mut self, time_ms: i64) {
-        let (time_us, now) = (i128::from(time_ms) * 1000, Instant::now());
+        let time_us = i128::from(time_ms) * 1000;
+        let now = Instant::now();
         let counted_us = self.time_us(now) - self.adjusted_us;
         self.adjusted_us += time_us - self.time_us(now);
-        (self.confirmed_us, self.confirmed) = (time_us, now);
+        self.confirmed_us = time_us;
+        self.confirmed = now;
         // The deadlines in memory refer to the counted time, which no adjustment may move.
         debug_assert_eq!(self.time_us(now) - self.adjusted_us, counted_us);
     }
@@ -172,7 +177,8 @@ impl LeaseClock {
     /// Returns the time for the stamp of a batch.
     pub fn stamp_ms(&self) -> i64 {
         let mut inner = self.0.lock();
-        (inner.stamped, inner.is_stamp_wanted) = (Instant::now(), false);
+        inner.stamped = Instant::now();
+        inner.is_stamp_wanted = false;
         inner.now_ms()
     }
 
@@ -193,7 +199,8 @@ impl LeaseClock {
     pub fn confirm(&self) {
         let mut inner = self.0.lock();
         let now = Instant::now();
-        (inner.confirmed_us, inner.confirmed) = (inner.time_us(now), now);
+        inner.confirmed_us = inner.time_us(now);
+        inner.confirmed = now;
     }
 
     /// Discards the time since the last confirmation, because there was no leader.
@@ -206,7 +213,8 @@ impl LeaseClock {
     /// Continues from `stamp`, as if no time had passed since.
     pub fn resume(&self, stamp: &Stamp) {
         let mut inner = self.0.lock();
-        (inner.observed, inner.follows_older) = (stamp.record.sequence, stamp.lease_ms.is_none());
+        inner.observed = stamp.record.sequence;
+        inner.follows_older = stamp.lease_ms.is_none();
         inner.set(stamp.time_ms());
     }
 
@@ -221,12 +229,16 @@ impl LeaseClock {
             return;
         }
 
-        (inner.observed, inner.follows_older) = (stamp.record.sequence, stamp.lease_ms.is_none());
-        let (time_ms, leads) = (stamp.time_ms(), stamp.record.leads);
+        inner.observed = stamp.record.sequence;
+        inner.follows_older = stamp.lease_ms.is_none();
+
+        let time_ms = stamp.time_ms();
+        let leads = stamp.record.leads;
         // A leader adds no margin to its deadlines, even if it has been replaced without knowing.
-        let mut latest_ms = match leads {
-            true => time_ms,
-            false => time_ms.saturating_add(TOLERANCE_MS),
+        let mut latest_ms = if leads {
+            time_ms
+        } else {
+            time_ms.saturating_add(TOLERANCE_MS)
         };
         let allowed_ms = inner.allowed_ms.replace(latest_ms);
         if stamp.record.sequence > published + 1 {
@@ -256,9 +268,10 @@ impl LeaseClock {
     /// `keyspace_ms`.
     pub fn margin_ms(&self, keyspace_ms: i64) -> i64 {
         let inner = self.0.lock();
-        match inner.follows_older {
-            true => TOLERANCE_MS.max(keyspace_ms.saturating_sub(inner.now_ms())),
-            false => TOLERANCE_MS,
+        if inner.follows_older {
+            TOLERANCE_MS.max(keyspace_ms.saturating_sub(inner.now_ms()))
+        } else {
+            TOLERANCE_MS
         }
     }
 
@@ -270,7 +283,8 @@ impl LeaseClock {
     /// Returns whether lease expiry is suspended. Also suspends it after a stall, since keep-alives
     /// sent during the stall are only now being read.
     pub fn is_expiry_suspended(&self) -> bool {
-        let (mut inner, now) = (self.0.lock(), Instant::now());
+        let mut inner = self.0.lock();
+        let now = Instant::now();
         if inner.ticked.is_some_and(|at| now - at >= MIN_OUTAGE) {
             inner.ticked = Some(now);
             inner.grace_until = inner.grace_until.max(now + STALL_GRACE);
@@ -296,9 +310,10 @@ impl LeaseClock {
 
     /// Returns the latest deadline of a lease that may expire now.
     pub(crate) fn due_until_ms(&self) -> i64 {
-        match self.is_expiry_suspended() {
-            true => self.now_ms() - OVERDUE_MAX_MS,
-            false => self.now_ms(),
+        if self.is_expiry_suspended() {
+            self.now_ms() - OVERDUE_MAX_MS
+        } else {
+            self.now_ms()
         }
     }
 

@@ -10,6 +10,12 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 const IS_PUT: u8 = 1;
 const HAS_REPLACED: u8 = 2;
 const REPLACED_BLOB: u8 = 4;
+
+// Flags of a state record.
+const NO_SPACE: u8 = 1;
+const CORRUPT: u8 = 2;
+const AUTH_ENABLED: u8 = 4;
+
 /// Every `INDEX_STRIDE`-th version of a key is indexed. Any other version is at most this many
 /// steps back from a later indexed or live one.
 pub const INDEX_STRIDE: i64 = 8;
@@ -383,10 +389,14 @@ impl Change {
 
     /// Returns the creation or deletion of the key, if this change at `revision` is one.
     pub(crate) fn transition(&self, revision: Revision) -> Option<KeyTransition> {
-        (self.put.is_some() != self.replaced.is_some()).then(|| KeyTransition {
+        let came = self.put.is_some();
+        if came == self.replaced.is_some() {
+            return None;
+        }
+        Some(KeyTransition {
             revision: revision.main,
             key: self.key.clone(),
-            came: self.put.is_some(),
+            came,
         })
     }
 
@@ -463,9 +473,11 @@ impl Change {
         } else {
             None
         };
-        let put = (flags & IS_PUT != 0)
-            .then(|| Current::decode_rest(revision, record, 'h'))
-            .transpose()?;
+        let put = if flags & IS_PUT != 0 {
+            Some(Current::decode_rest(revision, record, 'h')?)
+        } else {
+            None
+        };
         Ok(Self { key, put, replaced })
     }
 }
@@ -498,13 +510,12 @@ impl State {
         let mut out = BytesMut::with_capacity(STATE_BYTES + 12);
         out.put_i64(self.revision);
         out.put_i64(self.compacted);
-        let flags = [self.no_space, self.corrupt, self.auth.enabled];
-        out.put_u8(
-            (0..)
-                .zip(flags)
-                .map(|(bit, set)| u8::from(set) << bit)
-                .sum(),
-        );
+        let flags = [
+            (NO_SPACE, self.no_space),
+            (CORRUPT, self.corrupt),
+            (AUTH_ENABLED, self.auth.enabled),
+        ];
+        out.put_u8(flags.iter().map(|(bit, set)| bit * u8::from(*set)).sum());
 
         out.put_u64(self.batch.writer);
         out.put_u64(self.batch.sequence);
@@ -544,7 +555,7 @@ impl State {
         let auth = match record.len() {
             0 => AuthState::default(),
             8 => AuthState {
-                enabled: flags & 4 != 0,
+                enabled: flags & AUTH_ENABLED != 0,
                 revision: record.get_u64(),
             },
             _ => return Err(truncated('m')),
@@ -553,8 +564,8 @@ impl State {
         Ok(Self {
             revision,
             compacted,
-            no_space: flags & 1 != 0,
-            corrupt: flags & 2 != 0,
+            no_space: flags & NO_SPACE != 0,
+            corrupt: flags & CORRUPT != 0,
             auth,
             batch,
         })
@@ -642,7 +653,8 @@ impl WriterRecord {
         if record.len() < 16 {
             return Err(truncated('w'));
         }
-        let (sequence, written_ms) = (record.get_u64(), record.get_i64());
+        let sequence = record.get_u64();
+        let written_ms = record.get_i64();
         Ok(Self {
             sequence,
             written_ms,

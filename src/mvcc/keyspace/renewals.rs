@@ -83,7 +83,8 @@ impl Renewal {
     }
 
     fn leave(&mut self, base_sequence: u64) {
-        (self.min_sequence, self.is_leaving) = (base_sequence + 1, true);
+        self.min_sequence = base_sequence + 1;
+        self.is_leaving = true;
     }
 }
 
@@ -120,7 +121,10 @@ impl Inner {
     }
 
     fn get(&mut self, primary: u64, lease: i64) -> Option<&mut Renewal> {
-        self.leases.get_mut(&lease).filter(|_| self.id == primary)
+        if self.id != primary {
+            return None;
+        }
+        self.leases.get_mut(&lease)
     }
 }
 
@@ -183,11 +187,15 @@ impl Renewals {
     /// Renews a lease that a view at batch `sequence` shows as in memory. Returns whether it did.
     pub(crate) fn renew(&self, primary: u64, lease: i64, sequence: u64, now_ms: i64) -> bool {
         let mut inner = self.0.lock();
-        let is_open = !inner.is_closed;
-        let found = inner.get(primary, lease).filter(|_| is_open);
-        let Some(known) = found.filter(|it| it.min_sequence <= sequence) else {
+        if inner.is_closed {
+            return false;
+        }
+        let Some(known) = inner.get(primary, lease) else {
             return false;
         };
+        if sequence < known.min_sequence {
+            return false;
+        }
 
         *known = Renewal {
             renewed_ms: now_ms.max(known.renewed_ms),
@@ -208,11 +216,14 @@ impl Renewals {
 
     /// Returns up to `limit` leases that are due to leave memory, and when the next one is due.
     pub(crate) fn due(&self, now_ms: i64, limit: usize) -> (Vec<i64>, Option<i64>) {
-        let (mut due, mut next_ms) = (Vec::new(), None::<i64>);
+        let mut due = Vec::new();
+        let mut next_ms: Option<i64> = None;
         for (lease, known) in &self.0.lock().leases {
-            match known.due_ms() {
-                due_ms if due_ms <= now_ms && due.len() < limit => due.push(*lease),
-                due_ms => next_ms = Some(next_ms.map_or(due_ms, |it| it.min(due_ms))),
+            let due_ms = known.due_ms();
+            if due_ms <= now_ms && due.len() < limit {
+                due.push(*lease);
+            } else {
+                next_ms = Some(next_ms.map_or(due_ms, |next_ms| next_ms.min(due_ms)));
             }
         }
 

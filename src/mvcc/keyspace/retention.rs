@@ -188,8 +188,11 @@ pub(crate) async fn released(
     let is_held = holders
         .values()
         .any(|since| since.elapsed() < HOLD_DURATION);
-    let clear = |(key, _): &(Bytes, Bytes)| Op::Clear(key.clone());
-    Ok((!is_held).then(|| holders.keys().map(clear).collect()))
+    if is_held {
+        return Ok(None);
+    }
+    let clears = holders.keys().map(|(key, _)| Op::Clear(key.clone()));
+    Ok(Some(clears.collect()))
 }
 
 /// Returns whether the history from `revision` on is still complete.

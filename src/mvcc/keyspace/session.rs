@@ -55,7 +55,9 @@ impl SessionRecord {
         if record.len() < 24 {
             return Err(truncated('w'));
         }
-        let (oldest, _written_ms, above) = (record.get_u64(), record.get_i64(), record.get_i64());
+        let oldest = record.get_u64();
+        let _written_ms = record.get_i64();
+        let above = record.get_i64();
 
         let mut executed = BTreeMap::new();
         while !record.is_empty() {

@@ -98,7 +98,8 @@ impl StandbyRecord {
             }
             Step::Force { bump, .. } => {
                 self.promote(revision, FormerSource::Unfenced);
-                (self.forced, self.bump) = (true, bump);
+                self.forced = true;
+                self.bump = bump;
             }
             // The step is outdated, because another one has changed the phase.
             Step::Switch | Step::Abort { .. } | Step::Promote { .. } => {}
