@@ -39,14 +39,17 @@ pub(crate) fn is_leaderless(status: &Status) -> bool {
 pub(crate) async fn cause(has_failed: bool) -> Option<String> {
     let endpoint = DIALED.lock().clone()?;
     let url = endpoint.url();
+
     if let Ok(channel) = timeout(PROBE_TIMEOUT, endpoint.connect()).await.ok()? {
-        // A login would need a quorum, and the server looks for its leader before it wants a token.
+        // A login would need a quorum. None is needed here, because the server checks that it has a
+        // leader before it checks the token.
         let request = requiring_leader(Request::new(StatusRequest {}));
         let mut maintenance = MaintenanceClient::new(channel.clone());
         let response = timeout(PROBE_TIMEOUT, maintenance.status(request))
             .await
             .ok()?;
         let lacks_leader = response.as_ref().is_err_and(is_leaderless);
+
         if (lacks_leader || has_failed)
             && let Some(store) = State::ask(Transport::new(channel, Token::default())).await
         {
@@ -63,12 +66,15 @@ pub(crate) async fn cause(has_failed: bool) -> Option<String> {
         }
         response.err()?;
     }
+
     timeout(PROBE_TIMEOUT, rejection(&endpoint)).await.ok()?
 }
 
+/// Describes the TLS alert with which the server rejects this client, if it sends one.
 async fn rejection(endpoint: &Endpoint) -> Option<String> {
     let url = endpoint.url();
     endpoint.is_encrypted().then_some(())?;
+
     // In TLS 1.3 the rejection follows the handshake, and a client that writes first can miss it.
     let mut stream = endpoint.stream_for(HTTP1).await.ok()?;
     match stream.read_u8().await.err()?.get_ref()?.downcast_ref()? {

@@ -176,6 +176,7 @@ impl ClientArgs {
         let Some(user) = &self.user else {
             return Ok(None);
         };
+
         if let Some(password) = &self.password {
             return Ok(Some((user.clone(), password.clone())));
         }
@@ -186,6 +187,7 @@ impl ClientArgs {
         if let Ok(password) = env::var("KVTOOL_PASSWORD") {
             return Ok(Some((user.clone(), password)));
         }
+
         if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
             return Err(UsageError::new(format!(
                 "no password for user {user} and no terminal to prompt on: use --password, \
@@ -193,6 +195,7 @@ impl ClientArgs {
             ))
             .into());
         }
+
         let terminal = console::Term::stderr();
         terminal.write_str(&format!("Password for {user}: "))?;
         let password = terminal
@@ -211,11 +214,13 @@ impl ClientArgs {
             ListenAddress::Tcp { .. } => url.parse()?,
             ListenAddress::Unix(_) => Uri::from_static(SOCKET_ORIGIN),
         };
+
         let encryption = parsed.tls.then(|| {
             let identity = self.cert.clone().zip(self.key.clone());
             TlsFiles::load(self.cacert.clone(), identity, self.insecure_skip_tls_verify)
         });
         let encryption = encryption.transpose()?;
+
         // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
         let mut transport = Transport::from(plain(uri.clone())?)
             .origin(uri.clone())
@@ -227,6 +232,7 @@ impl ClientArgs {
         if !self.keepalive_time.is_zero() {
             transport = transport.http2_keep_alive_interval(self.keepalive_time);
         }
+
         Ok(Endpoint {
             url,
             place: parsed.place,
@@ -257,6 +263,7 @@ impl ClientArgs {
             };
             url.tls || given.contains(&url) || !given.iter().any(is_safer)
         };
+
         let mut usable = urls.to_vec();
         usable.retain(|url| parse(url).is_none_or(is_protected));
         match urls.first() {
@@ -334,12 +341,14 @@ impl Endpoint {
                 io::Result::Ok(TokioIo::new(Watchdog::wrap(stream, meter, timeout)))
             }
         });
+
         // Without the box, Rust 1.90 cannot prove that the futures of the callers are `Send`.
         let opened = self
             .transport
             .connect_with_connector(connector)
             .boxed()
             .await;
+
         // The outermost error only says that the transport failed.
         opened.map_err(|error| {
             error
@@ -381,6 +390,7 @@ impl Endpoint {
                 (name.unwrap_or_default(), Box::new(stream))
             }
         };
+
         if let Some(encryption) = &self.encryption {
             let encrypted = encryption.current().wrap(name, protocol, stream).await?;
             let chain = encrypted

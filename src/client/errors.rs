@@ -32,7 +32,7 @@ fn is_tls_failure(message: &str) -> bool {
     let message = message.to_lowercase();
     ["fatal alert", "tls: ", "certificate"]
         .iter()
-        .any(|it| message.contains(it))
+        .any(|sign| message.contains(sign))
 }
 
 /// Returns a human-readable message for a gRPC status.
@@ -49,10 +49,12 @@ pub fn status_message(status: &Status) -> String {
              expects https"
         );
     }
+
     if timed_out(status) {
         return "request timed out: the server is busy or unresponsive; see --command-timeout"
             .to_owned();
     }
+
     match status.code() {
         Code::Unimplemented => format!(
             "the server does not support this request: {}",

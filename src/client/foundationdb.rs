@@ -8,13 +8,13 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tonic::Code;
 
-/// The server waits for FoundationDB for three seconds.
+/// How long to wait for the server, which itself waits up to three seconds for FoundationDB.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum State {
     Healthy,
-    /// Only administrators may see it.
+    /// The server shows the state only to administrators, and this client is not one.
     Hidden,
     Unavailable,
     Full,

@@ -44,8 +44,8 @@ impl HostUrl {
     /// Returns whether both URLs have the same address and exactly one uses TLS. As in etcd, the
     /// protocol is then detected from each client's first bytes.
     pub fn shares_port(&self, other: &Self) -> bool {
-        let is_one = matches!(self.place, ListenAddress::Tcp { port: 1.., .. });
-        is_one && self.place == other.place && self.tls != other.tls
+        let has_fixed_port = matches!(self.place, ListenAddress::Tcp { port: 1.., .. });
+        has_fixed_port && self.place == other.place && self.tls != other.tls
     }
 }
 
@@ -60,6 +60,7 @@ impl FromStr for HostUrl {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         const FORM: &str = "not a URL: expected a form such as http://127.0.0.1:2379";
+
         for (scheme, tls) in [("unix:", false), ("unixs:", true)] {
             // As in etcd, the slashes before the path are optional.
             let path = text.strip_prefix(scheme);
@@ -72,6 +73,7 @@ impl FromStr for HostUrl {
                 None => {}
             }
         }
+
         let uri: Uri = text.parse().map_err(|_| FORM)?;
         let tls = match uri.scheme_str() {
             Some("http") => false,
@@ -81,6 +83,7 @@ impl FromStr for HostUrl {
             }
             None => return Err(FORM),
         };
+
         let authority = uri.authority().ok_or(FORM)?;
         let port = authority
             .port_u16()
@@ -92,6 +95,7 @@ impl FromStr for HostUrl {
         if rest != "/" || authority.as_str().contains('@') {
             return Err("the URL must not have a path, a query or credentials");
         }
+
         let host = authority.host().trim_matches(['[', ']']).to_owned();
         let place = ListenAddress::Tcp { host, port };
         Ok(Self { tls, place })

@@ -52,17 +52,20 @@ impl Kine {
             // kine has no users, so it would not have denied the request.
             _ => return Ok(None),
         };
-        // etcd's notation for all keys returns nothing when it is given a revision.
-        let text = KeyRange::between(b"\x01", char::MAX.to_string().as_bytes());
+
+        // In etcd's notation, a request for all keys returns nothing if it has a revision. So this
+        // tries a range that spans all text.
+        let all_text = KeyRange::between(b"\x01", char::MAX.to_string().as_bytes());
         let request = client.request(RangeRequest {
-            key: text.start.clone(),
-            range_end: text.end.clone(),
+            key: all_text.start.clone(),
+            range_end: all_text.end.clone(),
             limit: 1,
             ..RangeRequest::default()
         });
+
         // kine always has a key, so an empty response means that it ignored the range.
         let widest = match client.kv.range(request).await {
-            Ok(response) if !response.get_ref().kvs.is_empty() => text,
+            Ok(response) if !response.get_ref().kvs.is_empty() => all_text,
             Err(status) if is_transient(&status) => return Err(status),
             _ => KeyRange::prefix(b"/"),
         };
@@ -78,14 +81,19 @@ impl Kine {
     /// Returns the range to request instead of `range`: the directory around it, or else the widest
     /// range. Fails if the server can list no key of `range`.
     pub(crate) fn enclosing(&self, range: &KeyRange) -> Result<KeyRange, Error> {
-        let text = range.start.utf8_chunks().next().map_or("", |it| it.valid());
+        let text = range
+            .start
+            .utf8_chunks()
+            .next()
+            .map_or("", |chunk| chunk.valid());
         // A backslash is an escape character in the patterns of some databases.
         let text = text.split(['\0', '\\']).next().unwrap_or_default();
         let directories = text.rmatch_indices('/').map(|(at, _)| &text[..=at]);
-        let mut directories = directories.map(|it| KeyRange::prefix(it.as_bytes()));
-        if let Some(directory) = directories.find(|it| it.covers(range)) {
+        let mut directories = directories.map(|directory| KeyRange::prefix(directory.as_bytes()));
+        if let Some(directory) = directories.find(|directory| directory.covers(range)) {
             return Ok(directory);
         }
+
         let overlaps = range.contains(b"/") || self.widest.contains(&range.start);
         match overlaps || self.can_list(range) {
             true => Ok(self.widest.clone()),
@@ -130,7 +138,10 @@ pub(crate) async fn correct_status(
     client: &mut Client,
     status: &mut StatusResponse,
 ) -> Result<(), Status> {
-    if status.header.is_some_and(|it| it == Default::default()) {
+    if status
+        .header
+        .is_some_and(|header| header == Default::default())
+    {
         status.header = Some(header(client, HEALTH_KEY).await?);
     }
     Ok(())
@@ -158,7 +169,7 @@ pub(crate) async fn put_if(
     put: PutRequest,
     modified: i64,
 ) -> Result<bool, Status> {
-    let only = |request| {
+    let single_op = |request| {
         let request = Some(request);
         vec![RequestOp { request }]
     };
@@ -166,6 +177,7 @@ pub(crate) async fn put_if(
         key: put.key.clone(),
         ..RangeRequest::default()
     };
+
     let request = client.request(TxnRequest {
         compare: vec![Compare {
             result: CompareResult::Equal.into(),
@@ -174,8 +186,8 @@ pub(crate) async fn put_if(
             target_union: Some(TargetUnion::ModRevision(modified)),
             ..Compare::default()
         }],
-        success: only(Request::RequestPut(put)),
-        failure: only(Request::RequestRange(read)),
+        success: single_op(Request::RequestPut(put)),
+        failure: single_op(Request::RequestRange(read)),
     });
     Ok(client.kv.txn(request).await?.into_inner().succeeded)
 }

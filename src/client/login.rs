@@ -40,6 +40,7 @@ impl Login {
         request.set_timeout(self.timeout);
         let mut auth = AuthClient::with_interceptor(self.channel, self.selection.clone());
         let issued = auth.authenticate(request).await?.into_inner().token.parse();
+
         let invalid = |_| Status::internal("the server sent an auth token that is not valid ASCII");
         Ok(Token {
             token: Some(issued.map_err(invalid)?),
@@ -65,16 +66,20 @@ impl Login {
         if let Some(token) = last {
             match self.try_token(token.clone()).await {
                 Err(status) if needs_reauthentication(&status) => {}
-                // A restored etcd does not reject a later token, but waits for that token's index.
+                // A restored etcd does not reject a token that was issued after its snapshot. It waits
+                // until it reaches the index in that token, so the request times out.
                 Err(status) if timed_out(&status) => return (Err(status), Instant::now()),
                 _ => return (Ok(token), Instant::now()),
             }
         }
+
         self.timeout = SHARED_TIMEOUT;
         let begun = Instant::now();
         let token = self.send().await;
-        let is_cheap = |it: &Status| {
-            is_auth_off(it) || broken_connection(it) || it.code() == Code::Unavailable
+
+        // A failed login may have cost the server much CPU time, so the next one has to wait.
+        let is_cheap = |status: &Status| {
+            is_auth_off(status) || broken_connection(status) || status.code() == Code::Unavailable
         };
         let pause = match &token {
             Err(status) if !is_cheap(status) => PAUSE_MAX.min(PAUSE_FACTOR * begun.elapsed()),
@@ -88,7 +93,8 @@ impl Login {
 type Outcome = (Result<Token, Status>, Instant);
 type Attempt = Shared<BoxFuture<'static, Outcome>>;
 
-/// The last attempt at each endpoint. One that does not respond thus delays no login at another.
+/// The last attempt at each endpoint. They are kept separately, so that an endpoint that does not
+/// respond delays no login at another.
 #[derive(Debug, Default)]
 pub(super) struct SharedLogins(Mutex<HashMap<String, Attempt>>);
 
@@ -101,6 +107,8 @@ impl SharedLogins {
         }
     }
 
+    /// Returns the last attempt if it is still running or its pause has not ended. Otherwise starts
+    /// a new one.
     fn attempt(&self, url: &str, login: Login) -> Attempt {
         let mut attempts = self.0.lock();
         let last = match attempts.get(url).map(|it| (it, it.peek())) {
@@ -111,6 +119,7 @@ impl SharedLogins {
         if attempts.len() >= ENDPOINTS_MAX {
             attempts.clear();
         }
+
         let attempt = login.renew(last).boxed().shared();
         // The attempt goes on if its caller gives up.
         crate::task::spawn(attempt.clone());

@@ -104,7 +104,7 @@ impl Metrics {
     /// kvtool without a quota.
     pub(crate) fn quota_bytes(&self) -> Option<u64> {
         let quota = self.sum("etcd_server_quota_backend_bytes");
-        quota.map(|it| it as u64).filter(|it| *it > 0)
+        quota.map(|bytes| bytes as u64).filter(|bytes| *bytes > 0)
     }
 
     /// Estimates a quantile of the series of a histogram that `selects` accepts, by interpolating
@@ -120,11 +120,14 @@ impl Metrics {
         let mut counts: Vec<(f64, f64)> = selected
             .filter_map(|(labels, count)| Some((labels.get("le")?.parse().ok()?, count)))
             .collect();
+
+        // Each pair is the upper limit of a bucket and its count. The series are added up by limit.
         counts.sort_by(|a, b| a.0.total_cmp(&b.0));
         let buckets = counts.chunk_by(|a, b| a.0 == b.0);
         let buckets: Vec<(f64, f64)> = buckets
             .map(|same| (same[0].0, same.iter().map(|(_, count)| count).sum()))
             .collect();
+
         let rank = quantile * buckets.last().filter(|(_, all)| *all > 0.0)?.1;
         let (mut low, mut below) = (0.0, 0.0);
         for (high, up_to) in buckets.into_iter().filter(|(high, _)| high.is_finite()) {
@@ -142,9 +145,11 @@ pub(crate) async fn get(endpoint: &Endpoint, path: &str) -> Result<(StatusCode, 
     let stream = endpoint.stream_for(HTTP1).await?;
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     crate::task::spawn(connection);
+
     let host = endpoint.uri().authority().context("the URL has no host")?;
     let request = hyper::Request::get(path).header(HOST, host.as_str());
     let response = sender.send_request(request.body(String::new())?).await?;
+
     let code = response.status();
     let page = to_bytes(Body::new(response.into_body()), PAGE_BYTES_MAX).await?;
     Ok((code, String::from_utf8_lossy(&page).into_owned()))
@@ -159,6 +164,7 @@ fn sample(line: &str) -> Option<(&str, Labels, f64)> {
             rest = pairs;
             break;
         };
+
         let mut is_escaped = false;
         let end = text.find(|c: char| {
             let is_end = c == '"' && !is_escaped;
@@ -168,6 +174,7 @@ fn sample(line: &str) -> Option<(&str, Labels, f64)> {
         labels.insert(label.to_owned(), text[..end].to_owned());
         rest = &text[end + 1..];
     }
+
     let value = rest.trim_start_matches('}').split_whitespace().next()?;
     Some((
         name,

@@ -185,7 +185,10 @@ impl Client {
 
     /// Returns the record of a server that is or was a standby.
     pub(crate) async fn standby_record(&self) -> Result<Option<StandbyRecord>, Status> {
-        Ok(self.standby_status().await?.and_then(|it| it.record))
+        Ok(self
+            .standby_status()
+            .await?
+            .and_then(|status| status.record))
     }
 
     /// Returns the server's status, and the summary of a Raft member of kvtool.
@@ -193,9 +196,10 @@ impl Client {
         let mut request = self.request(StatusRequest {});
         let wanted = tonic::metadata::MetadataValue::from_bytes(&[1]);
         request.metadata_mut().insert_bin(Summary::HEADER, wanted);
+
         let response = self.maintenance.clone().status(request).await?;
         let header = response.metadata().get_bin(Summary::HEADER);
-        let summary = header.and_then(|it| prost::Message::decode(it.to_bytes().ok()?).ok());
+        let summary = header.and_then(|value| prost::Message::decode(value.to_bytes().ok()?).ok());
         Ok((response.into_inner(), summary))
     }
 
@@ -266,7 +270,7 @@ impl Dialer {
 
     /// Returns whether the flags name the endpoint `url`.
     pub(crate) fn is_given(&self, url: &str) -> bool {
-        self.endpoints.iter().any(|it| it.url() == url)
+        self.endpoints.iter().any(|endpoint| endpoint.url() == url)
     }
 
     /// Returns the given endpoints, and then the discovered ones.
@@ -279,7 +283,7 @@ impl Dialer {
         let mut endpoints = survey::advertised(self, &urls).unwrap_or_default();
         endpoints.retain(|new| !self.is_given(new.url()));
         for endpoint in &mut endpoints {
-            endpoint.reconnects = self.endpoints.iter().all(|it| it.reconnects);
+            endpoint.reconnects = self.endpoints.iter().all(|given| given.reconnects);
         }
         *self.discovered.lock() = endpoints;
     }
@@ -315,14 +319,20 @@ impl Dialer {
     /// Fails if no endpoint is reachable or authentication fails.
     #[cfg_attr(doc, doc(hidden))]
     pub async fn connect_behind(&self, failed: &Client) -> Result<Client> {
+        // Within the given and within the discovered endpoints, those after the failed one come
+        // first. The failed endpoint itself is tried last of all.
         let mut lists = [self.endpoints.clone(), self.discovered.lock().clone()];
         let mut last = Vec::new();
         for list in &mut lists {
-            if let Some(index) = list.iter().position(|it| it.url() == failed.url()) {
+            if let Some(index) = list
+                .iter()
+                .position(|endpoint| endpoint.url() == failed.url())
+            {
                 last.push(list.remove(index));
                 list.rotate_left(index);
             }
         }
+
         self.connect_to_one_of(&[lists.concat(), last].concat())
             .await
     }
@@ -351,6 +361,7 @@ impl Dialer {
                 Err(error) => return Err(error),
             }
         }
+
         if let Some(client) = &fallback {
             *diagnosis::DIALED.lock() = Some(client.endpoint.clone());
         }
@@ -374,6 +385,7 @@ impl Dialer {
             };
             Ok((client, revision))
         };
+
         self.in_time(endpoint, probe.map(Ok)).await?
     }
 
@@ -444,6 +456,7 @@ impl Dialer {
         if self.credentials.is_none() && self.tenant.is_none() {
             return Ok(Token::default());
         }
+
         let channel = self.in_time(endpoint, endpoint.connect()).await?;
         self.log_in(channel, endpoint).await
     }
@@ -479,19 +492,20 @@ impl Dialer {
             let checked = tenant::check_selection(transport, self.args.command_timeout).await;
             checked.with_context(|| format!("cannot select {name:?} at {}", endpoint.url()))?;
         }
+
         let Some((name, password)) = &self.credentials else {
             return Ok(token);
         };
-        let newest = self
+        let password_in_file = self
             .password_file
             .as_ref()
-            .and_then(|it| password::read(it).ok());
+            .and_then(|file| password::read(file).ok());
         let login = Login {
             channel,
             selection: token.clone(),
             request: AuthenticateRequest {
                 name: name.clone(),
-                password: newest.unwrap_or_else(|| password.clone()),
+                password: password_in_file.unwrap_or_else(|| password.clone()),
             },
             timeout: self.args.command_timeout,
         };
@@ -499,6 +513,7 @@ impl Dialer {
             Some(logins) => logins.token(endpoint.url(), login).await,
             None => login.send().await,
         };
+
         // As in etcdctl, --user is allowed even if authentication is disabled.
         if response.as_ref().is_err_and(is_auth_off) {
             return Ok(token);
@@ -579,7 +594,8 @@ fn is_auth_off(status: &Status) -> bool {
 fn may_differ_elsewhere(error: &anyhow::Error) -> bool {
     let status = error.downcast_ref::<Status>();
     // A learner rejects `Authenticate`.
-    error.is::<ConnectError>() || status.is_some_and(|it| is_transient(it) || is_learner(it))
+    error.is::<ConnectError>()
+        || status.is_some_and(|status| is_transient(status) || is_learner(status))
 }
 
 /// Returns a connection error message with a hint chosen from `cause`.

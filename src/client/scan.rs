@@ -121,7 +121,8 @@ impl<'a> Scan<'a> {
         mut client: Client,
         mut request: ScanRequest,
     ) -> Result<Scan<'a>> {
-        // With a given revision, the scan can wait for a leader as it does between two batches.
+        // Without a revision, the time allows about one attempt for each endpoint. With a revision,
+        // the scan can wait for a leader as it does between two batches.
         let mut backoff = Backoff::for_command(match request.revision {
             0 => COMMAND_PAUSE * (dialer.endpoints().len() as u32 - 1),
             _ => RETRY_TIMEOUT,
@@ -135,12 +136,14 @@ impl<'a> Scan<'a> {
                 prepared => break prepared?,
             }
         };
+
         let wanted = request.range.clone();
         if let Some(kine) = &kine {
             request.range = kine.enclosing(&wanted)?;
             // kine lists two records under one name, so a page of one key might never pass them.
             request.page_keys = request.page_keys.max(2);
         }
+
         Ok(Self {
             dialer,
             client,
@@ -189,6 +192,7 @@ impl<'a> Scan<'a> {
         request.count_only = true;
         let request = self.client.request(request);
         let response = self.client.kv.range(request).await?.into_inner();
+
         let count = response.count.max(0) as u64;
         Ok(match self.request.limit {
             0 => count,
@@ -265,11 +269,14 @@ impl<'a> Scan<'a> {
     /// Returns whether the scan may resume on another connection or with smaller pages.
     fn can_resume(&self, status: &Status) -> bool {
         let page_too_large = !self.streams() && status.code() == Code::ResourceExhausted;
-        // An old kine compares the revision of an empty result with one that lags.
+
+        // An old kine compares the revision of an empty result with a current revision that lags.
+        // It can therefore reject a revision that it has already reported as one in the future.
         let is_future = Error::relayed(status.code(), status.message()) == Error::FutureRevision;
         let kine = self.kine.as_ref();
-        let lags = is_future && kine.is_some_and(|kine| self.revision() <= kine.revision);
-        page_too_large || lags || is_transient(status) || needs_reauthentication(status)
+        let kine_lags = is_future && kine.is_some_and(|kine| self.revision() <= kine.revision);
+
+        page_too_large || kine_lags || is_transient(status) || needs_reauthentication(status)
     }
 
     /// Reconnects to the next responsive endpoint, to resume at the first unread key.
@@ -280,6 +287,7 @@ impl<'a> Scan<'a> {
             Err(error) if error.is::<ConnectError>() => {}
             Err(error) => return Err(error),
         }
+
         self.source = match self.streams() {
             true => Source::Stream(None),
             // The last page may have timed out because it was too large.
@@ -292,6 +300,7 @@ impl<'a> Scan<'a> {
         if self.request.limit > 0 && self.seen >= self.request.limit {
             self.source = Source::Finished;
         }
+
         let mut request = self.range_request();
         match &mut self.source {
             Source::Finished => Ok(None),
@@ -315,6 +324,7 @@ impl<'a> Scan<'a> {
                 };
                 let request = self.client.request(request);
                 let response = self.client.kv.range(request).await?.into_inner();
+
                 let bytes = response
                     .kvs
                     .iter()
@@ -339,6 +349,7 @@ impl<'a> Scan<'a> {
             limit: self.request.limit.saturating_sub(self.seen) as i64,
             ..Default::default()
         };
+        // For kine, `correct` applies both options to the response instead.
         if self.kine.is_some() {
             (request.keys_only, request.limit) = (false, 0);
         }
@@ -358,6 +369,7 @@ async fn prepare(client: &mut Client, request: &mut ScanRequest) -> Result<Optio
     Ok(kine)
 }
 
+/// Returns the size of the next page, after a page of `keys` keys has had `bytes` bytes.
 fn next_page_keys(keys: usize, bytes: usize, max: usize) -> usize {
     const GROWTH_MAX: usize = 8;
     let fitting = keys.saturating_mul(PAGE_TARGET_BYTES) / bytes.max(1);

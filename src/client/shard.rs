@@ -50,6 +50,7 @@ impl Remote {
         // server.
         let client = timeout(self.0.dialer.args.dial_timeout, self.0.client.lock()).await;
         let mut client = client.map_err(|_| ConnectError::new("its servers are not responding"))?;
+
         if let Some(client) = &*client {
             return Ok(client.clone());
         }
@@ -76,6 +77,7 @@ impl Remote {
             Ok(response) => return Ok(response.into_inner()),
             Err(status) => status,
         };
+
         let error = Error::relayed(status.code(), status.message());
         // Authentication may have been enabled after this client connected.
         let lacks_token = error == Error::UserEmpty && self.0.dialer.args.user.is_some();
@@ -85,9 +87,12 @@ impl Remote {
                 error => Err(Fault::Refused(error)),
             };
         }
+
         // If the lock is held, its holder is already reconnecting.
         if let Ok(mut current) = self.0.client.try_lock()
-            && current.as_ref().is_some_and(|it| it.url() == client.url())
+            && current
+                .as_ref()
+                .is_some_and(|current| current.url() == client.url())
         {
             *current = self.0.dialer.connect_behind(&client).await.ok();
         }
@@ -128,6 +133,7 @@ impl Keyspace for Remote {
     async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
         // This read renews an expired token, which a watch would report only as a cancellation.
         self.txn(TxnRequest::default()).await?;
+
         let mut client = self.connected().await?;
         let request = WatchRequest {
             request_union: Some(RequestUnion::CreateRequest(request)),
@@ -136,10 +142,13 @@ impl Keyspace for Remote {
         // A member that is cut off from its cluster would otherwise stay silent.
         let required = MetadataValue::from_static("true");
         request.metadata_mut().insert("hasleader", required);
+
         let response = client.watch.watch(request).await;
         let responses = self.classify(client, response).await?;
         let broken = |status: Status| Fault::Unsettled(status_message(&status).into());
-        Ok(responses.map(move |it| it.map_err(broken)).boxed())
+        Ok(responses
+            .map(move |response| response.map_err(broken))
+            .boxed())
     }
 
     async fn revoke(&self, id: i64) -> Result<(), Fault> {

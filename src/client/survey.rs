@@ -143,6 +143,7 @@ pub(crate) struct Member {
     pub(crate) reached: Result<Reached, Problem>,
 }
 
+/// The servers that were found at the given endpoints and at the URLs of the members.
 #[derive(Default)]
 pub(crate) struct Survey {
     /// The server at each given endpoint, which need not be one of the members.
@@ -274,16 +275,21 @@ impl Target {
     }
 }
 
+/// Connects to `endpoint`, and makes sure that the connection leads to a single server.
 async fn reach(
     dialer: &Dialer,
     mut endpoint: Endpoint,
     list: &MemberListResponse,
 ) -> Result<Reached, Problem> {
-    // A load balancer could pass a new connection to another member.
+    // Unless exactly one member advertises the URL, it may be a load balancer, which could pass a
+    // new connection to another member. The connection must then not be replaced silently.
     let advertisers = advertisers(list, endpoint.url());
     endpoint.reconnects &= list.members.len() == 1 || advertisers.len() == 1;
+
     let client = dialer.connect_to(&endpoint).await?;
     let server = Reached::over(client).await.map_err(anyhow::Error::from)?;
+
+    // A load balancer may also pass each request on one connection to a different member.
     if list.members.len() > 1 && advertisers != [server.id] {
         server.confirm().await?;
     }
@@ -302,6 +308,7 @@ pub(crate) async fn newer_than(dialer: &Dialer, own: &Reached) -> Option<Reached
     if own.role() != Role::Leaderless {
         return None;
     }
+
     let survey = Survey::take(dialer, list(&own.client).await.ok()?, ADVICE_TIMEOUT).await;
     let reached = survey.members.into_iter().flat_map(|member| member.reached);
     let newer = reached.filter(|other| other.id != own.id && other.revision() > own.revision());
@@ -313,6 +320,7 @@ pub(crate) fn advertised(dialer: &Dialer, urls: &[String]) -> Result<Vec<Endpoin
     let args = &dialer.args;
     let urls = args.protected(urls, args.user.is_some());
     let urls = urls.map_err(Problem::Unprotected)?;
+
     let endpoints = Vec::from_iter(urls.iter().flat_map(|url| args.endpoint(url)));
     match urls.first() {
         Some(invalid) if endpoints.is_empty() => Ok(vec![args.endpoint(invalid)?]),

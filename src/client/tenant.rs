@@ -76,6 +76,7 @@ impl Client {
         if !self.may_have_tenants() {
             return Ok(None);
         }
+
         let request = self.request(GetSelectionRequest { wants_others: true });
         let service = SelectionClient::new(self.transport.clone());
         let mut service = service.max_decoding_message_size(MESSAGE_LIMIT_BYTES);

@@ -40,6 +40,7 @@ impl TlsFiles {
                 Some(("system CA bundle", file))
             }
         };
+
         let paths = Paths {
             authorities,
             identity,
@@ -67,8 +68,8 @@ impl Paths {
     fn versions(&self) -> Versions {
         let identity = self.identity.iter().flat_map(|(cert, key)| [cert, key]);
         let paths = identity.chain(self.authorities.iter().map(|(_, path)| path));
-        let files = paths.filter_map(|path| path.metadata().ok().filter(|it| it.is_file()));
-        Vec::from_iter(files.map(|it| (it.ino(), it.len(), it.ctime(), it.ctime_nsec())))
+        let files = paths.filter_map(|path| path.metadata().ok().filter(|file| file.is_file()));
+        Vec::from_iter(files.map(|file| (file.ino(), file.len(), file.ctime(), file.ctime_nsec())))
     }
 
     fn read(&self) -> Result<Encryption, UsageError> {
@@ -83,6 +84,7 @@ impl Paths {
             }),
             None => None,
         };
+
         Encryption::new(trust, identity).map_err(|error| {
             let files = match (&error, &self.authorities, &self.identity) {
                 (TlsError::Authority(_), Some((what, file)), _) => {

@@ -45,8 +45,8 @@ pub struct RangeWatch {
     wanted: Option<KeyRange>,
     prev_kv: bool,
     wants_fragments: bool,
-    /// The first revision not yet received, while a large response would make the watch ask for
-    /// fragments.
+    /// The first revision not yet received. The watch resumes there, with fragments, if a response
+    /// is too large. `None` if the watch does not switch to fragments, or has already done so.
     unfragmented_from: Option<i64>,
     /// Whether more events of the last revision may follow.
     pub(crate) is_fragment: bool,
@@ -65,6 +65,7 @@ impl RangeWatch {
             Some(kine) if start == 0 => (kine.enclosing(&range)?, kine.revision + 1, Some(range)),
             Some(_) => bail!(kine::no_history()),
         };
+
         let wants_fragments = !client.is_etcd().await;
         let mut client = client.watch.clone();
         let (requests, responses) =
@@ -129,6 +130,7 @@ impl RangeWatch {
                     continue;
                 }
             };
+
             if let (Err(status), Some(start)) = (&response, self.unfragmented_from)
                 && matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted)
             {
@@ -142,6 +144,7 @@ impl RangeWatch {
                 self.reopen(start).await?;
                 continue;
             }
+
             let Some(mut response) = response? else {
                 bail!("the server closed the watch stream");
             };
@@ -158,6 +161,7 @@ impl RangeWatch {
             if response.canceled {
                 bail!("the server canceled the watch: {}", response.cancel_reason);
             }
+
             if let Some(last) = response.events.last() {
                 if let (Some(from), Some(kv)) = (&mut self.unfragmented_from, &last.kv) {
                     *from = kv.mod_revision + 1;
@@ -206,6 +210,7 @@ async fn create(
             ..Default::default()
         })),
     })?;
+
     let responses = client.watch(ReceiverStream::new(queue)).await?;
     Ok((requests, responses.into_inner()))
 }

@@ -181,6 +181,7 @@ impl ShardClient {
         let Some(session) = self.session.lock().await.take() else {
             return;
         };
+
         let request = pb::AcknowledgeRequest {
             client: session.client.to_string(),
             acknowledged: session.acknowledged(),
@@ -198,6 +199,7 @@ impl ShardClient {
         if let Some(session) = current.clone().filter(|session| session.is_fresh()) {
             return Ok(session.ticket());
         }
+
         let registering = self.routing.call(Target::Any, |mut stub| async move {
             stub.register(pb::RegisterRequest {}).await
         });

@@ -97,16 +97,19 @@ impl Routing {
                 Ok(response) => return Ok(response),
                 Err(status) => status,
             };
+
             let redirect = bad_node(&status);
             if !backoff.may_retry() || (redirect.is_none() && !is_transient(&status)) {
                 return Err(status);
             }
+
             match (std::mem::take(&mut is_first), &redirect) {
                 // Another server is likely to respond, so the first retry is immediate.
                 (true, _) => {}
                 (false, Some(_)) => backoff.pause().await,
                 (false, None) => backoff.pause_after_failure().await,
             }
+
             // An unresponsive group may have lost the key, or have new URLs.
             let known = self.number();
             let is_outdated = match &redirect {
@@ -116,14 +119,19 @@ impl Routing {
             if is_outdated {
                 let _ = self.locate_once().await;
             }
-            owner = redirect.and_then(|it| it.owner).map(|owner| owner.urls);
+            owner = redirect
+                .and_then(|redirect| redirect.owner)
+                .map(|owner| owner.urls);
         }
     }
 
     /// Returns the number of the cached configuration.
     fn number(&self) -> Option<u64> {
         let located = self.located.lock().clone()?;
-        located.configuration.as_ref().map(|it| it.number)
+        located
+            .configuration
+            .as_ref()
+            .map(|configuration| configuration.number)
     }
 
     /// Loads and caches the newest configuration.
@@ -144,17 +152,22 @@ impl Routing {
     /// gateway never sends.
     fn urls(&self, target: &Target) -> Vec<String> {
         let located = self.located.lock().clone();
-        let from_node = located.as_ref().filter(|it| !it.group.is_empty());
-        let Some(known) = from_node.and_then(|it| it.configuration.as_ref()) else {
+        let from_node = located.as_ref().filter(|located| !located.group.is_empty());
+        let Some(known) = from_node.and_then(|located| located.configuration.as_ref()) else {
             return self.args.endpoints.clone();
         };
+
         let groups = known.groups.iter();
         if let Target::Key(key) = target
-            && let Some(partition) = known.partitions.iter().rfind(|it| it.start <= key)
-            && let Some(owner) = groups.clone().find(|it| it.name == partition.group)
+            && let Some(partition) = known
+                .partitions
+                .iter()
+                .rfind(|partition| partition.start <= key)
+            && let Some(owner) = groups.clone().find(|group| group.name == partition.group)
         {
             return owner.urls.clone();
         }
+
         let others = groups.flat_map(|group| &group.urls);
         self.args.endpoints.iter().chain(others).cloned().collect()
     }
@@ -169,11 +182,13 @@ impl Routing {
             Some(_) => &self.args.protected(urls, true).map_err(refused)?,
             None => urls,
         };
+
         let url = {
             let failures = self.failures.lock();
             urls.iter().min_by_key(|url| failures.get(*url).copied())
         };
         let url = url.ok_or_else(|| Status::unavailable("the group has no URLs"))?;
+
         let stub = self.stub(url).await;
         let sent = match stub {
             Ok(stub) => timeout(self.args.command_timeout, send(stub)).await,
@@ -190,6 +205,7 @@ impl Routing {
             Ok(Err(status)) => status,
             Err(_) => Status::deadline_exceeded(format!("{url} did not respond in time")),
         };
+
         if is_transient(&status) || status.code() == Code::Unimplemented {
             self.failures.lock().insert(url.clone(), Instant::now());
             self.stubs.lock().remove(url);
@@ -201,12 +217,14 @@ impl Routing {
         if let Some(stub) = self.stubs.lock().get(url) {
             return Ok(stub.clone());
         }
+
         let invalid = |error| Status::invalid_argument(error_message(&error));
         let endpoint = self.args.endpoint(url.trim()).map_err(invalid)?;
         let connected = timeout(self.args.dial_timeout, endpoint.connect()).await;
         let channel = connected.unwrap_or_else(|_| Err("timed out".to_owned()));
         let channel =
             channel.map_err(|cause| Status::unavailable(format!("cannot reach {url}: {cause}")))?;
+
         let stub = DataClient::with_interceptor(channel, self.bearer.clone());
         let stub = stub.max_decoding_message_size(MESSAGE_LIMIT_BYTES);
         let mut stubs = self.stubs.lock();

@@ -53,11 +53,13 @@ impl Scan {
                     opening.await?
                 }
             };
+
             match responses.message().await {
                 Ok(Some(pb::ScanResponse { pairs })) => {
                     if let Some(last) = pairs.last() {
                         request.start = [&last.key[..], b"\0"].concat().into();
                     }
+                    // A limit of 0 means that there is none.
                     let is_complete = (1..=pairs.len() as u64).contains(&request.limit);
                     request.limit = request.limit.saturating_sub(pairs.len() as u64);
                     self.request = (!is_complete).then_some(request);
@@ -108,6 +110,7 @@ impl Changes {
                     opening.await?
                 }
             };
+
             let status = match responses.message().await {
                 Ok(Some(response)) => {
                     self.after = response.position.filter(|_| response.next.is_empty());
