@@ -26,6 +26,7 @@ pub async fn delete(overlay: &mut Overlay, lease: i64) -> Result<bool> {
             overlay.resume_after(error).await?;
         }
     }
+
     match deletion.corruption {
         Some(error) if !deletion.has_deleted => Err(error),
         corruption => Ok(corruption.is_none() && deletion.next.is_none()),
@@ -58,6 +59,7 @@ impl Deletion {
                 self.next = keys.first().cloned();
                 return Ok(());
             }
+
             if keys.len() >= SCANNED_KEYS_MIN && self.corruption.is_none() {
                 match overlay.prefetch_neighbors(keys).await {
                     // Reading the keys one by one shows which are corrupt.
@@ -66,6 +68,7 @@ impl Deletion {
                 }
             }
             overlay.prefetch_revoked_keys(keys.to_vec()).await?;
+
             for key in keys {
                 self.next = Some(key.clone());
                 if is_batch_full(overlay) || overlay.is_step_full() {
@@ -84,6 +87,7 @@ impl Deletion {
                 }
             }
         }
+
         self.next = next_page;
         if self.next.is_some() {
             // Reads from memory or a local disk never suspend, so yield to other tasks.

@@ -64,6 +64,7 @@ pub async fn grant(
     if overlay.lease(id).await?.is_some() {
         return Err(Error::LeaseExists);
     }
+
     let ttl_seconds = request.ttl.max(MIN_TTL_SECONDS);
     let deadline_ms = deadline_ms(overlay, ttl_seconds);
     let stays = match ttl_seconds <= SHORT_TTL_SECONDS {
@@ -78,6 +79,7 @@ pub async fn grant(
             due_ms: deadline_ms,
         },
     };
+
     overlay.set_due(due(id, &lease));
     overlay.set_lease(id, Some(lease));
     overlay.tally.granted += 1;
@@ -110,13 +112,14 @@ pub async fn keep_alive(
         let is_revoked = expire(overlay, due(request.id, &lease), received_ms).await?;
         return is_revoked.then_some(response).ok_or(Error::Timeout);
     }
+
     let was_in_memory = lease.is_in_memory();
     lease.deadline_ms = deadline_ms(overlay, lease.ttl_seconds);
     if primary::admit(overlay, request.id, lease.ttl_seconds, Duration::MAX).await? {
         primary::extend(overlay, request.id, lease);
     } else if was_in_memory {
-        // The primary can renew the lease until this batch is committed, so that time must not
-        // count. The other servers set their clocks back because of the batch's stamp.
+        // The primary can still renew the lease in memory until this batch is committed, so the
+        // time until then must not count. The batch's stamp sets the other servers' clocks back.
         let now_ms = overlay.clock().now_ms().saturating_add(TOLERANCE_MS);
         overlay.tally.set_back_ms.get_or_insert(now_ms);
         let least_ms = now_ms.saturating_add(lease.ttl_seconds.saturating_mul(1000));
@@ -128,6 +131,7 @@ pub async fn keep_alive(
     } else {
         overlay.set_lease(request.id, Some(lease));
     }
+
     overlay.tally.renewed += 1;
     response.ttl = lease.ttl_seconds;
     Ok(response)
@@ -135,7 +139,7 @@ pub async fn keep_alive(
 
 /// Starts the full TTL of a copied lease, unless a keep-alive has done so.
 pub async fn start(overlay: &mut Overlay, id: i64) -> Result<()> {
-    if let Some(mut lease) = overlay.lease(id).await?.filter(|it| !it.is_started()) {
+    if let Some(mut lease) = overlay.lease(id).await?.filter(|lease| !lease.is_started()) {
         lease.deadline_ms = deadline_ms(overlay, lease.ttl_seconds);
         reschedule(overlay, id, lease);
     }
@@ -151,6 +155,7 @@ pub async fn revoke(overlay: &mut Overlay, id: i64) -> Result<bool> {
         mark_revoking(overlay, id, lease);
         return Ok(false);
     }
+
     overlay.clear_due(due(id, &lease));
     overlay.set_lease(id, None);
     overlay.tally.revoked += 1;
@@ -181,6 +186,7 @@ pub async fn expire_or_postpone(overlay: &mut Overlay, at: Due, received_ms: i64
                 return Err(error);
             };
             tracing::warn!(lease = at.lease, %error, "could not delete the keys of an expired lease");
+
             let now_ms = overlay.clock().now_ms();
             let due_ms = now_ms.saturating_add(FULL_SCAN_INTERVAL.as_millis() as i64);
             let postponed = move_entry(overlay, at.lease, lease, due_ms);

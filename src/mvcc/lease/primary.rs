@@ -7,8 +7,8 @@ use crate::mvcc::keyspace::renewals::{Checked, Primary, Renewal};
 use crate::mvcc::overlay::Overlay;
 use std::time::Duration;
 
-/// How far the stored deadline of a lease in memory is beyond the real one, at least, after each
-/// [`check`].
+/// After each [`check`], the stored deadline of a lease in memory is at least this far beyond the real
+/// one.
 pub(crate) const HORIZON: Duration = Duration::from_secs(300);
 
 /// Starts the TTL of a lease in memory, if this server leads and is the primary. Returns whether it
@@ -22,18 +22,20 @@ pub(super) async fn admit(
     if !overlay.options.is_leader {
         return Ok(false);
     }
+
     let primary = match overlay.primary().await? {
         Some(primary) => primary,
         // No earlier primary can be renewing a lease, so there is nothing to take over.
         None => become_primary(overlay),
     };
+
     let min_sequence = overlay.state.batch.sequence + 1;
     let now_ms = overlay.clock().counted_ms();
     let renewal = Renewal::new(ttl_seconds, now_ms, stays, min_sequence);
     Ok(overlay.renewals().insert(primary.id, id, renewal))
 }
 
-/// Returns the least bound that a lease must have after a check.
+/// Returns the earliest stored deadline that a lease in memory may have after a check.
 fn least_bound_ms(overlay: &Overlay, ttl_seconds: i64) -> i64 {
     deadline_ms(overlay, ttl_seconds).saturating_add(HORIZON.as_millis() as i64)
 }
@@ -61,7 +63,11 @@ pub(super) fn extend(overlay: &mut Overlay, id: i64, lease: LeaseRecord) {
 
 /// Makes this server the primary, if the record still has the ID `previous`.
 pub(crate) async fn take_over(overlay: &mut Overlay, previous: u64) -> Result<()> {
-    if overlay.primary().await?.is_some_and(|it| it.id == previous) {
+    if overlay
+        .primary()
+        .await?
+        .is_some_and(|primary| primary.id == previous)
+    {
         become_primary(overlay);
     }
     Ok(())
@@ -88,6 +94,7 @@ pub(crate) async fn check(overlay: &mut Overlay, id: i64) -> Result<()> {
         renewals.leave(id, sequence);
         return Ok(());
     };
+
     match renewals.check(primary.id, id, sequence, clock.counted_ms()) {
         Checked::Absent => renewals.leave(id, sequence),
         Checked::Stays => {
@@ -114,6 +121,7 @@ pub(crate) async fn renew(overlay: &mut Overlay, id: i64) -> Result<Option<i64>>
     let (Some(lease), Some(primary)) = (lease, overlay.primary().await?) else {
         return Ok(None);
     };
+
     let clock = overlay.clock();
     let is_within_bound =
         deadline_ms(overlay, lease.ttl_seconds) <= usable_bound_ms(overlay, &lease);

@@ -36,10 +36,12 @@ pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: 
             }
             continue;
         }
+
         if since.elapsed() >= CLOCK_INTERVAL {
             checked.clear();
             since = Instant::now();
         }
+
         // Errors are ignored, because any later batch works as well.
         if checked.insert(writer)
             && let Ok(view) = job.store.view(Consistency::Linearizable).await

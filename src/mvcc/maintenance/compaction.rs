@@ -104,18 +104,22 @@ impl Lookahead {
         let begin = Instant::now();
         let (mut count, mut bytes) = (0, 0);
         let mut start = layout.history(from);
+
         loop {
             let (page, next) = changes::page(view, layout, &start, target).await?;
             for (revision, change) in page {
                 count += 1;
                 bytes += change.key.len() + change.value_bytes();
-                let replaced = change.replaced.map(|it| it.revision);
-                ahead.replaced.extend(replaced.filter(|it| *it >= from));
+                let replaced = change.replaced.map(|replaced| replaced.revision);
+                ahead
+                    .replaced
+                    .extend(replaced.filter(|replaced| *replaced >= from));
                 ahead.until = revision.next();
                 if count >= AHEAD.items || bytes >= AHEAD.bytes {
                     return Ok(ahead);
                 }
             }
+
             match next {
                 Some(_) if begin.elapsed() >= AHEAD_TIME => return Ok(ahead),
                 Some(next) => start = next,
@@ -149,7 +153,7 @@ pub struct Deletion {
 
 /// Waits until deletion is complete up to `revision`.
 pub async fn wait(mut deletion: watch::Receiver<Deletion>, revision: i64) -> Result<()> {
-    let is_over = |it: &Deletion| it.complete >= revision || it.failure.is_some();
+    let is_over = |deletion: &Deletion| deletion.complete >= revision || deletion.failure.is_some();
     let ended = deletion.wait_for(is_over).await;
     let ended = ended.map_err(|_| Error::Stopped)?;
     match &ended.failure {
@@ -180,6 +184,7 @@ pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Del
                 tokio::time::sleep_until(earliest).await;
             }
         }
+
         let complete = if job.leads() {
             delete_page(&job, target, &mut ahead, &mut holders).await
         } else {
@@ -227,6 +232,7 @@ async fn wait_for_watchers(job: &Job, hub: &Hub, target: i64) {
         }
         tokio::time::sleep(WATCHERS_INTERVAL).await;
     }
+
     if held_at.is_some() {
         // If this fails, the hold expires.
         let _ = retention::release(store, layout, job.writer).await;
@@ -259,6 +265,7 @@ pub(crate) async fn delete_page(
         tokio::time::sleep(FOLLOW_INTERVAL).await;
         return Ok(before.complete);
     };
+
     // A compaction leaves the tombstones at its own revision to the next one, which starts at that
     // revision. A compaction interrupted within that revision must therefore be finished first.
     let begun = retention::target(&view, layout).await?;
@@ -268,17 +275,19 @@ pub(crate) async fn delete_page(
     let target = begun
         .filter(|begun| is_left(begun) || *begun > target)
         .unwrap_or(target);
+
     // Discard the lookahead if another server advanced the progress, because it deleted different
     // changes.
     let known = ahead
         .take()
-        .filter(|it| it.at == before.next && it.at < it.until);
+        .filter(|ahead| ahead.at == before.next && ahead.at < ahead.until);
     *ahead = match known {
         None if job.store.packs() => {
             Some(Lookahead::scan(&view, layout, before.next, target).await?)
         }
         known => known,
     };
+
     let (mut ops, after) = plan_deletions(&view, layout, before, target, ahead.as_ref()).await?;
     ops.extend(released);
     ops.push(after.write(layout));
@@ -289,6 +298,7 @@ pub(crate) async fn delete_page(
         guard: Some(Progress::guard(stored, layout)),
         ops,
     };
+
     if !job.leads() {
         return Ok(before.complete);
     }
@@ -359,45 +369,54 @@ async fn plan_deletions(
         let revision = layout.history_revision(&store_key)?;
         changes.push((store_key, revision, Change::decode(revision, record)?));
     }
+
     // Replaced changes within the lookahead were already deleted when compaction passed them.
     let is_there = |it: &Replaced| ahead.is_none_or(|ahead| it.revision < ahead.from);
     let replaced = changes.iter().filter_map(|(.., change)| change.replaced);
     let large = replaced.filter(|it| it.is_blob && is_there(it));
     let large = Vec::from_iter(large.map(|it| layout.history(it.revision)));
     let mut large = view.get_many(&large).await?.into_iter();
-    let (mut ops, mut gone, mut large_bytes) = (Vec::new(), Vec::new(), 0);
+    let (mut ops, mut pruned, mut large_bytes) = (Vec::new(), Vec::new(), 0);
     let mut blobs = Vec::new();
+
     for (store_key, revision, change) in changes {
-        let mut old = None;
+        let mut replaced_put = None;
         if let Some(replaced) = change.replaced {
             if is_there(&replaced) {
                 if replaced.is_blob
                     && let Some(record) = large.next().flatten()
                 {
-                    old = Change::decode(replaced.revision, record)?.put;
+                    replaced_put = Change::decode(replaced.revision, record)?.put;
                 }
-                gone.push(layout.history(replaced.revision));
+                pruned.push(layout.history(replaced.revision));
             }
             if replaced.revision.main <= dense_until || change.may_replace_indexed() {
                 ops.push(Op::Clear(layout.index(&change.key, replaced.revision)));
             }
         }
+
         let is_replaced = ahead.is_some_and(|ahead| ahead.replaced.contains(&revision));
         let is_old_deletion = change.put.is_none() && revision.main < target;
         if is_replaced || is_old_deletion {
-            gone.push(store_key);
+            pruned.push(store_key);
         }
         if is_old_deletion {
             ops.push(Op::Clear(layout.index(&change.key, revision)));
         }
+
         let own = change.put.filter(|_| is_replaced);
-        for blob in old.into_iter().chain(own).filter_map(|it| it.value.blob()) {
+        for blob in replaced_put
+            .into_iter()
+            .chain(own)
+            .filter_map(|version| version.value.blob())
+        {
             match view {
                 View::Local(_) => ops.extend(blob::clear_chunks(layout, blob)),
                 _ => blobs.push(blob),
             }
             large_bytes += blob.len_bytes;
         }
+
         let is_full = large_bytes >= LARGE_VALUES_BYTES;
         if page.more || is_full {
             end = revision.next();
@@ -406,8 +425,9 @@ async fn plan_deletions(
             break;
         }
     }
+
     ops.extend(blob::clear_runs(layout, blobs));
-    ops.extend(view.prune(&start, &layout.history(end), gone).await?);
+    ops.extend(view.prune(&start, &layout.history(end), pruned).await?);
     let progress = match end == last {
         true => Progress {
             complete: target,
@@ -436,6 +456,7 @@ pub async fn compact_automatically(
             (age / PERIODIC_SAMPLES).clamp(MIN_SAMPLE_INTERVAL, MAX_SAMPLE_INTERVAL)
         }
     };
+
     while job.wait_to_lead().await {
         match compact_old(&job, &sequencer, &publisher, mode, is_tenant).await {
             // A client or another server may have compacted further.
@@ -462,6 +483,7 @@ async fn compact_old(
         AutoCompaction::Periodic(_) if is_tenant && state.revision <= state.compacted => 0,
         AutoCompaction::Periodic(age) => older_than(job, publisher, age, is_tenant).await?,
     };
+
     if revision > publisher.state().compacted.max(0) {
         let request = Call::internal(Request::Compact(revision));
         sequencer.submit(request).await?;
@@ -491,6 +513,7 @@ async fn older_than(
         true => i64::MIN,
         false => publisher.clock.started_ms(),
     };
+
     let samples = record.chunks_exact(SAMPLE_BYTES);
     let samples = samples.map(|mut sample| (sample.get_i64(), sample.get_i64()));
     // Drop samples of compacted revisions, and those of a future time or revision, which come from
@@ -498,11 +521,15 @@ async fn older_than(
     let mut samples = Vec::from_iter(samples.filter(|(at_ms, revision)| {
         *at_ms <= now_ms && (state.compacted + 1..=state.revision).contains(revision)
     }));
+
     let is_old = |at_ms: i64| at_ms <= now_ms - age_ms;
     let usable = &samples[samples.partition_point(|(at_ms, _)| *at_ms < since_ms)..];
     let old = usable.iter().rfind(|(at_ms, _)| is_old(*at_ms));
     let old = old.map_or(0, |(_, revision)| *revision);
-    let last_sampled = usable.last().map_or(state.compacted, |(_, it)| *it);
+
+    let last_sampled = usable
+        .last()
+        .map_or(state.compacted, |(_, revision)| *revision);
     let last_ms = samples.last().map_or(i64::MIN, |(at_ms, _)| *at_ms);
     if state.revision > last_sampled && last_ms <= now_ms - age_ms / SAMPLES_MAX {
         // Keep ignored samples for servers that have had the instance open longer. Of the expired

@@ -15,11 +15,13 @@ pub async fn collect_forever(job: Job, is_tenant: bool, mut activity: Activity) 
     let mut ticks = tokio::time::interval(INTERVAL);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut marks = blob::Marks::new();
+
     loop {
         ticks.tick().await;
         if !job.leads() {
             continue;
         }
+
         let now_ms = clock::now_ms();
         report(
             "incomplete large values",

@@ -15,7 +15,7 @@ const PAGE: PageLimit = PageLimit {
     bytes: 1 << 20,
 };
 
-/// The memory for one replaced change, with the spare room of its table.
+/// The memory for one replaced change, including the spare capacity of its table.
 const REPLACED_BYTES: usize = 64;
 
 /// Number of recently returned hashes that a server caches.
@@ -106,6 +106,7 @@ impl KvHasher {
     ) -> Result<KvHash> {
         // A negative revision covers no changes.
         let until = self.revision.max(-1);
+
         while let Some(start) = &self.replacing {
             let (page, next) = changes::page(view, layout, start, until).await?;
             for (at, change) in page {
@@ -123,6 +124,7 @@ impl KvHasher {
             // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
+
         while let Some(start) = &self.rest {
             let (page, next) = changes::page_with_values(view, layout, start, until).await?;
             for (at, change) in page {
@@ -132,6 +134,7 @@ impl KvHasher {
             self.rest = next;
             tokio::task::yield_now().await;
         }
+
         Ok(KvHash {
             revision: self.revision,
             compacted: self.compacted,
@@ -153,6 +156,7 @@ impl KvHasher {
         if is_old_deletion || counts == [false; 2] {
             return Ok(());
         }
+
         let mut key = BytesMut::with_capacity(18);
         key.put_i64(at.main);
         key.put_u8(b'_');
@@ -175,6 +179,7 @@ impl KvHasher {
                 }
             }
         };
+
         let stored = stored.encode_to_vec();
         for (hash, _) in self.hashes.iter_mut().zip(counts).filter(|it| it.1) {
             *hash = crc32c::crc32c_append(crc32c::crc32c_append(*hash, &key), &stored);

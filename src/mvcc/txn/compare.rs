@@ -38,6 +38,7 @@ pub async fn holds(overlay: &mut Overlay, compare: &Compare) -> Result<bool> {
             }
         }
     }
+
     // A value compare fails on a missing key. Its version, revisions and lease count as 0.
     Ok(!is_missing || (!targets_value(compare) && compare_one(compare, &KeyValue::default())))
 }
@@ -96,6 +97,7 @@ fn compare_one(compare: &Compare, found: &KeyValue) -> bool {
         },
         Err(_) => Ordering::Equal,
     };
+
     match CompareResult::try_from(compare.result) {
         Ok(CompareResult::Equal) => ordering == Ordering::Equal,
         Ok(CompareResult::NotEqual) => ordering != Ordering::Equal,

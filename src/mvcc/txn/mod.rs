@@ -101,6 +101,7 @@ fn check_branches(request: &TxnRequest, limits: &RequestLimits<'_>, max_ops: usi
     if request.compare.iter().any(|compare| compare.key.is_empty()) {
         return Err(Error::EmptyKey);
     }
+
     for op in request.success.iter().chain(&request.failure) {
         match &op.request {
             None => return Err(Error::KeyNotFound),
@@ -141,12 +142,12 @@ pub fn put_cost(request: &PutRequest) -> usize {
 
 /// Returns the quota that the more expensive branch of a transaction needs.
 pub fn cost(request: &TxnRequest) -> usize {
-    let op = |op: &RequestOp| match &op.request {
+    let op_cost = |op: &RequestOp| match &op.request {
         Some(Request::RequestPut(put)) => put_cost(put),
         Some(Request::RequestTxn(txn)) => cost(txn),
         _ => 0,
     };
-    let branch = |ops: &[RequestOp]| ops.iter().map(op).sum();
+    let branch = |ops: &[RequestOp]| ops.iter().map(op_cost).sum();
     usize::max(branch(&request.success), branch(&request.failure))
 }
 
@@ -250,6 +251,7 @@ pub async fn txn(overlay: &mut Overlay, request: &TxnRequest) -> Result<TxnRespo
         overlay.tally.end_transaction();
     }
     checked?;
+
     let mut response = run(overlay, request, &path).await?;
     response.header = Some(header(overlay.read_revision()));
     overlay.end_transaction();
@@ -280,6 +282,7 @@ async fn choose_path(overlay: &mut Overlay, request: &TxnRequest) -> Result<Path
             break;
         }
     }
+
     let mut path = Path {
         succeeded,
         nested: Vec::new(),
@@ -350,6 +353,7 @@ async fn run(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> Result
         if overlay.is_step_over() {
             overlay.end_step().await?;
         }
+
         let response = match &op.request {
             None => return Err(Error::KeyNotFound),
             Some(Request::RequestRange(range)) => {
@@ -369,6 +373,7 @@ async fn run(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> Result
             response: Some(response),
         });
     }
+
     Ok(TxnResponse {
         header: Some(ResponseHeader::default()),
         succeeded: path.succeeded,
@@ -383,6 +388,7 @@ async fn do_put(overlay: &mut Overlay, request: &PutRequest) -> Result<PutRespon
         .tally
         .add_ranges((keeps_value_or_lease(request) || request.prev_kv).into());
     overlay.tally.add_put();
+
     if keeps_value_or_lease(request)
         && let Some(before) = overlay.get(&request.key).await?
     {
@@ -394,6 +400,7 @@ async fn do_put(overlay: &mut Overlay, request: &PutRequest) -> Result<PutRespon
             lease = before.lease;
         }
     }
+
     let before = overlay.put(request.key.clone(), value, lease).await?;
     let prev_kv = match before {
         Some(before) if request.prev_kv => Some(overlay.prev_kv(&request.key, &before).await?),
@@ -411,6 +418,7 @@ async fn do_delete(
 ) -> Result<DeleteRangeResponse> {
     overlay.tally.add_ranges(request.prev_kv.into());
     overlay.tally.add_deletes(1);
+
     let mut response = DeleteRangeResponse::default();
     match KeyRange::new(request.key.clone(), request.range_end.clone()) {
         KeyRange::Point(key) => {
@@ -428,6 +436,7 @@ async fn do_delete(
             start = last.map_or(start, |last: Bytes| successor(&last));
         },
     }
+
     response.header = Some(header(overlay.read_revision()));
     Ok(response)
 }

@@ -32,6 +32,7 @@ impl<'a> WriteSet<'a> {
                 all.deletes.add(&delete.key, &delete.range_end);
             }
         }
+
         for op in ops {
             let Some(Request::RequestTxn(txn)) = &op.request else {
                 continue;
@@ -43,6 +44,7 @@ impl<'a> WriteSet<'a> {
             all.deletes.merge(then.deletes);
             all.deletes.merge(otherwise.deletes);
         }
+
         let puts = ops.iter().filter_map(|op| match &op.request {
             Some(Request::RequestPut(put)) => Some(put.key.as_ref()),
             _ => None,

@@ -75,6 +75,7 @@ impl<'a> Expiry<'a> {
             if self.last_full_scan.elapsed() >= FULL_SCAN_INTERVAL {
                 (self.from, self.last_full_scan) = (shortly_before(0), Instant::now());
             }
+
             let pause = self.duties.write(&mut self.writer).await.min(POLL_INTERVAL);
             let begin = Instant::now();
             let pause = match self.check().await {
@@ -130,6 +131,7 @@ impl<'a> Expiry<'a> {
             self.confirm();
             return Ok(self.record_clock(next_ms).await);
         }
+
         self.scanned = None;
         self.scan(batch).await
     }
@@ -147,6 +149,7 @@ impl<'a> Expiry<'a> {
         let Some(next_ms) = next_ms else {
             return POLL_INTERVAL;
         };
+
         let left = u64::try_from(next_ms - self.clock.now_ms()).ok();
         // Many tenants open together, so they do not begin with short intervals.
         let age = self.writer.host.is_none().then(|| self.began.elapsed());
@@ -154,6 +157,7 @@ impl<'a> Expiry<'a> {
             true => Duration::ZERO,
             false => checkpoint_interval(left.unwrap_or(0), age, self.writer.write_time),
         };
+
         let (begin, left) = (Instant::now(), left.filter(|it| *it > 0));
         if self.clock.since_stamp() >= interval
             && let Err(error) = self.writer.commit_no_op().await
@@ -173,6 +177,7 @@ impl<'a> Expiry<'a> {
             // Any write waits for the large transaction, or undoes it if its server is gone.
             self.writer.commit_no_op().await?;
         }
+
         let view = self.job.store.view(Consistency::Linearizable).await?;
         if self.from.due_ms > self.clock.now_ms() {
             // The clock was set back since the last scan.
@@ -184,6 +189,7 @@ impl<'a> Expiry<'a> {
         let primary = view.get(&self.job.layout.meta(renewals::META)).await?;
         self.confirm();
         self.clock.set_has_leases(!page.items.is_empty());
+
         let (now_ms, mut due) = (self.clock.now_ms(), Vec::new());
         let mut next_ms = None;
         for (key, _) in &page.items {
@@ -196,33 +202,36 @@ impl<'a> Expiry<'a> {
             }
         }
         self.from = shortly_before(due.first().map_or(now_ms, |first| first.due_ms));
+
         if !self.job.leads() {
             return Ok(POLL_INTERVAL);
         }
-        let again = match primary.map(Primary::decode) {
+        let until_next_read = match primary.map(Primary::decode) {
             Some(primary) => self.duties.follow(&mut self.writer, primary).await?,
             None => None,
         };
+
         let until_ms = self.clock.due_until_ms();
         match due.first() {
-            None if again.is_some() => return Ok(again.unwrap_or_default()),
+            None if until_next_read.is_some() => return Ok(until_next_read.unwrap_or_default()),
             None => self.scanned = Some((batch, next_ms)),
             Some(first) if first.due_ms > until_ms => next_ms = Some(first.due_ms),
             Some(_) => {
-                due.retain(|it| it.due_ms <= until_ms);
+                due.retain(|entry| entry.due_ms <= until_ms);
                 return self.expire_due(&due, now_ms.min(until_ms)).await;
             }
         }
         let pause = self.record_clock(next_ms).await;
-        Ok(again.map_or(pause, |again| again.min(pause)))
+        Ok(until_next_read.map_or(pause, |until_next_read| until_next_read.min(pause)))
     }
 
     /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.
     async fn expire_due(&mut self, due: &[Due], now_ms: i64) -> Result<Duration> {
         let sequencer = self.writer.sequencer;
-        let expire = |it: &Due| sequencer.submit(Call::internal(Request::LeaseExpire(*it)));
+        let expire = |entry: &Due| sequencer.submit(Call::internal(Request::LeaseExpire(*entry)));
         let writes = due.iter().map(expire).collect();
         let outcomes = self.writer.wait_for_all(writes).await;
+
         // `first_ms` is the due time of the first entry that the next scan must see again.
         let (mut pause, mut first_ms) = (Duration::ZERO, None);
         for (entry, outcome) in due.iter().zip(outcomes) {
@@ -244,6 +253,7 @@ impl<'a> Expiry<'a> {
             }
             first_ms.get_or_insert(entry.due_ms);
         }
+
         self.from = match due.last() {
             // The whole page is corrupt, and more leases may be due after it.
             Some(last) if first_ms.is_none() && due.len() == MAX_EXPIRING_LEASES => *last,

@@ -51,6 +51,7 @@ pub(crate) async fn expire_forever(
             // it for another server.
             () = publisher.lease_clock.tick_forever(), if job.store.is_shared() => {}
         }
+
         // This applies to every server, since non-leaders can renew leases too.
         publisher.lease_clock.suspend_expiry(LEADER_CHANGE_GRACE);
         publisher.lease_clock.discard_unconfirmed();

@@ -52,7 +52,7 @@ struct Facts {
 }
 
 /// Decides whether to take over. Only a tenant asks without leading, because the leader may not
-/// have it open. Such a server then writes all deadlines at once.
+/// have it open. A server that takes over without leading writes all deadlines at once.
 fn decide(facts: &Facts) -> Decision {
     let (primary, term) = (facts.primary, facts.leadership.term);
     if !facts.leadership.is_leader {
@@ -62,7 +62,8 @@ fn decide(facts: &Facts) -> Decision {
             true => Decision::TakeOver(Duration::ZERO),
         };
     }
-    // Two servers that both lead in one term must not take turns.
+
+    // Two servers that both believe that they lead in one term must not keep replacing each other.
     if facts.is_own || (primary.term == term && facts.own_term == Some(term)) {
         return Decision::Keep;
     }
@@ -111,6 +112,7 @@ impl Duties {
             is_suspended: publisher.lease_clock.is_expiry_suspended(),
             now_ms: publisher.lease_clock.now_ms(),
         };
+
         match decide(&facts) {
             Decision::Wait => Ok(Some(POLL_INTERVAL)),
             Decision::TakeOver(stays) => {
@@ -166,8 +168,9 @@ impl Duties {
         if self.to_extend.is_empty() {
             return pause;
         }
+
         let rest = self.to_extend.len().saturating_sub(CHECKS_MAX);
-        // A lease that this misses has its next renewal written, once its bound is near.
+        // If this check fails, the lease's next renewal is written once its bound is near.
         check(writer, &self.to_extend.split_off(rest)).await;
         Duration::ZERO
     }
@@ -182,6 +185,7 @@ pub(super) async fn write_due(writer: &mut Writer<'_>) -> Duration {
     if !due.is_empty() && !check(writer, &due).await {
         return POLL_INTERVAL;
     }
+
     match next_ms.map(|next_ms| next_ms - clock.counted_ms()) {
         _ if due.len() == CHECKS_MAX => Duration::ZERO,
         Some(left_ms) => PAUSE_MIN.max(Duration::from_millis(left_ms.max(0) as u64)),
@@ -195,6 +199,7 @@ async fn check(writer: &mut Writer<'_>, leases: &[i64]) -> bool {
     let submit = |id: &i64| sequencer.submit_internal(Internal::CheckLease(*id));
     let writes = leases.iter().map(submit).collect();
     let outcomes = writer.wait_for_all(writes).await;
+
     let renewals = &writer.publisher.renewals;
     for (lease, outcome) in leases.iter().zip(&outcomes) {
         match outcome {

@@ -56,7 +56,9 @@ impl<'a> Writer<'a> {
             never = self.run_clock(), if !self.has_timed_out => match never {},
         };
         self.write_time = begin.elapsed();
-        self.has_timed_out = outcomes.iter().any(|it| matches!(it, Err(Error::Timeout)));
+        self.has_timed_out = outcomes
+            .iter()
+            .any(|outcome| matches!(outcome, Err(Error::Timeout)));
         outcomes
     }
 
@@ -75,7 +77,9 @@ impl<'a> Writer<'a> {
             // The keep-alives that have to be written cannot have got through either.
             self.publisher.lease_clock.suspend_expiry(LOST_LEADER_GRACE);
         }
-        outcomes.into_iter().try_for_each(|it| it.map(drop))
+        outcomes
+            .into_iter()
+            .try_for_each(|outcome| outcome.map(drop))
     }
 
     /// Confirms the lease clock for as long as the keyspace can take a keep-alive.
@@ -83,7 +87,7 @@ impl<'a> Writer<'a> {
         loop {
             sleep(POLL_INTERVAL).await;
             let has_leader = self.job.leadership.borrow().is_known();
-            // No renewal is written while a large transaction is.
+            // While a large transaction is being written, no renewal can be written.
             if has_leader && self.is_readable().await && !self.publisher.state().is_partial() {
                 self.publisher.lease_clock.confirm();
             }
