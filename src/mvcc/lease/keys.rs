@@ -18,7 +18,10 @@ pub async fn delete(overlay: &mut Overlay, lease: i64) -> Result<bool> {
         has_deleted: false,
         corruption: None,
     };
-    while let Some(from) = deletion.next.clone().filter(|_| !is_batch_full(overlay)) {
+    while let Some(from) = deletion.next.clone() {
+        if is_batch_full(overlay) {
+            break;
+        }
         if overlay.is_step_over() {
             overlay.end_step().await?;
         }

@@ -67,17 +67,19 @@ pub async fn grant(
 
     let ttl_seconds = request.ttl.max(MIN_TTL_SECONDS);
     let deadline_ms = deadline_ms(overlay, ttl_seconds);
-    let stays = match ttl_seconds <= SHORT_TTL_SECONDS {
-        true => Duration::MAX,
-        false => timers::LEASE_IN_MEMORY.get(),
+    let stays = if ttl_seconds <= SHORT_TTL_SECONDS {
+        Duration::MAX
+    } else {
+        timers::LEASE_IN_MEMORY.get()
     };
-    let lease = match primary::admit(overlay, id, ttl_seconds, stays).await? {
-        true => primary::bounded(overlay, ttl_seconds),
-        false => LeaseRecord {
+    let lease = if primary::admit(overlay, id, ttl_seconds, stays).await? {
+        primary::bounded(overlay, ttl_seconds)
+    } else {
+        LeaseRecord {
             ttl_seconds,
             deadline_ms,
             due_ms: deadline_ms,
-        },
+        }
     };
 
     overlay.set_due(due(id, &lease));
@@ -110,7 +112,10 @@ pub async fn keep_alive(
     };
     if lease.is_started() && lease.deadline_ms <= received_ms {
         let is_revoked = expire(overlay, due(request.id, &lease), received_ms).await?;
-        return is_revoked.then_some(response).ok_or(Error::Timeout);
+        if !is_revoked {
+            return Err(Error::Timeout);
+        }
+        return Ok(response);
     }
 
     let was_in_memory = lease.is_in_memory();

@@ -89,7 +89,8 @@ pub(crate) async fn check(overlay: &mut Overlay, id: i64) -> Result<()> {
     let sequence = overlay.state.batch.sequence;
     let lease = overlay.lease(id).await?.filter(LeaseRecord::is_in_memory);
     let primary = overlay.primary().await?;
-    let (clock, renewals) = (overlay.clock(), overlay.renewals());
+    let clock = overlay.clock();
+    let renewals = overlay.renewals();
     let (Some(lease), Some(primary)) = (lease, primary) else {
         renewals.leave(id, sequence);
         return Ok(());
@@ -118,15 +119,17 @@ pub(crate) async fn check(overlay: &mut Overlay, id: i64) -> Result<()> {
 /// written. The overlay must be at a state that was read after the request arrived.
 pub(crate) async fn renew(overlay: &mut Overlay, id: i64) -> Result<Option<i64>> {
     let lease = overlay.lease(id).await?.filter(LeaseRecord::is_in_memory);
-    let (Some(lease), Some(primary)) = (lease, overlay.primary().await?) else {
+    let primary = overlay.primary().await?;
+    let (Some(lease), Some(primary)) = (lease, primary) else {
         return Ok(None);
     };
 
-    let clock = overlay.clock();
-    let is_within_bound =
-        deadline_ms(overlay, lease.ttl_seconds) <= usable_bound_ms(overlay, &lease);
-    let (renewals, sequence) = (overlay.renewals(), overlay.state.batch.sequence);
-    let is_renewed =
-        is_within_bound && renewals.renew(primary.id, id, sequence, clock.counted_ms());
+    if deadline_ms(overlay, lease.ttl_seconds) > usable_bound_ms(overlay, &lease) {
+        return Ok(None);
+    }
+
+    let sequence = overlay.state.batch.sequence;
+    let now_ms = overlay.clock().counted_ms();
+    let is_renewed = overlay.renewals().renew(primary.id, id, sequence, now_ms);
     Ok(is_renewed.then_some(lease.ttl_seconds))
 }

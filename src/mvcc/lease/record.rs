@@ -31,13 +31,16 @@ pub fn placeholder() -> LeaseRecord {
 /// Starts a lease's TTL at `now_ms`. Returns the updated lease and its expiry check, or `None` if
 /// it was already started.
 pub fn dated(id: i64, lease: LeaseRecord, now_ms: i64) -> Option<(LeaseRecord, Due)> {
+    if lease.is_started() {
+        return None;
+    }
     let deadline_ms = now_ms.saturating_add(lease.deadline_ms);
     let dated = LeaseRecord {
         deadline_ms,
         due_ms: deadline_ms,
         ..lease
     };
-    (!lease.is_started()).then(|| (dated, due(id, &dated)))
+    Some((dated, due(id, &dated)))
 }
 
 /// Returns a lease's scheduled expiry check.

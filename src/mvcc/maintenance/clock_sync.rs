@@ -20,8 +20,12 @@ const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 /// Other servers follow the timestamps in the leader's batches. If the leader sees a batch with an
 /// inconsistent timestamp, it commits a no-op batch for that server to synchronize to.
 pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: Handle) {
-    let (clock, mut states) = (&publisher.clock, publisher.states());
-    let (mut checked, mut since) = (HashSet::new(), Instant::now());
+    let clock = &publisher.clock;
+    let mut states = publisher.states();
+    // The writers whose clocks have been checked in the current interval.
+    let mut checked = HashSet::new();
+    let mut interval_began = Instant::now();
+
     while states.changed().await.is_ok() {
         let since_ms = clock.now_ms();
         let writer = states.borrow_and_update().batch.writer;
@@ -37,9 +41,9 @@ pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: 
             continue;
         }
 
-        if since.elapsed() >= CLOCK_INTERVAL {
+        if interval_began.elapsed() >= CLOCK_INTERVAL {
             checked.clear();
-            since = Instant::now();
+            interval_began = Instant::now();
         }
 
         // Errors are ignored, because any later batch works as well.
@@ -47,7 +51,8 @@ pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: 
             && let Ok(view) = job.store.view(Consistency::Linearizable).await
             && let Ok(Some(stamp)) = writer_record::last(&view, &job.layout, writer).await
         {
-            let (last, until_ms) = (stamp.record, clock.now_ms());
+            let last = stamp.record;
+            let until_ms = clock.now_ms();
             // Releases up to 0.6.0 relay their batches without a stamp.
             publisher.observe(&stamp, &job);
             if !is_leader && (last.leads || job.runs_everywhere) {

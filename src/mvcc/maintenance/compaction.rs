@@ -102,7 +102,8 @@ impl Lookahead {
             replaced: HashSet::new(),
         };
         let begin = Instant::now();
-        let (mut count, mut bytes) = (0, 0);
+        let mut count = 0;
+        let mut bytes = 0;
         let mut start = layout.history(from);
 
         loop {
@@ -166,8 +167,12 @@ pub async fn wait(mut deletion: watch::Receiver<Deletion>, revision: i64) -> Res
 /// progress. `hub` provides the compacted revision, and `done` notifies requests that wait
 /// for a physical compaction.
 pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Deletion>) {
-    let (mut compactions, mut target) = (hub.compactions(), i64::MIN);
-    let (mut ahead, mut last, mut holders) = (None, None, Holders::new());
+    let mut compactions = hub.compactions();
+    let mut target = i64::MIN;
+    let mut ahead = None;
+    let mut leader_progress = None;
+    let mut holders = Holders::new();
+
     loop {
         let finished = done.borrow().complete;
         if finished >= target {
@@ -188,7 +193,7 @@ pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Del
         let complete = if job.leads() {
             delete_page(&job, target, &mut ahead, &mut holders).await
         } else {
-            follow(&mut job, target, &mut last, &mut holders).await
+            follow(&mut job, target, &mut leader_progress, &mut holders).await
         };
         match complete {
             Ok(complete) if complete >= target => {
@@ -219,7 +224,8 @@ pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Del
 /// Keeps the history up to `target` while this server's watchers [are owed](Hub::owes) a part of it.
 async fn wait_for_watchers(job: &Job, hub: &Hub, target: i64) {
     let Job { store, layout, .. } = job;
-    let (deadline, mut held_at) = (Instant::now() + WATCHERS_WAIT_MAX, None::<Instant>);
+    let deadline = Instant::now() + WATCHERS_WAIT_MAX;
+    let mut held_at: Option<Instant> = None;
     while Instant::now() < deadline && hub.owes(target).await {
         // Another server may be the one that deletes.
         if job.has_peers()
@@ -266,15 +272,15 @@ pub(crate) async fn delete_page(
         return Ok(before.complete);
     };
 
-    // A compaction leaves the tombstones at its own revision to the next one, which starts at that
-    // revision. A compaction interrupted within that revision must therefore be finished first.
-    let begun = retention::target(&view, layout).await?;
-    let is_left = |begun: &i64| *begun == before.next.main && before.next.sub > 0;
-    // So must one with a later target, because it has deleted versions that this one would expect
-    // to exist.
-    let target = begun
-        .filter(|begun| is_left(begun) || *begun > target)
-        .unwrap_or(target);
+    let target = match retention::target(&view, layout).await? {
+        // A compaction leaves the tombstones at its own revision to the next one, which starts at
+        // that revision. A compaction interrupted within that revision must be finished first.
+        Some(begun) if begun == before.next.main && before.next.sub > 0 => begun,
+        // So must one with a later target, because it has deleted versions that this one would
+        // expect to exist.
+        Some(begun) if begun > target => begun,
+        _ => target,
+    };
 
     // Discard the lookahead if another server advanced the progress, because it deleted different
     // changes.
@@ -304,8 +310,9 @@ pub(crate) async fn delete_page(
     }
     match job.store.apply(batch).await {
         Ok(()) => {
-            *ahead = ahead.take().filter(|_| after.complete < target);
-            if let Some(ahead) = ahead {
+            if after.complete >= target {
+                *ahead = None;
+            } else if let Some(ahead) = ahead {
                 ahead.at = after.next;
             }
             Ok(after.complete)
@@ -330,21 +337,25 @@ async fn follow(
     let view = job.store.view(Consistency::Linearizable).await?;
     let found = Progress::load(&view, &job.layout).await?;
     let found = found.unwrap_or(Progress::START);
-    if found.complete < target {
-        let is_held = released(&view, &job.layout, holders).await?.is_none();
-        let since = match before {
-            Some((before, since)) if before == found && !is_held => since,
-            _ => Instant::now(),
-        };
-        if since.elapsed() >= STALL_TIMEOUT {
-            return Err(Error::NotDeleted);
-        }
-        *last = Some((found, since));
-        tokio::select! {
-            () = changed => {}
-            Ok(()) = job.leadership.changed() => {}
-            () = tokio::time::sleep(FOLLOW_INTERVAL) => {}
-        }
+    if found.complete >= target {
+        return Ok(found.complete);
+    }
+
+    // A leader that waits for a hold has not stalled.
+    let is_held = released(&view, &job.layout, holders).await?.is_none();
+    let since = match before {
+        Some((before, since)) if before == found && !is_held => since,
+        _ => Instant::now(),
+    };
+    if since.elapsed() >= STALL_TIMEOUT {
+        return Err(Error::NotDeleted);
+    }
+    *last = Some((found, since));
+
+    tokio::select! {
+        () = changed => {}
+        Ok(()) = job.leadership.changed() => {}
+        () = tokio::time::sleep(FOLLOW_INTERVAL) => {}
     }
     Ok(found.complete)
 }
@@ -370,21 +381,21 @@ async fn plan_deletions(
         changes.push((store_key, revision, Change::decode(revision, record)?));
     }
 
-    // Replaced changes within the lookahead were already deleted when compaction passed them.
-    let is_there = |it: &Replaced| ahead.is_none_or(|ahead| it.revision < ahead.from);
-    let replaced = changes.iter().filter_map(|(.., change)| change.replaced);
-    let large = replaced.filter(|it| it.is_blob && is_there(it));
-    let large = Vec::from_iter(large.map(|it| layout.history(it.revision)));
-    let mut large = view.get_many(&large).await?.into_iter();
-    let (mut ops, mut pruned, mut large_bytes) = (Vec::new(), Vec::new(), 0);
+    // Only the record of a replaced version has the ID of its blob, so read those records together.
+    let keys = replaced_blob_keys(layout, &changes, ahead);
+    let mut blob_records = view.get_many(&keys).await?.into_iter();
+
+    let mut ops = Vec::new();
+    let mut pruned = Vec::new();
     let mut blobs = Vec::new();
+    let mut large_bytes = 0;
 
     for (store_key, revision, change) in changes {
         let mut replaced_put = None;
         if let Some(replaced) = change.replaced {
-            if is_there(&replaced) {
+            if is_still_stored(&replaced, ahead) {
                 if replaced.is_blob
-                    && let Some(record) = large.next().flatten()
+                    && let Some(record) = blob_records.next().flatten()
                 {
                     replaced_put = Change::decode(replaced.revision, record)?.put;
                 }
@@ -404,12 +415,9 @@ async fn plan_deletions(
             ops.push(Op::Clear(layout.index(&change.key, revision)));
         }
 
-        let own = change.put.filter(|_| is_replaced);
-        for blob in replaced_put
-            .into_iter()
-            .chain(own)
-            .filter_map(|version| version.value.blob())
-        {
+        let own_put = if is_replaced { change.put } else { None };
+        let deleted_puts = replaced_put.into_iter().chain(own_put);
+        for blob in deleted_puts.filter_map(|put| put.value.blob()) {
             match view {
                 View::Local(_) => ops.extend(blob::clear_chunks(layout, blob)),
                 _ => blobs.push(blob),
@@ -428,17 +436,38 @@ async fn plan_deletions(
 
     ops.extend(blob::clear_runs(layout, blobs));
     ops.extend(view.prune(&start, &layout.history(end), pruned).await?);
-    let progress = match end == last {
-        true => Progress {
+    let progress = if end == last {
+        Progress {
             complete: target,
             next: Revision::first_of(target),
-        },
-        false => Progress {
+        }
+    } else {
+        Progress {
             next: end,
             ..progress
-        },
+        }
     };
     Ok((ops, progress))
+}
+
+/// Returns whether the record of a replaced version has yet to be deleted. Those within the
+/// lookahead were already deleted when compaction passed them.
+fn is_still_stored(replaced: &Replaced, ahead: Option<&Lookahead>) -> bool {
+    ahead.is_none_or(|ahead| replaced.revision < ahead.from)
+}
+
+/// Returns the history keys of the stored versions with blobs that `changes` replace, in order.
+fn replaced_blob_keys(
+    layout: &Layout,
+    changes: &[(Bytes, Revision, Change)],
+    ahead: Option<&Lookahead>,
+) -> Vec<Bytes> {
+    changes
+        .iter()
+        .filter_map(|(.., change)| change.replaced)
+        .filter(|replaced| replaced.is_blob && is_still_stored(replaced, ahead))
+        .map(|replaced| layout.history(replaced.revision))
+        .collect()
 }
 
 /// Runs automatic compaction according to `mode` while this server is the leader.
@@ -508,10 +537,12 @@ async fn older_than(
     let key = layout.meta(META_SAMPLES);
     let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
     let record = view.get(&key).await?.unwrap_or_default();
-    let (now_ms, age_ms) = (publisher.clock.now_ms(), age.as_millis() as i64);
-    let since_ms = match is_tenant {
-        true => i64::MIN,
-        false => publisher.clock.started_ms(),
+    let now_ms = publisher.clock.now_ms();
+    let age_ms = age.as_millis() as i64;
+    let since_ms = if is_tenant {
+        i64::MIN
+    } else {
+        publisher.clock.started_ms()
     };
 
     let samples = record.chunks_exact(SAMPLE_BYTES);
@@ -537,22 +568,29 @@ async fn older_than(
         let newest_old = samples.iter().rposition(|(at_ms, _)| is_old(*at_ms));
         samples.drain(..newest_old.unwrap_or(0));
         samples.push((now_ms, state.revision));
-        let mut record = BytesMut::with_capacity(samples.len() * SAMPLE_BYTES);
-        for (at_ms, revision) in samples {
-            record.put_i64(at_ms);
-            record.put_i64(revision);
-        }
-        let progress = Progress::load(&view, layout).await?;
-        let batch = Batch {
-            id: job.batch_id(),
-            // The progress record is deleted with the instance, so this guard prevents writing to a
-            // deleted instance.
-            guard: Some(Progress::guard(progress, layout)),
-            ops: vec![Op::Set(key, record.freeze())],
-        };
-        if let Err(error) = store.apply(batch).await {
-            tracing::debug!(%error, "failed to record a revision sample; retrying at the next interval");
-        }
+        save_samples(job, &view, key, &samples).await?;
     }
     Ok(old)
+}
+
+/// Writes the samples to the record at `key`. A failed write is only logged.
+async fn save_samples(job: &Job, view: &View, key: Bytes, samples: &[(i64, i64)]) -> Result<()> {
+    let mut record = BytesMut::with_capacity(samples.len() * SAMPLE_BYTES);
+    for &(at_ms, revision) in samples {
+        record.put_i64(at_ms);
+        record.put_i64(revision);
+    }
+
+    let progress = Progress::load(view, &job.layout).await?;
+    let batch = Batch {
+        id: job.batch_id(),
+        // The progress record is deleted with the instance, so this guard prevents writing to a
+        // deleted instance.
+        guard: Some(Progress::guard(progress, &job.layout)),
+        ops: vec![Op::Set(key, record.freeze())],
+    };
+    if let Err(error) = job.store.apply(batch).await {
+        tracing::debug!(%error, "failed to record a revision sample; retrying at the next interval");
+    }
+    Ok(())
 }

@@ -72,14 +72,17 @@ pub struct KvHasher {
     live: i64,
     /// Where the second pass resumes. It hashes the changes.
     rest: Option<Bytes>,
-    /// The normal hash, and the hash to use if no key is live.
-    hashes: [u32; 2],
+    /// The normal hash.
+    hash: u32,
+    /// The hash to use if no key is live.
+    hash_if_empty: u32,
 }
 
 impl KvHasher {
     /// Starts hashing at `revision`. `next` is the first change that the compaction to `compacted`
     /// has not yet examined.
     pub fn new(layout: &Layout, revision: i64, compacted: i64, next: Revision) -> Self {
+        let initial = crc32c::crc32c(b"key");
         Self {
             revision,
             compacted,
@@ -87,7 +90,8 @@ impl KvHasher {
             replaced: HashMap::new(),
             live: 0,
             rest: Some(layout.history(Revision::first_of(0))),
-            hashes: [crc32c::crc32c(b"key"); 2],
+            hash: initial,
+            hash_if_empty: initial,
         }
     }
 
@@ -135,10 +139,15 @@ impl KvHasher {
             tokio::task::yield_now().await;
         }
 
+        let hash = if self.live == 0 {
+            self.hash_if_empty
+        } else {
+            self.hash
+        };
         Ok(KvHash {
             revision: self.revision,
             compacted: self.compacted,
-            hash: self.hashes[usize::from(self.live == 0)],
+            hash,
         })
     }
 
@@ -152,8 +161,9 @@ impl KvHasher {
         // A deletion at the compacted revision is not part of etcd's hash.
         let is_old_deletion = at.main <= self.compacted && change.put.is_none();
         let replaced = self.replaced.get(&at);
-        let counts = [replaced.is_none(), replaced != Some(&true)];
-        if is_old_deletion || counts == [false; 2] {
+        let is_in_normal_hash = replaced.is_none();
+        let is_kept_by_compaction = replaced != Some(&true);
+        if is_old_deletion || !is_kept_by_compaction {
             return Ok(());
         }
 
@@ -161,7 +171,7 @@ impl KvHasher {
         key.put_i64(at.main);
         key.put_u8(b'_');
         key.put_i64(i64::from(at.sub));
-        let is_live = change.put.is_some() && counts[0];
+        let is_live = change.put.is_some() && is_in_normal_hash;
         let stored = match change.put {
             Some(put) => {
                 if put.value.held().is_none() {
@@ -181,9 +191,11 @@ impl KvHasher {
         };
 
         let stored = stored.encode_to_vec();
-        for (hash, _) in self.hashes.iter_mut().zip(counts).filter(|it| it.1) {
-            *hash = crc32c::crc32c_append(crc32c::crc32c_append(*hash, &key), &stored);
+        let append = |hash| crc32c::crc32c_append(crc32c::crc32c_append(hash, &key), &stored);
+        if is_in_normal_hash {
+            self.hash = append(self.hash);
         }
+        self.hash_if_empty = append(self.hash_if_empty);
         self.live += i64::from(is_live);
         Ok(())
     }

@@ -40,7 +40,10 @@ pub async fn holds(overlay: &mut Overlay, compare: &Compare) -> Result<bool> {
     }
 
     // A value compare fails on a missing key. Its version, revisions and lease count as 0.
-    Ok(!is_missing || (!targets_value(compare) && compare_one(compare, &KeyValue::default())))
+    if is_missing {
+        return Ok(!targets_value(compare) && compare_one(compare, &KeyValue::default()));
+    }
+    Ok(true)
 }
 
 pub(super) fn targets_value(compare: &Compare) -> bool {
@@ -50,9 +53,10 @@ pub(super) fn targets_value(compare: &Compare) -> bool {
 /// Returns whether a compare holds for an existing key. A blob is read only if the compare targets
 /// the value.
 async fn holds_for(overlay: &Overlay, compare: &Compare, found: &Current) -> Result<bool> {
-    let value = match targets_value(compare) {
-        true => overlay.value(&found.value).await?,
-        false => Bytes::new(),
+    let value = if targets_value(compare) {
+        overlay.value(&found.value).await?
+    } else {
+        Bytes::new()
     };
     // No compare target uses the key itself.
     let found = found.to_key_value(Bytes::new(), value);
@@ -60,42 +64,24 @@ async fn holds_for(overlay: &Overlay, compare: &Compare, found: &Current) -> Res
 }
 
 fn compare_one(compare: &Compare, found: &KeyValue) -> bool {
-    let number = |wanted: Option<i64>, found: i64| found.cmp(&wanted.unwrap_or(0));
-    let wanted = compare.target_union.as_ref();
-    let ordering = match CompareTarget::try_from(compare.target) {
-        Ok(CompareTarget::Version) => number(
-            match wanted {
-                Some(TargetUnion::Version(number)) => Some(*number),
-                _ => None,
-            },
-            found.version,
-        ),
-        Ok(CompareTarget::Create) => number(
-            match wanted {
-                Some(TargetUnion::CreateRevision(number)) => Some(*number),
-                _ => None,
-            },
-            found.create_revision,
-        ),
-        Ok(CompareTarget::Mod) => number(
-            match wanted {
-                Some(TargetUnion::ModRevision(number)) => Some(*number),
-                _ => None,
-            },
-            found.mod_revision,
-        ),
-        Ok(CompareTarget::Lease) => number(
-            match wanted {
-                Some(TargetUnion::Lease(number)) => Some(*number),
-                _ => None,
-            },
-            found.lease,
-        ),
-        Ok(CompareTarget::Value) => match wanted {
-            Some(TargetUnion::Value(value)) => found.value.cmp(value),
-            _ => found.value.cmp(&Bytes::new()),
-        },
-        Err(_) => Ordering::Equal,
+    use CompareTarget as Target;
+    use TargetUnion as Wanted;
+
+    // An operand that is missing, or that belongs to another target, counts as 0 or as empty.
+    let ordering = match (Target::try_from(compare.target), &compare.target_union) {
+        (Ok(Target::Version), Some(Wanted::Version(wanted))) => found.version.cmp(wanted),
+        (Ok(Target::Version), _) => found.version.cmp(&0),
+        (Ok(Target::Create), Some(Wanted::CreateRevision(wanted))) => {
+            found.create_revision.cmp(wanted)
+        }
+        (Ok(Target::Create), _) => found.create_revision.cmp(&0),
+        (Ok(Target::Mod), Some(Wanted::ModRevision(wanted))) => found.mod_revision.cmp(wanted),
+        (Ok(Target::Mod), _) => found.mod_revision.cmp(&0),
+        (Ok(Target::Lease), Some(Wanted::Lease(wanted))) => found.lease.cmp(wanted),
+        (Ok(Target::Lease), _) => found.lease.cmp(&0),
+        (Ok(Target::Value), Some(Wanted::Value(wanted))) => found.value.cmp(wanted),
+        (Ok(Target::Value), _) => found.value.cmp(&Bytes::new()),
+        (Err(_), _) => Ordering::Equal,
     };
 
     match CompareResult::try_from(compare.result) {

@@ -165,7 +165,9 @@ pub fn max_read_revision(request: &TxnRequest) -> i64 {
 /// Appends the key and lease that a put will read. Returns whether it reads nothing else.
 pub fn collect_put_reads(put: &PutRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
     keys.push(put.key.clone());
-    leases.extend((put.lease != 0).then_some(put.lease));
+    if put.lease != 0 {
+        leases.push(put.lease);
+    }
     !put.ignore_lease
 }
 
@@ -382,13 +384,12 @@ async fn run(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> Result
 }
 
 async fn do_put(overlay: &mut Overlay, request: &PutRequest) -> Result<PutResponse> {
-    let mut value = request.value.clone();
-    let mut lease = request.lease;
-    overlay
-        .tally
-        .add_ranges((keeps_value_or_lease(request) || request.prev_kv).into());
+    let reads_key = keeps_value_or_lease(request) || request.prev_kv;
+    overlay.tally.add_ranges(reads_key.into());
     overlay.tally.add_put();
 
+    let mut value = request.value.clone();
+    let mut lease = request.lease;
     if keeps_value_or_lease(request)
         && let Some(before) = overlay.get(&request.key).await?
     {
@@ -427,13 +428,16 @@ async fn do_delete(
             }
         }
         KeyRange::Span(mut start, end) => loop {
-            let (rest, mut last) = (KeyRange::Span(start.clone(), end.clone()), None);
+            let rest = KeyRange::Span(start.clone(), end.clone());
+            let mut last = None;
             match delete_some(overlay, request, rest, &mut last, &mut response).await {
                 Ok(()) if overlay.is_too_large() || !overlay.is_step_over() => break,
                 Ok(()) => overlay.end_step().await?,
                 Err(error) => overlay.resume_after(error).await?,
             }
-            start = last.map_or(start, |last: Bytes| successor(&last));
+            if let Some(last) = last {
+                start = successor(&last);
+            }
         },
     }
 

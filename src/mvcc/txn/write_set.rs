@@ -82,7 +82,8 @@ impl<'a> Deletes<'a> {
             && *other_end >= start
         {
             let other_start = *other_start;
-            (start, end) = (start.min(other_start), end.max(other_end));
+            start = start.min(other_start);
+            end = end.max(other_end);
             self.spans.remove(other_start);
         }
         self.spans.insert(start, end);

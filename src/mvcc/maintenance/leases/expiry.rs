@@ -73,7 +73,8 @@ impl<'a> Expiry<'a> {
     pub(super) async fn run(mut self) {
         while self.wait_to_lead().await {
             if self.last_full_scan.elapsed() >= FULL_SCAN_INTERVAL {
-                (self.from, self.last_full_scan) = (shortly_before(0), Instant::now());
+                self.from = shortly_before(0);
+                self.last_full_scan = Instant::now();
             }
 
             let pause = self.duties.write(&mut self.writer).await.min(POLL_INTERVAL);
@@ -122,7 +123,8 @@ impl<'a> Expiry<'a> {
 
     /// Like [`scan`](Self::scan), but a tenant does not read a schedule that it already knows.
     async fn check(&mut self) -> Result<Duration> {
-        let (batch, now_ms) = (self.publisher.state().batch, self.clock.now_ms());
+        let batch = self.publisher.state().batch;
+        let now_ms = self.clock.now_ms();
         if let (Some(host), Some((scanned, next_ms))) = (self.writer.host, self.scanned)
             && scanned == batch
             && next_ms.is_none_or(|next_ms| next_ms > now_ms)
@@ -150,21 +152,25 @@ impl<'a> Expiry<'a> {
             return POLL_INTERVAL;
         };
 
-        let left = u64::try_from(next_ms - self.clock.now_ms()).ok();
+        let left_ms = u64::try_from(next_ms - self.clock.now_ms()).unwrap_or(0);
         // Many tenants open together, so they do not begin with short intervals.
         let age = self.writer.host.is_none().then(|| self.began.elapsed());
-        let interval = match self.clock.is_stamp_wanted() {
-            true => Duration::ZERO,
-            false => checkpoint_interval(left.unwrap_or(0), age, self.writer.write_time),
+        let interval = if self.clock.is_stamp_wanted() {
+            Duration::ZERO
+        } else {
+            checkpoint_interval(left_ms, age, self.writer.write_time)
         };
 
-        let (begin, left) = (Instant::now(), left.filter(|it| *it > 0));
+        let begin = Instant::now();
         if self.clock.since_stamp() >= interval
             && let Err(error) = self.writer.commit_no_op().await
         {
             tracing::debug!(%error, "could not record the lease clock");
         }
-        let pause = left.map_or(POLL_INTERVAL, Duration::from_millis);
+        let pause = match left_ms {
+            0 => POLL_INTERVAL,
+            _ => Duration::from_millis(left_ms),
+        };
         pause.saturating_sub(begin.elapsed())
     }
 
@@ -190,7 +196,8 @@ impl<'a> Expiry<'a> {
         self.confirm();
         self.clock.set_has_leases(!page.items.is_empty());
 
-        let (now_ms, mut due) = (self.clock.now_ms(), Vec::new());
+        let now_ms = self.clock.now_ms();
+        let mut due = Vec::new();
         let mut next_ms = None;
         for (key, _) in &page.items {
             let entry = self.job.layout.due_entry(key)?;
@@ -213,8 +220,12 @@ impl<'a> Expiry<'a> {
 
         let until_ms = self.clock.due_until_ms();
         match due.first() {
-            None if until_next_read.is_some() => return Ok(until_next_read.unwrap_or_default()),
-            None => self.scanned = Some((batch, next_ms)),
+            None => {
+                if let Some(pause) = until_next_read {
+                    return Ok(pause);
+                }
+                self.scanned = Some((batch, next_ms));
+            }
             Some(first) if first.due_ms > until_ms => next_ms = Some(first.due_ms),
             Some(_) => {
                 due.retain(|entry| entry.due_ms <= until_ms);
@@ -222,7 +233,7 @@ impl<'a> Expiry<'a> {
             }
         }
         let pause = self.record_clock(next_ms).await;
-        Ok(until_next_read.map_or(pause, |until_next_read| until_next_read.min(pause)))
+        Ok(pause.min(until_next_read.unwrap_or(Duration::MAX)))
     }
 
     /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.
@@ -232,8 +243,9 @@ impl<'a> Expiry<'a> {
         let writes = due.iter().map(expire).collect();
         let outcomes = self.writer.wait_for_all(writes).await;
 
-        // `first_ms` is the due time of the first entry that the next scan must see again.
-        let (mut pause, mut first_ms) = (Duration::ZERO, None);
+        let mut pause = Duration::ZERO;
+        // The due time of the first entry that the next scan must see again.
+        let mut first_ms = None;
         for (entry, outcome) in due.iter().zip(outcomes) {
             match outcome {
                 Ok(Response::LeaseExpire(true)) => {

@@ -32,7 +32,8 @@ pub(crate) async fn expire_forever(
     sequencer: Handle,
     host: Option<Arc<Host>>,
 ) {
-    let (mut leadership, mut leader) = (job.leadership.clone(), None);
+    let mut leadership = job.leadership.clone();
+    let mut leader = None;
     loop {
         let leader_change = async {
             let is_new_leader = |now: &Leadership| {

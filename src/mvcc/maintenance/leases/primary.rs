@@ -54,22 +54,29 @@ struct Facts {
 /// Decides whether to take over. Only a tenant asks without leading, because the leader may not
 /// have it open. A server that takes over without leading writes all deadlines at once.
 fn decide(facts: &Facts) -> Decision {
-    let (primary, term) = (facts.primary, facts.leadership.term);
+    let primary = facts.primary;
+    let term = facts.leadership.term;
     if !facts.leadership.is_leader {
-        return match primary.term < term {
-            false => Decision::Keep,
-            true if facts.is_suspended => Decision::Wait,
-            true => Decision::TakeOver(Duration::ZERO),
-        };
+        if primary.term >= term {
+            return Decision::Keep;
+        }
+        if facts.is_suspended {
+            return Decision::Wait;
+        }
+        return Decision::TakeOver(Duration::ZERO);
     }
 
     // Two servers that both believe that they lead in one term must not keep replacing each other.
-    if facts.is_own || (primary.term == term && facts.own_term == Some(term)) {
+    let was_replaced_in_this_term = primary.term == term && facts.own_term == Some(term);
+    if facts.is_own || was_replaced_in_this_term {
         return Decision::Keep;
     }
-    match facts.now_ms.saturating_sub(primary.since_ms) >= STABLE_MS {
-        true => Decision::TakeOver(LEADER_CHANGE_GRACE),
-        false => Decision::TakeOver(Duration::ZERO),
+
+    let was_stable = facts.now_ms.saturating_sub(primary.since_ms) >= STABLE_MS;
+    if was_stable {
+        Decision::TakeOver(LEADER_CHANGE_GRACE)
+    } else {
+        Decision::TakeOver(Duration::ZERO)
     }
 }
 
@@ -117,7 +124,8 @@ impl Duties {
             Decision::Wait => Ok(Some(POLL_INTERVAL)),
             Decision::TakeOver(stays) => {
                 publisher.renewals.reset();
-                (self.has_adopted, self.stays) = (false, stays);
+                self.has_adopted = false;
+                self.stays = stays;
                 let previous = primary.id;
                 let write = writer
                     .sequencer
@@ -127,7 +135,8 @@ impl Duties {
             }
             Decision::Keep if facts.is_own && !self.has_adopted => {
                 self.adopt(writer, primary.id).await?;
-                (self.has_adopted, self.own_term) = (true, Some(primary.term));
+                self.has_adopted = true;
+                self.own_term = Some(primary.term);
                 Ok(Some(Duration::ZERO))
             }
             Decision::Keep => Ok(None),
@@ -137,7 +146,9 @@ impl Duties {
     /// Gives each lease in memory a new TTL. The record already names this server, so every renewal
     /// that the previous primary has acknowledged arrived before now.
     async fn adopt(&self, writer: &Writer<'_>, primary: u64) -> Result<()> {
-        let (store, layout) = (&writer.job.store, &writer.job.layout);
+        let store = &writer.job.store;
+        let layout = &writer.job.layout;
+        let renewals = &writer.publisher.renewals;
         let (mut from, end) = layout.subspace(b'l');
         loop {
             let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
@@ -145,11 +156,12 @@ impl Duties {
             let now_ms = writer.publisher.lease_clock.counted_ms();
             for (key, record) in &page.items {
                 // The expiry scan reports a corrupt record.
-                let lease = LeaseRecord::decode(record.clone()).ok();
-                if let Some(lease) = lease.filter(LeaseRecord::is_in_memory) {
+                if let Ok(lease) = LeaseRecord::decode(record.clone())
+                    && lease.is_in_memory()
+                {
                     let sequence = state.batch.sequence;
                     let renewal = Renewal::new(lease.ttl_seconds, now_ms, self.stays, sequence);
-                    (writer.publisher.renewals).adopt(primary, layout.lease_id(key)?, renewal);
+                    renewals.adopt(primary, layout.lease_id(key)?, renewal);
                 }
             }
             match page.items.last() {
@@ -163,7 +175,8 @@ impl Duties {
     pub(super) async fn write(&mut self, writer: &mut Writer<'_>) -> Duration {
         let pause = write_due(writer).await;
         if self.to_extend.is_empty() && self.extended.elapsed() >= EXTENSION_INTERVAL {
-            (self.extended, self.to_extend) = (Instant::now(), writer.publisher.renewals.ids());
+            self.extended = Instant::now();
+            self.to_extend = writer.publisher.renewals.ids();
         }
         if self.to_extend.is_empty() {
             return pause;
@@ -180,17 +193,20 @@ impl Duties {
 /// next call.
 pub(super) async fn write_due(writer: &mut Writer<'_>) -> Duration {
     let publisher = writer.publisher;
-    let (clock, renewals) = (&publisher.lease_clock, &publisher.renewals);
-    let (due, next_ms) = renewals.due(clock.counted_ms(), CHECKS_MAX);
+    let clock = &publisher.lease_clock;
+    let (due, next_ms) = publisher.renewals.due(clock.counted_ms(), CHECKS_MAX);
     if !due.is_empty() && !check(writer, &due).await {
         return POLL_INTERVAL;
     }
 
-    match next_ms.map(|next_ms| next_ms - clock.counted_ms()) {
-        _ if due.len() == CHECKS_MAX => Duration::ZERO,
-        Some(left_ms) => PAUSE_MIN.max(Duration::from_millis(left_ms.max(0) as u64)),
-        None => POLL_INTERVAL,
+    if due.len() == CHECKS_MAX {
+        return Duration::ZERO;
     }
+    let Some(next_ms) = next_ms else {
+        return POLL_INTERVAL;
+    };
+    let left_ms = (next_ms - clock.counted_ms()).max(0);
+    PAUSE_MIN.max(Duration::from_millis(left_ms as u64))
 }
 
 /// Checks leases in memory. Returns whether all checks were committed.
