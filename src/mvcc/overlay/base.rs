@@ -112,7 +112,7 @@ impl Base {
                 return Err(StoreError::ViewExpired.into());
             };
             let started = self.open_started.get_or_init(Instant::now);
-            // One confirms that the view is recent, and one reads its state.
+            // One round trip confirms that the view is recent, and another reads its state.
             self.count_round_trips(2);
             let view = store.view(self.consistency).await?;
             if lookup::state(&view, &self.layout).await? != self.state {
@@ -121,6 +121,7 @@ impl Base {
             self.open_time.get_or_init(|| started.elapsed());
             Ok(view)
         };
+
         self.count_round_trips(1);
         self.view.get_or_try_init(open).await
     }
@@ -137,6 +138,7 @@ impl Base {
                 return records;
             }
         }
+
         uncached.read(self.view().await?, &self.layout).await
     }
 
@@ -167,6 +169,7 @@ impl Base {
         {
             return Ok(known);
         }
+
         if self.state.is_partial() {
             return Box::pin(self.visible(key)).await;
         }
@@ -178,6 +181,7 @@ impl Base {
     pub async fn current_from_history(&self, key: &[u8]) -> Option<Option<Current>> {
         let view = self.view().await.ok();
         let view = view.filter(|view| matches!(view, View::Local(_)))?;
+
         let search = changes::last_of(view, &self.layout, key, self.state.revision);
         let change = tokio::time::timeout(SEARCH_TIME_MAX, search)
             .await

@@ -9,8 +9,9 @@ use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::Op;
 use bytes::Bytes;
 
-/// The approximate memory of a deletion until its batch is applied, and the copies of its key.
+/// The approximate memory of a deletion until its batch is applied, apart from its key.
 const DELETION_BYTES: usize = 1024;
+/// How many copies of its key a deletion keeps in memory until then.
 const KEY_COPIES: usize = 8;
 
 impl Overlay {
@@ -19,6 +20,7 @@ impl Overlay {
         let compressed = self.compressed.take(&value);
         let (key, value) = self.detached(key, value);
         let before = self.get(&key).await?;
+
         let revision = self.next_revision();
         let put = Current {
             create_revision: before
@@ -35,14 +37,18 @@ impl Overlay {
             before.as_ref().map_or(0, |before| before.lease),
             lease,
         );
+
         if self.events.is_collecting() {
             let event = Event {
                 r#type: EventType::Put.into(),
                 kv: Some(put.to_key_value(key.clone(), value)),
-                prev_kv: before.as_ref().and_then(|it| self.event_prev_kv(&key, it)),
+                prev_kv: before
+                    .as_ref()
+                    .and_then(|before| self.event_prev_kv(&key, before)),
             };
             self.events.push(event);
         }
+
         self.record(revision, key, Some(put), before.as_ref());
         Ok(before)
     }
@@ -55,6 +61,7 @@ impl Overlay {
         if self.steps.is_none() && !self.options.expires_in_parts {
             self.deleted_bytes += DELETION_BYTES + KEY_COPIES * key.len();
         }
+
         let revision = self.next_revision();
         if self.events.is_collecting() {
             let event = Event {
@@ -68,6 +75,7 @@ impl Overlay {
             };
             self.events.push(event);
         }
+
         self.leases.move_key(&key, before.lease, 0);
         self.record(revision, key, None, Some(before));
     }
@@ -111,6 +119,7 @@ impl Overlay {
         if self.written.is_multiple_of(MANY_CHANGES) {
             self.base.record_progress();
         }
+
         self.ops.added_bytes += record_bytes(&key, put.as_ref());
         let change = Change {
             key,
@@ -118,6 +127,7 @@ impl Overlay {
             replaced: before.map(Current::as_replaced),
         };
         self.keys.transitions.extend(change.transition(revision));
+
         let layout = &self.layout;
         let at = self
             .ops
@@ -129,6 +139,7 @@ impl Overlay {
             self.ops
                 .push(Op::Set(self.layout.index(&change.key, revision), record));
         }
+
         // The live record, written at the end of the batch, holds a second copy of an inline value.
         self.ops.live_bytes += change.key.len() + change.value_bytes();
         self.keys
@@ -153,6 +164,7 @@ impl Overlay {
             };
             self.ops.push(op);
         }
+
         for ((lease, key), attached) in std::mem::take(&mut self.leases.attachments) {
             let at = self.layout.attachment(lease, &key);
             self.ops.push(if attached {

@@ -54,12 +54,14 @@ impl Events {
         if !self.is_collecting {
             return;
         }
+
         if !self.first_events.is_empty()
             && let Some(kv) = &event.kv
         {
             let first = self.first_events.entry(kv.key.clone());
             first.or_insert(self.current.len());
         }
+
         // Most transactions have a single event, and events are large.
         if self.current.is_empty() {
             self.current.reserve_exact(1);

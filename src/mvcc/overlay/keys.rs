@@ -38,6 +38,7 @@ impl Overlay {
         if let Some(known) = self.keys.known.get(key) {
             return Ok(known.clone());
         }
+
         let found = match self.base.current(key).await {
             Err(error) if error.is_permanent() => Box::pin(self.base.current_from_history(key))
                 .await
@@ -93,6 +94,7 @@ impl Overlay {
     ) -> Result<()> {
         leases.retain(|id| !self.load_cached_lease(*id));
         uncached.leases.extend(leases);
+
         for (key, known) in keys.iter().zip(self.base.known(keys)?) {
             match known {
                 _ if self.knows(key) => {}
@@ -100,6 +102,7 @@ impl Overlay {
                 None => _ = uncached.keys.insert(key.clone()),
             }
         }
+
         if !uncached.is_empty() {
             let records = Box::pin(self.base.read(&uncached)).await?;
             self.learn_all(records);

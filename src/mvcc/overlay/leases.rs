@@ -82,7 +82,7 @@ impl Leases {
         let page = self.pages.range(..=at).next_back();
         let (_, (keys, rest)) = page.filter(|((lease, _), _)| *lease == at.0)?;
         let next = keys.get(keys.partition_point(|key| *key < at.1));
-        let is_known = next.is_some() || rest.as_ref().is_none_or(|it| !is_before(it, until));
+        let is_known = next.is_some() || rest.as_ref().is_none_or(|rest| !is_before(rest, until));
         is_known.then(|| next.filter(|key| is_before(key, until)).cloned())
     }
 
@@ -115,7 +115,7 @@ impl Overlay {
             return true;
         }
         let cached = self.base.known_lease(id);
-        self.leases.records.extend(cached.map(|it| (id, it)));
+        self.leases.records.extend(cached.map(|lease| (id, lease)));
         cached.is_some()
     }
 
@@ -173,6 +173,7 @@ impl Overlay {
                 first_attached(view, &self.layout, lease, from, None, PAGE).await?
             }
         };
+
         let mut keys = BTreeSet::from_iter(keys);
         for ((id, key), attached) in self.leases.attachments.range(first..) {
             if *id != lease || next.as_ref().is_some_and(|next| key >= next) {
@@ -203,6 +204,7 @@ impl Overlay {
                 .next_attached_in_base(lease, successor(key), until)
                 .await?;
         }
+
         let changed = self.leases.attachments.range((lease, from.clone())..);
         let mut changed =
             changed.take_while(|((id, key), _)| *id == lease && is_before(key, until));
@@ -226,6 +228,7 @@ impl Overlay {
         if let Some(next) = self.leases.next_cached(&at, until) {
             return Ok(next);
         }
+
         self.check_deadline()?;
         let view = self.base.view().await?;
         let page = first_attached(view, &self.layout, lease, &at.1, until, PAGE).await?;
@@ -257,6 +260,7 @@ impl Overlay {
                 }
             }
         }
+
         for (id, lease) in &self.leases.records {
             let Some(lease) = lease else { continue };
             // An expired lease with corrupt keys may have been rescheduled for later.
@@ -265,15 +269,18 @@ impl Overlay {
                 wanted.insert((*id, Bytes::new()), (None, true));
             }
         }
+
         wanted.retain(|at, _| !self.leases.pages.contains_key(at));
         if wanted.is_empty() {
             return Ok(());
         }
+
         let (view, layout) = (self.base.view().await?, &self.layout);
         let pages = wanted.iter().map(|((id, from), (until, _))| {
             first_attached(view, layout, *id, from, until.as_ref(), PREFETCH_PAGE)
         });
         let pages = try_join_all(pages).await?;
+
         let mut revoked_keys = Vec::new();
         for ((at, (_, is_revoked)), (keys, rest)) in wanted.into_iter().zip(pages) {
             if is_revoked {
@@ -314,6 +321,7 @@ impl Overlay {
             items: keys.len(),
             bytes: PAGE.bytes,
         };
+
         let view = self.base.view().await?;
         let page = view.scan_once(&start, &end, limit).await?;
         for (store_key, record) in page.items {
@@ -341,6 +349,7 @@ async fn first_attached(
         None => layout.attachment_range(lease).1,
     };
     let page = view.scan(&start, &end, page, Direction::Forward).await?;
+
     let keys = Vec::from_iter(page.items.iter().map(|(key, _)| layout.attached_key(key)));
     let rest = keys
         .last()

@@ -297,6 +297,7 @@ impl Overlay {
                 self.ops.push(blob::clear(&self.layout, &staged.blob));
             }
         }
+
         let (commits, missing) = self.events.into_commits();
         Outcome {
             state: self.state,

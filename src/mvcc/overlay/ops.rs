@@ -10,7 +10,7 @@ pub struct Ops {
     list_bytes: usize,
     /// Approximate size of the live records, whose ops are only built at the end of the batch.
     pub live_bytes: usize,
-    /// What compression has saved.
+    /// The bytes that compression has saved.
     pub saved_bytes: usize,
     /// Growth of the instance in bytes, including that of steps that have been committed.
     pub added_bytes: u64,

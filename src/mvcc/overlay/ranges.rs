@@ -45,16 +45,17 @@ impl Overlay {
 
     /// Executes a range request. The caller must have validated its revision.
     pub async fn range(&mut self, request: &RangeRequest) -> Result<RangeResponse> {
-        let left = (self.options.response_bytes_max).saturating_sub(self.response_bytes);
+        let bytes_left = (self.options.response_bytes_max).saturating_sub(self.response_bytes);
         let mut memory = self.memory.take();
-        let mut limit = Reservation::up_to(left);
+        let mut limit = Reservation::up_to(bytes_left);
         let read = self.read(request, memory.as_mut().unwrap_or(&mut limit));
         let response = read.await;
         self.memory = memory;
+
         let response = match response {
             // The request may already have written, so the whole batch must be discarded.
             Err(Error::ReadTooLarge { .. }) if self.memory.is_none() => {
-                self.response_bytes += left + 1;
+                self.response_bytes += bytes_left + 1;
                 RangeResponse::default()
             }
             response => response?,
@@ -76,6 +77,7 @@ impl Overlay {
             }
             _ => None,
         };
+
         let changed = &self.keys.changed;
         let cursor = match count {
             Some(count) => {
@@ -98,6 +100,7 @@ impl Overlay {
         if self.steps.is_some() || self.state.is_partial() || revision > self.base_revision {
             return Ok(None);
         }
+
         self.check_deadline()?;
         let counting = self.committed_count(range, revision);
         let committed = match self.options.deadline {
@@ -114,9 +117,13 @@ impl Overlay {
             }
             committed => committed?,
         };
+
         let transitions = self.keys.transitions.iter();
-        let transitions = transitions.filter(|it| revision <= 0 && range.contains(&it.key));
-        let change = transitions.map(|it| if it.came { 1 } else { -1 }).sum();
+        let transitions =
+            transitions.filter(|transition| revision <= 0 && range.contains(&transition.key));
+        let change = transitions
+            .map(|transition| if transition.came { 1 } else { -1 })
+            .sum();
         Ok(committed.map(|count| count.saturating_add_signed(change)))
     }
 
@@ -127,6 +134,7 @@ impl Overlay {
         {
             return Ok(Some(snapshot.count));
         }
+
         let Some(count_loader) = self.options.count_loader.clone() else {
             return Ok(None);
         };
@@ -170,6 +178,7 @@ impl Overlay {
         {
             return Ok(Cursor::cached(layout, snapshot, None, range));
         }
+
         self.check_deadline()?;
         // A transaction can have very many ranges, and short ones never yield on their own.
         consume_budget().await;
@@ -181,6 +190,7 @@ impl Overlay {
             let cursor = Cursor::cached(layout, snapshot, overlay, range);
             return Ok(cursor.until(self.options.deadline));
         }
+
         let view = self.base.view().await?.clone();
         if let Some(store) = self.options.resume_from.clone() {
             let state = &self.state;

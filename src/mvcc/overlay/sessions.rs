@@ -19,7 +19,7 @@ impl Overlay {
     pub(crate) fn load_cached_session(&mut self, id: u64) -> bool {
         let records = &mut self.sessions.records;
         if !records.contains_key(&id) {
-            records.extend(self.base.known_session(id).map(|it| (id, it)));
+            records.extend(self.base.known_session(id).map(|record| (id, record)));
         }
         records.contains_key(&id)
     }
@@ -30,7 +30,9 @@ impl Overlay {
             let view = Box::pin(self.base.view()).await?;
             let stored = Box::pin(view.get(&self.layout.writer(id))).await?;
             let found = stored.map(SessionRecord::decode).transpose()?;
-            self.sessions.records.extend(found.map(|it| (id, it)));
+            self.sessions
+                .records
+                .extend(found.map(|record| (id, record)));
         }
         Ok(self.sessions.records.get(&id))
     }

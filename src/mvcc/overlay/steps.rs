@@ -87,6 +87,7 @@ impl Steps {
         };
         let is_leader = self.job.leadership.borrow().is_leader;
         let stamp = self.publisher.stamp(id.sequence, is_leader);
+
         if before.is_partial() && before.batch.writer != id.writer {
             ops.push(Op::Clear(layout.writer(before.batch.writer)));
         }
@@ -96,8 +97,10 @@ impl Steps {
             key: layout.state(),
             expected: Some(before.encode()),
         });
+
         self.apply(Batch { id, guard, ops }, state).await?;
         (self.state, self.begun) = (state, Instant::now());
+
         self.publisher.publish(Committed {
             state,
             from: state.revision,
@@ -123,6 +126,8 @@ impl Steps {
                 Err(ApplyError::TooLarge) => return Err(Error::TooManyChanges),
                 Err(error) => return Err(error.into()),
             }
+
+            // The state shows whether this attempt or an earlier one has committed.
             match self.open_view().await?.1 {
                 found if found == after => return Ok(()),
                 found if found == self.state => sleep(RETRY_PAUSE).await,
@@ -168,7 +173,9 @@ impl Overlay {
     /// another change. This is never so unless the overlay writes in steps.
     pub fn is_step_full(&self) -> bool {
         let bytes = self.ops.total_bytes();
-        self.steps.as_ref().is_some_and(|it| bytes >= it.step_bytes)
+        self.steps
+            .as_ref()
+            .is_some_and(|steps| bytes >= steps.step_bytes)
     }
 
     /// Returns whether the transaction should end the step before it starts another read.
@@ -183,16 +190,19 @@ impl Overlay {
         let Some(mut steps) = self.steps.take() else {
             return Ok(());
         };
+
         for (key, _) in self.push_live_records() {
             self.keys.known.remove(&key);
         }
         // The last batch resets the cache and its counts.
         self.keys.transitions.clear();
         self.leases.clear_pages();
+
         let ops = self.ops.take();
         if !ops.is_empty() {
             steps.failures = 0;
         }
+
         let step = Box::pin(async {
             steps.commit(ops).await?;
             steps.view().await

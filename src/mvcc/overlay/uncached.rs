@@ -35,6 +35,7 @@ impl Uncached {
         let keys = keys.chain(self.leases.iter().map(|id| layout.lease(*id)));
         let keys = Vec::from_iter(keys.chain(self.sessions.iter().map(|id| layout.writer(*id))));
         let mut stored = view.get_many(&keys).await?.into_iter();
+
         let mut records = Records::default();
         for (key, record) in self.keys.iter().zip(stored.by_ref()) {
             let found = record.map(Current::decode).transpose()?;
@@ -46,7 +47,7 @@ impl Uncached {
         }
         for (id, record) in self.sessions.iter().zip(stored) {
             let found = record.map(SessionRecord::decode).transpose()?;
-            records.sessions.extend(found.map(|it| (*id, it)));
+            records.sessions.extend(found.map(|session| (*id, session)));
         }
         Ok(records)
     }

@@ -27,7 +27,9 @@ impl Compressed {
     pub fn new<'a>(values: impl Iterator<Item = &'a Bytes>) -> Self {
         let blobs = values.filter(|value| value.len() > BLOB_THRESHOLD_BYTES);
         let with_chunks = |value: &Bytes| {
-            let chunks = value.chunks(BLOB_CHUNK_BYTES).map(|it| value.slice_ref(it));
+            let chunks = value
+                .chunks(BLOB_CHUNK_BYTES)
+                .map(|chunk| value.slice_ref(chunk));
             (value.clone(), chunks.map(compression::compress).collect())
         };
         Self(blobs.map(with_chunks).collect())
@@ -38,7 +40,7 @@ impl Compressed {
         let found = self
             .0
             .iter_mut()
-            .find(|(it, _)| std::ptr::eq(&it[..], &value[..]));
+            .find(|(known, _)| std::ptr::eq(&known[..], &value[..]));
         found.map_or_else(Vec::new, |(_, chunks)| std::mem::take(chunks))
     }
 }
@@ -80,6 +82,7 @@ impl Overlay {
         if items.is_empty() {
             return Ok(());
         }
+
         // A transaction usually names its key several times.
         items.dedup_by(|(one, _), (other, _)| one == other);
         let view = self.base.view().await?;
@@ -102,12 +105,13 @@ impl Overlay {
         (own.split_to(key.len()), own)
     }
 
-    /// Returns the form in which a new value is stored, and writes its blob if it needs one. The
-    /// growth of the instance includes the blob from then on. `compressed` may have its chunks.
+    /// Returns the form in which a new value is stored. If it needs a blob, this writes the blob and
+    /// counts it as growth of the instance. `compressed` has its chunks, if they are compressed already.
     pub(super) fn store_value(&mut self, value: &Bytes, compressed: Vec<Bytes>) -> Value {
         if value.len() <= BLOB_THRESHOLD_BYTES {
             return Value::Inline(value.clone());
         }
+
         // A staged value shares its buffer with the request, so its address identifies it.
         let staged = self.staged.iter_mut().find(|(staged, used)| {
             !used && staged.value.as_ptr() == value.as_ptr() && staged.value.len() == value.len()
@@ -117,11 +121,13 @@ impl Overlay {
             self.ops.added_bytes += value.len() as u64;
             return Value::Fresh(Box::new((staged.blob, value.clone())));
         }
+
         let blob = match self.last_blob {
             Some(last) => blob::next_ref(last, value),
             None => blob::new_ref_in(self.options.is_partitioned, value),
         };
         self.last_blob = Some(blob);
+
         let layout = self.layout.clone();
         let compresses = self.options.compresses && self.state.compresses();
         let mut held = value.clone();

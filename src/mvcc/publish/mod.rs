@@ -115,12 +115,14 @@ impl Publisher {
         if batch.state.batch.sequence <= self.hub.state().batch.sequence {
             return;
         }
+
         self.size.note(&batch);
         match batch.state.is_partial() {
             // Keep-alives get no response until the transaction ends.
             true => self.last_step.record(),
             false => self.lease_clock.confirm(),
         }
+
         // Update the cache first, so that a task woken by the new state finds it in the cache.
         let Committed {
             from,

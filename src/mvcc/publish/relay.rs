@@ -97,6 +97,7 @@ impl Relay {
         if self.0.receiver_count() == 0 {
             return None;
         }
+
         let (history, _) = layout.subspace(APPENDED_SUBSPACE);
         let record = |op: &Op| match op {
             Op::Set(key, change) if key.starts_with(&history) => Some(v1::Record {
@@ -113,6 +114,7 @@ impl Relay {
         if bytes > BATCH_BYTES_MAX || batch.from == NO_REVISION {
             return Some(Report::state_only(&batch.state));
         }
+
         let message = v1::Batch {
             from: batch.from,
             state: batch.state.encode(),
@@ -122,6 +124,7 @@ impl Relay {
             summary: Some(summary(batch)),
             ..message.clone()
         });
+
         let writer = layout.writer(batch.state.batch.writer);
         let stamp = ops.iter().rev().find_map(|op| match op {
             Op::Set(key, stamp) if *key == writer => Some(stamp.clone()),
@@ -234,6 +237,7 @@ impl Relayed {
         let malformed = |_| corrupt("malformed relayed batch");
         let Extension { stamp } = Extension::decode(batch.clone()).map_err(malformed)?;
         let batch = v1::Batch::decode(batch).map_err(malformed)?;
+
         let (history, _) = layout.subspace(APPENDED_SUBSPACE);
         let chunks = batch.chunks.into_iter();
         let mut chunks: HashMap<_, _> = chunks.map(|chunk| (chunk.key, chunk.value)).collect();
@@ -250,12 +254,14 @@ impl Relayed {
             }
             Ok((at, change))
         };
+
         // Copy the key, so that it does not keep the whole message alive.
         let transition = |transition: v1::Turn| KeyTransition {
             revision: transition.revision,
             key: Bytes::copy_from_slice(&transition.key),
             came: transition.came,
         };
+
         let payload = match batch.summary {
             Some(summary) => Payload::Summary {
                 transitions: summary.turns.into_iter().map(transition).collect(),

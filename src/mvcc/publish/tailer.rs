@@ -109,15 +109,17 @@ impl Tailer {
     /// Tails the store until the instance is deleted, restored or given a newer format, and returns
     /// that error.
     pub async fn run(self: Arc<Self>) -> Error {
-        let mut last = None;
+        let mut previous_state = None;
         loop {
             let state = self.publisher.state();
-            let is_idle = self.job.runs_everywhere && last.replace(state) == Some(state);
+            let is_idle = self.job.runs_everywhere && previous_state.replace(state) == Some(state);
+
             // Subscribe before reading, so that no write after the read is missed.
             let changed = match is_idle || self.relaying() == NO_WRITER {
                 true => self.job.store.changed_elsewhere(&self.job.layout.state()),
                 false => tokio::time::sleep(POLL_INTERVAL).boxed(),
             };
+
             match self.poll_store(Consistency::Serializable).await {
                 Ok(_) => tokio::select! {
                     () = changed => {}
@@ -166,6 +168,7 @@ impl Tailer {
         if let Some(state) = self.known() {
             return Ok(state);
         }
+
         let alone_since = self.alone_since();
         let state = self.catch_up().await?;
         let alone_since = alone_since.unwrap_or(NEVER);
@@ -180,7 +183,7 @@ impl Tailer {
     ///
     /// Fails if the store cannot be read, or the instance was deleted or restored.
     pub async fn catch_up(&self) -> Result<State> {
-        // A Raft member's view ends with the peer that has served it.
+        // A Raft member's view expires if the peer that serves it goes away, so try once more.
         let mut may_retry = self.job.store.member().is_some();
         loop {
             match self.poll_store(Consistency::Linearizable).await {
@@ -204,6 +207,7 @@ impl Tailer {
         if self.has(&state) {
             return Ok(state);
         }
+
         if self.will_be_published(&state) {
             let mut states = self.publisher.states();
             let published =
@@ -213,6 +217,7 @@ impl Tailer {
             }
             self.end_relay();
         }
+
         self.advance(&view, &state).await?;
         Ok(state)
     }
@@ -246,6 +251,7 @@ impl Tailer {
         if self.has(&batch.state) {
             return;
         }
+
         // A former leader may still be relaying. A leader reads those batches from the store, because
         // releases up to 0.6.0 relay no stamp.
         let is_leader = self.job.leadership.borrow().is_leader;
@@ -253,12 +259,14 @@ impl Tailer {
             self.end_relay();
             return;
         }
+
         if let Some(version) = batch.version {
             self.job.store.note_version(version);
         }
         if let Some(stamp) = &batch.stamp {
             self.publisher.observe(stamp, &self.job);
         }
+
         let writer = batch.state.batch.writer;
         match batch.payload {
             Payload::Changes(changes) => {
@@ -290,8 +298,10 @@ impl Tailer {
         }
         let _offer = view.remote().is_some().then(|| self.offer(view, state));
         let _guard = self.pulling.lock().await;
-        // A pull from another member takes round trips, so one pull serves all who wait. If it fails,
-        // the owner of that view gets the error in its turn.
+
+        // A pull from another member takes round trips, so pull up to the newest waiting view, which
+        // serves all waiting tasks. An error is ignored here, because the task that owns that view
+        // gets it when it holds the lock.
         let newest = self.newest_waiting.lock().upgrade();
         if let Some((newer_view, newer)) = newest.as_deref()
             && newer.batch.sequence > state.batch.sequence
@@ -323,20 +333,24 @@ impl Tailer {
             if state.batch.sequence <= known.batch.sequence {
                 return Ok(());
             }
+
             let rollback_check = self.check_not_rolled_back(view, state, &known);
             let pull = self.read_changes(view, known.revision, state);
             let pull = tokio::time::timeout(PULL_TIME, pull);
             let last = writer_record::last(view, &self.job.layout, state.batch.writer);
             let (rollback_check, pulled, last) = tokio::join!(rollback_check, pull, last);
             rollback_check?;
+
             if state.auth.enabled && view.remote().is_some() {
-                // If the peer is lost, the own copy may lack the rules that admit the operator.
+                // Load the rules while the peer serves this view. If the peer is lost, this member's
+                // own store may lack the rules that authorize the operator.
                 let rules = &self.publisher.rules;
                 rules.load(state.auth, view, &self.job.layout).await?;
             }
             if state.batch.writer != self.job.writer {
                 self.adjust_clocks(view, state, last?).await?;
             }
+
             let batch = match pulled.unwrap_or(Ok(None))? {
                 Some(changes) => self.committed(known.revision, *state, changes),
                 None => self.committed(NO_REVISION, *state, Vec::new()),
@@ -405,13 +419,15 @@ impl Tailer {
         let auth_changes = state.auth.revision.saturating_sub(known);
         let added = changes
             .iter()
-            .map(|(_, it)| change_bytes(&it.key, it.put.as_ref()));
+            .map(|(_, change)| change_bytes(&change.key, change.put.as_ref()));
+
         let is_watched = self.publisher.is_watched();
-        let puts = changes.iter().filter_map(|(_, it)| it.put.as_ref());
-        let expanded_bytes: u64 = puts.map(|it| it.value.len_bytes()).sum();
+        let puts = changes.iter().filter_map(|(_, change)| change.put.as_ref());
+        let expanded_bytes: u64 = puts.map(|put| put.value.len_bytes()).sum();
         let fits = expanded_bytes <= self.publisher.buffer_bytes() as u64;
         let commits = (is_watched && fits).then(|| self.commits(from, &changes));
         let (commits, missing) = commits.flatten().unwrap_or_default();
+
         Committed {
             state,
             from,
@@ -419,14 +435,14 @@ impl Tailer {
             missing,
             transitions: changes
                 .iter()
-                .filter_map(|(at, it)| it.transition(*at))
+                .filter_map(|(at, change)| change.transition(*at))
                 .collect(),
             // Count at least one byte: leases may have been revoked, so the measured size is no
             // longer exact.
             added_bytes: (auth_changes * CHANGE_BYTES + added.sum::<u64>()).max(1),
             changes: changes
                 .into_iter()
-                .map(|(_, it)| (it.key, it.put))
+                .map(|(_, change)| (change.key, change.put))
                 .collect(),
             // Watchers need previous versions, so cache every change.
             admission: match is_watched {
@@ -457,6 +473,7 @@ impl Tailer {
         if from < state.compacted && !retention::is_complete_from(view, layout, from).await? {
             return Ok(None);
         }
+
         let mut next = Some(changes::after(layout, from));
         let (mut pulled, mut bytes) = (Vec::new(), 0);
         // Only its chunk shows the stored size of a compressed value.
@@ -495,7 +512,9 @@ impl Tailer {
         for transaction in changes.chunk_by(|(one, _), (next, _)| one.main == next.main) {
             // Copy the changes: events wait for slow clients, and a slice could keep a whole log
             // entry alive.
-            let own = transaction.iter().map(|(at, it)| (*at, it.detached()));
+            let own = transaction
+                .iter()
+                .map(|(at, change)| (*at, change.detached()));
             let transaction: Vec<_> = own.collect();
             let mut events = Vec::with_capacity(transaction.len());
             for (revision, change) in &transaction {
@@ -503,13 +522,15 @@ impl Tailer {
                 let previous = previous.or_insert_with(|| self.previous(change, from));
                 // A put after a delete in the same transaction replaces nothing.
                 let replaced = change.replaced.and(previous.clone());
-                let prev_kv = replaced.map(|it| it.into_prev_kv(&change.key, &mut missing));
+                let prev_kv =
+                    replaced.map(|previous| previous.into_prev_kv(&change.key, &mut missing));
                 events.push(event(*revision, change, prev_kv)?);
             }
+
             // Every event of a transaction shows the version from before the transaction.
             let updated = transaction
                 .iter()
-                .map(|(_, it)| (it.key.clone(), it.put.clone().map(Previous::Known)));
+                .map(|(_, change)| (change.key.clone(), change.put.clone().map(Previous::Known)));
             before.extend(updated);
             let revision = transaction[0].0.main;
             commits.push(Commit { revision, events });
@@ -523,7 +544,10 @@ impl Tailer {
         if let Ok(Some(Some(cached))) = self.publisher.cache.get(&change.key, from) {
             return Some(Previous::Known(cached));
         }
-        let new_bytes = change.put.as_ref().map(|it| it.value.len_bytes() as usize);
+        let new_bytes = change
+            .put
+            .as_ref()
+            .map(|put| put.value.len_bytes() as usize);
         Some(Previous::Stored(
             revision,
             new_bytes.unwrap_or(BLOB_CHUNK_BYTES),
