@@ -128,11 +128,19 @@ impl Base {
 
     /// Reads keys and leases from the store. This takes one round trip, unless the store lags.
     pub(super) async fn read(&mut self, uncached: &Uncached) -> Result<Records> {
-        if let Some(store) = self.cached.as_ref().filter(|_| !self.view.initialized()) {
+        if let Some(store) = &self.cached
+            && !self.view.initialized()
+        {
             let started = Instant::now();
             self.count_round_trips(1);
-            let read = uncached.read_with_state(store, &self.layout).await;
-            let (state, records) = read.inspect_err(|_| _ = self.open_started.set(started))?;
+            let (state, records) = match uncached.read_with_state(store, &self.layout).await {
+                Ok(read) => read,
+                Err(error) => {
+                    // The store has caused this delay. See `read_until`.
+                    let _ = self.open_started.set(started);
+                    return Err(error);
+                }
+            };
             if state == self.state {
                 self.has_seen_state = true;
                 return records;
@@ -146,8 +154,10 @@ impl Base {
     /// now. If a view is still being opened or failed to open, it is the instant when opening
     /// began, because that delay is caused by the store.
     pub fn read_until(&self) -> Instant {
-        let opening = self.open_started.get().filter(|_| !self.view.initialized());
-        opening.copied().unwrap_or_else(Instant::now)
+        match self.open_started.get() {
+            Some(started) if !self.view.initialized() => *started,
+            _ => Instant::now(),
+        }
     }
 
     /// Returns how long it took to open the view on demand, or zero.
@@ -179,14 +189,15 @@ impl Base {
     /// Finds the live version of a key in the history, for a key whose own record is corrupt on the
     /// local disk. Returns `None` if the history cannot be read either, or not in time.
     pub async fn current_from_history(&self, key: &[u8]) -> Option<Option<Current>> {
-        let view = self.view().await.ok();
-        let view = view.filter(|view| matches!(view, View::Local(_)))?;
+        let view = self.view().await.ok()?;
+        if !matches!(view, View::Local(_)) {
+            return None;
+        }
 
         let search = changes::last_of(view, &self.layout, key, self.state.revision);
-        let change = tokio::time::timeout(SEARCH_TIME_MAX, search)
-            .await
-            .ok()?
-            .ok()?;
+        let Ok(Ok(change)) = tokio::time::timeout(SEARCH_TIME_MAX, search).await else {
+            return None;
+        };
         Some(change.and_then(|change| change.put))
     }
 
@@ -233,7 +244,8 @@ impl Base {
 
     /// Returns a cursor over the committed keys of `range` at `revision`, or at this state for 0.
     pub async fn cursor(&self, range: KeyRange, revision: i64) -> Result<Cursor<'static>> {
-        let (view, layout) = (self.view().await?.clone(), self.layout.clone());
+        let view = self.view().await?.clone();
+        let layout = self.layout.clone();
         Ok(Cursor::in_view(layout, view, &self.state, range, revision))
     }
 

@@ -32,11 +32,8 @@ impl Overlay {
             lease,
             value: self.store_value(&value, compressed),
         };
-        self.leases.move_key(
-            &key,
-            before.as_ref().map_or(0, |before| before.lease),
-            lease,
-        );
+        let previous_lease = before.as_ref().map_or(0, |before| before.lease);
+        self.leases.move_key(&key, previous_lease, lease);
 
         if self.events.is_collecting() {
             let event = Event {
@@ -94,9 +91,10 @@ impl Overlay {
     /// Returns the `prev_kv` for a watch event. This is the version before the transaction, even if
     /// the transaction has already written the key.
     fn event_prev_kv(&mut self, key: &Bytes, before: &Current) -> Option<KeyValue> {
-        match before.mod_revision > self.state.revision {
-            true => self.events.first_prev_kv(key),
-            false => Some(self.events.prev_kv(key, before)),
+        if before.mod_revision > self.state.revision {
+            self.events.first_prev_kv(key)
+        } else {
+            Some(self.events.prev_kv(key, before))
         }
     }
 

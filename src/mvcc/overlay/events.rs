@@ -81,9 +81,11 @@ impl Events {
     pub fn first_prev_kv(&mut self, key: &Bytes) -> Option<KeyValue> {
         if self.first_events.is_empty() {
             // Iterate in reverse, so that each key's first event ends up in the map.
-            let events = self.current.iter().enumerate().rev();
-            let keyed = events.filter_map(|(index, event)| event.kv.as_ref().zip(Some(index)));
-            self.first_events = keyed.map(|(kv, index)| (kv.key.clone(), index)).collect();
+            for (index, event) in self.current.iter().enumerate().rev() {
+                if let Some(kv) = &event.kv {
+                    self.first_events.insert(kv.key.clone(), index);
+                }
+            }
         }
         let first = self.first_events.get(key)?;
         self.current[*first].prev_kv.clone()

@@ -80,10 +80,10 @@ impl Overlay {
         uncached: Uncached,
     ) -> Result<()> {
         self.prefetch_headers(&keys, leases, uncached).await?;
-        match self.options.wants_values {
-            true => self.prefetch_values(&keys).await,
-            false => Ok(()),
+        if self.options.wants_values {
+            self.prefetch_values(&keys).await?;
         }
+        Ok(())
     }
 
     async fn prefetch_headers(
@@ -96,8 +96,10 @@ impl Overlay {
         uncached.leases.extend(leases);
 
         for (key, known) in keys.iter().zip(self.base.known(keys)?) {
+            if self.knows(key) {
+                continue;
+            }
             match known {
-                _ if self.knows(key) => {}
                 Some(found) => self.learn(key.clone(), found),
                 None => _ = uncached.keys.insert(key.clone()),
             }

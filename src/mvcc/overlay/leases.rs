@@ -79,17 +79,26 @@ impl Leases {
 
     /// Returns the first attached key from `at` up to `until`. The outer `None` is a cache miss.
     fn next_cached(&self, at: &(i64, Bytes), until: Option<&Bytes>) -> Option<Option<Bytes>> {
-        let page = self.pages.range(..=at).next_back();
-        let (_, (keys, rest)) = page.filter(|((lease, _), _)| *lease == at.0)?;
-        let next = keys.get(keys.partition_point(|key| *key < at.1));
-        let is_known = next.is_some() || rest.as_ref().is_none_or(|rest| !is_before(rest, until));
-        is_known.then(|| next.filter(|key| is_before(key, until)).cloned())
+        let (lease, from) = at;
+        let ((page_lease, _), (keys, rest)) = self.pages.range(..=at).next_back()?;
+        if page_lease != lease {
+            return None;
+        }
+
+        let next = keys.get(keys.partition_point(|key| key < from));
+        // The page has no further key, but the store may have one between the page and `until`.
+        if next.is_none() && rest.as_ref().is_some_and(|rest| is_before(rest, until)) {
+            return None;
+        }
+        Some(next.filter(|key| is_before(key, until)).cloned())
     }
 
     /// Keeps the page that starts at `at`, if it fits within [`ATTACHED_BYTES_MAX`].
     fn cache_page(&mut self, at: (i64, Bytes), page: Page) {
-        let bytes = page.0.iter().map(|key| size_of::<Bytes>() + key.len());
-        let kept_bytes = self.pages_bytes + at.1.len() + bytes.sum::<usize>();
+        let (_, from) = &at;
+        let (keys, _) = &page;
+        let page_bytes: usize = keys.iter().map(|key| size_of::<Bytes>() + key.len()).sum();
+        let kept_bytes = self.pages_bytes + from.len() + page_bytes;
         if kept_bytes <= ATTACHED_BYTES_MAX {
             self.pages_bytes = kept_bytes;
             self.pages.insert(at, page);
@@ -114,9 +123,11 @@ impl Overlay {
         if self.leases.records.contains_key(&id) {
             return true;
         }
-        let cached = self.base.known_lease(id);
-        self.leases.records.extend(cached.map(|lease| (id, lease)));
-        cached.is_some()
+        let Some(cached) = self.base.known_lease(id) else {
+            return false;
+        };
+        self.leases.records.insert(id, cached);
+        true
     }
 
     /// Creates or updates a lease (`Some`), or deletes it (`None`).
@@ -179,10 +190,11 @@ impl Overlay {
             if *id != lease || next.as_ref().is_some_and(|next| key >= next) {
                 break;
             }
-            match attached {
-                true => keys.insert(key.clone()),
-                false => keys.remove(key),
-            };
+            if *attached {
+                keys.insert(key.clone());
+            } else {
+                keys.remove(key);
+            }
         }
         Ok((Vec::from_iter(keys), next))
     }
@@ -206,10 +218,10 @@ impl Overlay {
         }
 
         let changed = self.leases.attachments.range((lease, from.clone())..);
-        let mut changed =
-            changed.take_while(|((id, key), _)| *id == lease && is_before(key, until));
-        let added = changed.find(|(_, attached)| **attached);
-        let added = added.map(|((_, key), _)| key.clone());
+        let added = changed
+            .take_while(|((id, key), _)| *id == lease && is_before(key, until))
+            .find(|(_, attached)| **attached)
+            .map(|((_, key), _)| key.clone());
         Ok(existing.into_iter().chain(added).min())
     }
 
@@ -275,7 +287,8 @@ impl Overlay {
             return Ok(());
         }
 
-        let (view, layout) = (self.base.view().await?, &self.layout);
+        let view = self.base.view().await?;
+        let layout = &self.layout;
         let pages = wanted.iter().map(|((id, from), (until, _))| {
             first_attached(view, layout, *id, from, until.as_ref(), PREFETCH_PAGE)
         });
@@ -351,11 +364,11 @@ async fn first_attached(
     let page = view.scan(&start, &end, page, Direction::Forward).await?;
 
     let keys = Vec::from_iter(page.items.iter().map(|(key, _)| layout.attached_key(key)));
-    let rest = keys
-        .last()
-        .filter(|_| page.more)
-        .map(|last| successor(last));
-    Ok((keys, rest.or_else(|| until.cloned())))
+    let rest = match keys.last() {
+        Some(last) if page.more => Some(successor(last)),
+        _ => until.cloned(),
+    };
+    Ok((keys, rest))
 }
 
 /// Returns the keys attached to a lease in `view`, in ascending order.
@@ -370,12 +383,11 @@ pub(crate) async fn attached_keys(
     loop {
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
         // A key is in memory as it was read and as it is encoded.
-        memory.add(
-            page.items
-                .iter()
-                .map(|it| 2 * (size_of_val(it) + it.0.len()))
-                .sum(),
-        )?;
+        let sizes = page
+            .items
+            .iter()
+            .map(|(key, _)| size_of::<(Bytes, Bytes)>() + key.len());
+        memory.add(2 * sizes.sum::<usize>())?;
         keys.extend(page.items.iter().map(|(key, _)| layout.attached_key(key)));
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),

@@ -208,11 +208,12 @@ impl Overlay {
 
     /// Fails if the responses use too much memory.
     pub fn check_response_size(&self) -> Result<()> {
-        let (bytes, max) = (self.response_bytes, self.options.response_bytes_max);
-        match bytes > max {
-            true => Err(Error::AnswerTooLarge { bytes, max }),
-            false => Ok(()),
+        let bytes = self.response_bytes;
+        let max = self.options.response_bytes_max;
+        if bytes > max {
+            return Err(Error::AnswerTooLarge { bytes, max });
         }
+        Ok(())
     }
 
     /// Returns whether a read at `revision` would need uncommitted changes.

@@ -63,7 +63,9 @@ impl Ops {
 
     /// Removes and returns the ops, which must include the live records.
     pub fn take(&mut self) -> Vec<Op> {
-        (self.list_bytes, self.live_bytes, self.saved_bytes) = (0, 0, 0);
+        self.list_bytes = 0;
+        self.live_bytes = 0;
+        self.saved_bytes = 0;
         std::mem::take(&mut self.list)
     }
 }

@@ -4,7 +4,6 @@ use super::Overlay;
 use crate::error::{Error, Result};
 use crate::memory::Reservation;
 use crate::mvcc::cache::Snapshot;
-use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Current, KeyRange, Value};
 use crate::mvcc::read::{self, Cursor, KeyOverlay};
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
@@ -45,7 +44,10 @@ impl Overlay {
 
     /// Executes a range request. The caller must have validated its revision.
     pub async fn range(&mut self, request: &RangeRequest) -> Result<RangeResponse> {
-        let bytes_left = (self.options.response_bytes_max).saturating_sub(self.response_bytes);
+        let bytes_left = self
+            .options
+            .response_bytes_max
+            .saturating_sub(self.response_bytes);
         let mut memory = self.memory.take();
         let mut limit = Reservation::up_to(bytes_left);
         let read = self.read(request, memory.as_mut().unwrap_or(&mut limit));
@@ -70,7 +72,8 @@ impl Overlay {
         memory: &mut Reservation,
     ) -> Result<RangeResponse> {
         let range = KeyRange::new(request.key.clone(), request.range_end.clone());
-        let (revision, wanted) = (request.revision, read::items_wanted(request));
+        let revision = request.revision;
+        let wanted = read::items_wanted(request);
         let count = match range {
             KeyRange::Span(..) if wanted < usize::MAX => {
                 Box::pin(self.count(&range, revision)).await?
@@ -153,14 +156,12 @@ impl Overlay {
         let KeyRange::Point(key) = range else {
             return None;
         };
-        let found = self
-            .keys
-            .known
-            .get(key)?
-            .clone()
-            .map(|current| (key.clone(), current));
-        let is_blob = |(_, current): &Item| matches!(current.value, Value::Blob(_));
-        (!found.as_ref().is_some_and(is_blob)).then(|| Snapshot::point(self.state.revision, found))
+        let found = match self.keys.known.get(key)? {
+            Some(current) if matches!(current.value, Value::Blob(_)) => return None,
+            Some(current) => Some((key.clone(), current.clone())),
+            None => None,
+        };
+        Some(Snapshot::point(self.state.revision, found))
     }
 
     /// Returns a cursor that can yield the first `wanted` committed items of `range`, with `overlay`

@@ -17,11 +17,14 @@ pub(super) struct Sessions {
 impl Overlay {
     /// Returns whether the session is available without a read.
     pub(crate) fn load_cached_session(&mut self, id: u64) -> bool {
-        let records = &mut self.sessions.records;
-        if !records.contains_key(&id) {
-            records.extend(self.base.known_session(id).map(|record| (id, record)));
+        if self.sessions.records.contains_key(&id) {
+            return true;
         }
-        records.contains_key(&id)
+        let Some(cached) = self.base.known_session(id) else {
+            return false;
+        };
+        self.sessions.records.insert(id, cached);
+        true
     }
 
     /// Returns the record of a session, unless it has been removed.
@@ -29,10 +32,11 @@ impl Overlay {
         if !self.load_cached_session(id) {
             let view = Box::pin(self.base.view()).await?;
             let stored = Box::pin(view.get(&self.layout.writer(id))).await?;
-            let found = stored.map(SessionRecord::decode).transpose()?;
-            self.sessions
-                .records
-                .extend(found.map(|record| (id, record)));
+            if let Some(stored) = stored {
+                self.sessions
+                    .records
+                    .insert(id, SessionRecord::decode(stored)?);
+            }
         }
         Ok(self.sessions.records.get(&id))
     }

@@ -70,7 +70,8 @@ impl Steps {
 
     /// Commits one step.
     pub async fn commit(&mut self, ops: Vec<Op>) -> Result<()> {
-        let (writer, sequence) = (self.writer, self.state.batch.sequence + 1);
+        let writer = self.writer;
+        let sequence = self.state.batch.sequence + 1;
         self.commit_as(BatchId { writer, sequence }, ops).await
     }
 
@@ -80,7 +81,8 @@ impl Steps {
     }
 
     async fn commit_as(&mut self, id: BatchId, mut ops: Vec<Op>) -> Result<()> {
-        let (layout, before) = (&self.job.layout, self.state);
+        let layout = &self.job.layout;
+        let before = self.state;
         let state = State {
             batch: id,
             ..before
@@ -99,7 +101,8 @@ impl Steps {
         });
 
         self.apply(Batch { id, guard, ops }, state).await?;
-        (self.state, self.begun) = (state, Instant::now());
+        self.state = state;
+        self.begun = Instant::now();
 
         self.publisher.publish(Committed {
             state,
@@ -140,7 +143,10 @@ impl Steps {
     /// Opens a view of the store after the last step.
     pub async fn view(&self) -> Result<View> {
         let (view, state) = self.open_view().await?;
-        (state == self.state).then_some(view).ok_or(Error::Timeout)
+        if state != self.state {
+            return Err(Error::Timeout);
+        }
+        Ok(view)
     }
 
     async fn open_view(&self) -> Result<(View, State)> {

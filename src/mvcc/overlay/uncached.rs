@@ -31,9 +31,10 @@ impl Uncached {
 
     /// Reads the records in `view`.
     pub(super) async fn read(&self, view: &View, layout: &Layout) -> Result<Records> {
-        let keys = self.keys.iter().map(|key| layout.current(key));
-        let keys = keys.chain(self.leases.iter().map(|id| layout.lease(*id)));
-        let keys = Vec::from_iter(keys.chain(self.sessions.iter().map(|id| layout.writer(*id))));
+        let currents = self.keys.iter().map(|key| layout.current(key));
+        let leases = self.leases.iter().map(|id| layout.lease(*id));
+        let sessions = self.sessions.iter().map(|id| layout.writer(*id));
+        let keys = Vec::from_iter(currents.chain(leases).chain(sessions));
         let mut stored = view.get_many(&keys).await?.into_iter();
 
         let mut records = Records::default();
@@ -46,8 +47,9 @@ impl Uncached {
             records.leases.push((*id, found));
         }
         for (id, record) in self.sessions.iter().zip(stored) {
-            let found = record.map(SessionRecord::decode).transpose()?;
-            records.sessions.extend(found.map(|session| (*id, session)));
+            if let Some(record) = record {
+                records.sessions.push((*id, SessionRecord::decode(record)?));
+            }
         }
         Ok(records)
     }

@@ -117,10 +117,11 @@ impl Publisher {
         }
 
         self.size.note(&batch);
-        match batch.state.is_partial() {
+        if batch.state.is_partial() {
             // Keep-alives get no response until the transaction ends.
-            true => self.last_step.record(),
-            false => self.lease_clock.confirm(),
+            self.last_step.record();
+        } else {
+            self.lease_clock.confirm();
         }
 
         // Update the cache first, so that a task woken by the new state finds it in the cache.
@@ -154,7 +155,7 @@ impl Publisher {
     pub(crate) fn observe(&self, stamp: &Stamp, job: &Job) {
         let is_follower = !job.leadership.borrow().is_leader;
         // The stamp of an older version depends on its wall clock.
-        let follows_all = job.runs_everywhere || is_follower && stamp.lease_ms.is_some();
+        let follows_all = job.runs_everywhere || (is_follower && stamp.lease_ms.is_some());
         self.lease_clock
             .observe(stamp, self.state().batch.sequence, follows_all);
     }

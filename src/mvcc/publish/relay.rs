@@ -98,19 +98,13 @@ impl Relay {
             return None;
         }
 
-        let (history, _) = layout.subspace(APPENDED_SUBSPACE);
-        let record = |op: &Op| match op {
-            Op::Set(key, change) if key.starts_with(&history) => Some(v1::Record {
-                key: key.clone(),
-                change: change.clone(),
-            }),
-            _ => None,
-        };
-        let records: Vec<_> = ops.iter().filter_map(record).collect();
-        let size = |record: &v1::Record| record.key.len() + record.change.len();
+        let records = history_records(layout, ops);
         let chunks = short_blobs(layout, ops);
+        let record_bytes = records
+            .iter()
+            .map(|record| record.key.len() + record.change.len());
         let chunk_bytes = chunks.iter().map(|chunk| chunk.value.len());
-        let bytes: usize = records.iter().map(size).chain(chunk_bytes).sum();
+        let bytes: usize = record_bytes.chain(chunk_bytes).sum();
         if bytes > BATCH_BYTES_MAX || batch.from == NO_REVISION {
             return Some(Report::state_only(&batch.state));
         }
@@ -176,8 +170,10 @@ impl Report {
 
     /// Returns the encoded batch, or its summary if there is one and `is_summary_enough` is set.
     pub fn encoded(&self, is_summary_enough: bool) -> Bytes {
-        let summary = self.summary.as_ref().filter(|_| is_summary_enough);
-        let message = summary.unwrap_or(&self.full);
+        let message = match &self.summary {
+            Some(summary) if is_summary_enough => summary,
+            _ => &self.full,
+        };
         message.encoded.get_or_init(|| message.encode()).clone()
     }
 }
@@ -198,6 +194,19 @@ impl LazyMessage {
         self.batch.encode(&mut encoded).expect("a vector grows");
         encoded.into()
     }
+}
+
+/// Returns the changes that `ops` append to the history.
+fn history_records(layout: &Layout, ops: &[Op]) -> Vec<v1::Record> {
+    let (history, _) = layout.subspace(APPENDED_SUBSPACE);
+    let record = |op: &Op| match op {
+        Op::Set(key, change) if key.starts_with(&history) => Some(v1::Record {
+            key: key.clone(),
+            change: change.clone(),
+        }),
+        _ => None,
+    };
+    ops.iter().filter_map(record).collect()
 }
 
 /// Returns the first chunks of the blobs that `ops` write, unless they are full. A receiver uses those

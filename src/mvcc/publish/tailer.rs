@@ -98,10 +98,12 @@ impl Tailer {
     pub fn update_has_readers(&self) {
         let lookups = self.publisher.cache.lookups();
         let mut last = self.last_read.lock();
-        if last.0 != lookups || self.publisher.is_watched() {
-            *last = (lookups, Instant::now());
+        let (last_lookups, last_time) = &mut *last;
+        if *last_lookups != lookups || self.publisher.is_watched() {
+            *last_lookups = lookups;
+            *last_time = Instant::now();
         }
-        let has_readers = last.1.elapsed() < READER_IDLE_TIMEOUT;
+        let has_readers = last_time.elapsed() < READER_IDLE_TIMEOUT;
         self.has_readers
             .send_if_modified(|before| std::mem::replace(before, has_readers) != has_readers);
     }
@@ -115,9 +117,10 @@ impl Tailer {
             let is_idle = self.job.runs_everywhere && previous_state.replace(state) == Some(state);
 
             // Subscribe before reading, so that no write after the read is missed.
-            let changed = match is_idle || self.relaying() == NO_WRITER {
-                true => self.job.store.changed_elsewhere(&self.job.layout.state()),
-                false => tokio::time::sleep(POLL_INTERVAL).boxed(),
+            let changed = if is_idle || self.relaying() == NO_WRITER {
+                self.job.store.changed_elsewhere(&self.job.layout.state())
+            } else {
+                tokio::time::sleep(POLL_INTERVAL).boxed()
             };
 
             match self.poll_store(Consistency::Serializable).await {
@@ -145,7 +148,10 @@ impl Tailer {
     /// it responds.
     pub fn known(&self) -> Option<State> {
         let alone_since = self.alone_since()?;
-        (self.alone_since.load(Ordering::Acquire) == alone_since).then(|| self.publisher.state())
+        if self.alone_since.load(Ordering::Acquire) != alone_since {
+            return None;
+        }
+        Some(self.publisher.state())
     }
 
     /// Returns whether this server is the only writer. After catching up once, it can then serve
@@ -391,10 +397,10 @@ impl Tailer {
         }
         let last = writer_record::last(view, &self.job.layout, known.batch.writer).await?;
         let is_undone = last.is_some_and(|last| last.record.sequence < known.batch.sequence);
-        match is_undone || state.lacks(known) {
-            true => Err(Error::InstanceRestored),
-            false => Ok(()),
+        if is_undone || state.lacks(known) {
+            return Err(Error::InstanceRestored);
         }
+        Ok(())
     }
 
     /// Publishes all batches up to `state`, the state of `view`, so that a write can be evaluated
@@ -425,8 +431,12 @@ impl Tailer {
         let puts = changes.iter().filter_map(|(_, change)| change.put.as_ref());
         let expanded_bytes: u64 = puts.map(|put| put.value.len_bytes()).sum();
         let fits = expanded_bytes <= self.publisher.buffer_bytes() as u64;
-        let commits = (is_watched && fits).then(|| self.commits(from, &changes));
-        let (commits, missing) = commits.flatten().unwrap_or_default();
+        let events = if is_watched && fits {
+            self.commits(from, &changes)
+        } else {
+            None
+        };
+        let (commits, missing) = events.unwrap_or_default();
 
         Committed {
             state,
@@ -445,9 +455,10 @@ impl Tailer {
                 .map(|(_, change)| (change.key, change.put))
                 .collect(),
             // Watchers need previous versions, so cache every change.
-            admission: match is_watched {
-                true => Admission::All,
-                false => Admission::Known,
+            admission: if is_watched {
+                Admission::All
+            } else {
+                Admission::Known
             },
         }
     }
@@ -475,24 +486,26 @@ impl Tailer {
         }
 
         let mut next = Some(changes::after(layout, from));
-        let (mut pulled, mut bytes) = (Vec::new(), 0);
+        let mut pulled = Vec::new();
+        let mut bytes = 0;
         // Only its chunk shows the stored size of a compressed value.
         let counts_size = self.publisher.size.estimate().is_some() && self.job.store.is_on_disk();
-        let needs_values = self.publisher.is_watched() || counts_size && state.compresses();
+        let needs_values = self.publisher.is_watched() || (counts_size && state.compresses());
         while let Some(start) = next {
             // Readers load the values that they ask for.
-            let page = match needs_values {
-                true => changes::page_with_values(view, layout, &start, state.revision).await?,
-                false => changes::page(view, layout, &start, state.revision).await?,
+            let (page, next_start) = if needs_values {
+                changes::page_with_values(view, layout, &start, state.revision).await?
+            } else {
+                changes::page(view, layout, &start, state.revision).await?
             };
-            for (_, change) in &page.0 {
+            for (_, change) in &page {
                 let put = change.put.as_ref().filter(|put| put.value.held().is_some());
                 bytes += CHANGE_MEMORY_BYTES
                     + change.key.len()
                     + put.map_or(0, |put| put.value.len_bytes() as usize);
             }
-            pulled.extend(page.0);
-            next = page.1;
+            pulled.extend(page);
+            next = next_start;
             if pulled.len() > PULL_CHANGES_MAX || bytes > self.publisher.buffer_bytes() {
                 return Ok(None);
             }
@@ -508,7 +521,8 @@ impl Tailer {
         changes: &[(Revision, Change)],
     ) -> Option<(Vec<Commit>, MissingValues)> {
         let mut before = HashMap::new();
-        let (mut commits, mut missing) = (Vec::new(), Vec::new());
+        let mut commits = Vec::new();
+        let mut missing = Vec::new();
         for transaction in changes.chunk_by(|(one, _), (next, _)| one.main == next.main) {
             // Copy the changes: events wait for slow clients, and a slice could keep a whole log
             // entry alive.
