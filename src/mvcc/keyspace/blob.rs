@@ -320,7 +320,7 @@ pub async fn collect_orphans(job: &Job, marks: &mut Marks, now_ms: i64) -> Resul
     }
 }
 
-/// Age after which a writer record is considered abandoned.
+/// Age after which a writer record or the marker of a staged blob is considered abandoned.
 pub const STALE_AGE_MS: i64 = 24 * 3_600_000;
 
 #[cfg(test)]

@@ -24,9 +24,9 @@ const SKEW_MS: i64 = 60_000;
 /// Returns the new revision, if `known` is the highest one that any source shows, and clients may have
 /// seen `bump` more. The caller marks it as compacted. A `bump` of 0 keeps the revision.
 ///
-/// The step to the clock's revision replaces the first [`BUMP_MARGIN`] of the bump. Adding that margin
-/// as well would take a recently raised revision beyond the clock. The next restore of older data
-/// would then get a lower revision than clients have seen.
+/// The step to the clock's revision replaces the first [`BUMP_MARGIN`] of the bump. Adding that
+/// margin as well would take a recently raised revision beyond the clock. The next restore of older
+/// data would then get a lower revision than clients have seen.
 pub(crate) fn revision_after(known: i64, bump: i64, now_ms: i64) -> i64 {
     if bump == 0 {
         return known;
@@ -54,7 +54,8 @@ pub(crate) fn revision_at_least(known: i64, bump: i64, now_ms: i64) -> i64 {
     revision.saturating_add(bump.min(BUMP_MARGIN))
 }
 
-/// Returns a warning if the clock would not raise a later recovery from older data above `revision`.
+/// Returns a warning if the clock would not raise a later recovery from older data above
+/// `revision`.
 pub(crate) fn clock_warning(revision: i64, now_ms: i64) -> Option<String> {
     // A later time than the year 9999 cannot be printed.
     let since_1970 = Duration::from_millis(now_ms.clamp(0, 253_402_300_799_000).unsigned_abs());

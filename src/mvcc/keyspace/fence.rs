@@ -34,7 +34,8 @@ impl State {
         format_of(self.batch.sequence)
     }
 
-    /// Returns the state before the first write. Its format allows compressed values if `compresses`.
+    /// Returns the state before the first write. Its format allows compressed values if
+    /// `compresses`.
     pub(crate) fn initial(compresses: bool) -> Self {
         let format = if compresses { COMPRESSED_FORMAT } else { 0 };
         let sequence = u64::from(format) << COUNTER_BITS;

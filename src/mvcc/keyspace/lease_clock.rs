@@ -49,8 +49,8 @@ impl Stamp {
         self.lease_ms.unwrap_or(self.record.time_ms)
     }
 
-    /// Encodes the record for subspace `w`. Older versions take the time for leases from `time_ms`, so
-    /// that field holds the lease clock, and the keyspace time is appended.
+    /// Encodes the record for subspace `w`. Older versions take the time for leases from `time_ms`,
+    /// so that field holds the lease clock, and the keyspace time is appended.
     pub fn encode(&self) -> Bytes {
         let Some(time_ms) = self.lease_ms else {
             return self.record.encode();
@@ -242,8 +242,9 @@ impl LeaseClock {
         };
         let allowed_ms = inner.allowed_ms.replace(latest_ms);
         if stamp.record.sequence > published + 1 {
-            // This server has missed batches, and the writer may have used up the tolerance for their
-            // stamps. Those follow the last stamp that this server has seen, so keep to its limit.
+            // This server has missed batches, and the writer may have used up the tolerance for
+            // their stamps. Those follow the last stamp that this server has seen, so keep to its
+            // limit.
             latest_ms = allowed_ms.unwrap_or(time_ms).clamp(time_ms, latest_ms);
         }
 

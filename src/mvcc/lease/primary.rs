@@ -7,8 +7,8 @@ use crate::mvcc::keyspace::renewals::{Checked, Primary, Renewal};
 use crate::mvcc::overlay::Overlay;
 use std::time::Duration;
 
-/// After each [`check`], the stored deadline of a lease in memory is at least this far beyond the real
-/// one.
+/// After each [`check`], the stored deadline of a lease in memory is at least this far beyond the
+/// real one.
 pub(crate) const HORIZON: Duration = Duration::from_secs(300);
 
 /// Starts the TTL of a lease in memory, if this server leads and is the primary. Returns whether it

@@ -105,8 +105,9 @@ impl Overlay {
         (own.split_to(key.len()), own)
     }
 
-    /// Returns the form in which a new value is stored. If it needs a blob, this writes the blob and
-    /// counts it as growth of the instance. `compressed` has its chunks, if they are compressed already.
+    /// Returns the form in which a new value is stored. If it needs a blob, this writes the blob
+    /// and counts it as growth of the instance. `compressed` has its chunks, if they are compressed
+    /// already.
     pub(super) fn store_value(&mut self, value: &Bytes, compressed: Vec<Bytes>) -> Value {
         if value.len() <= BLOB_THRESHOLD_BYTES {
             return Value::Inline(value.clone());

@@ -305,9 +305,9 @@ impl Tailer {
         let _offer = view.remote().is_some().then(|| self.offer(view, state));
         let _guard = self.pulling.lock().await;
 
-        // A pull from another member takes round trips, so pull up to the newest waiting view, which
-        // serves all waiting tasks. An error is ignored here, because the task that owns that view
-        // gets it when it holds the lock.
+        // A pull from another member takes round trips, so pull up to the newest waiting view,
+        // which serves all waiting tasks. An error is ignored here, because the task that owns that
+        // view gets it when it holds the lock.
         let newest = self.newest_waiting.lock().upgrade();
         if let Some((newer_view, newer)) = newest.as_deref()
             && newer.batch.sequence > state.batch.sequence
@@ -348,8 +348,8 @@ impl Tailer {
             rollback_check?;
 
             if state.auth.enabled && view.remote().is_some() {
-                // Load the rules while the peer serves this view. If the peer is lost, this member's
-                // own store may lack the rules that authorize the operator.
+                // Load the rules while the peer serves this view. If the peer is lost, this
+                // member's own store may lack the rules that authorize the operator.
                 let rules = &self.publisher.rules;
                 rules.load(state.auth, view, &self.job.layout).await?;
             }
