@@ -177,7 +177,8 @@ pub(crate) async fn released(
     layout: &Layout,
     holders: &mut Holders,
 ) -> Result<Option<Vec<Op>>> {
-    let (start, end) = (hold_key(layout, 0), hold_key(layout, u64::MAX));
+    let start = hold_key(layout, 0);
+    let end = hold_key(layout, u64::MAX);
     let found = view.scan(&start, &end, PAGE, Direction::Forward).await?;
     let known = std::mem::take(holders);
     holders.extend(found.items.into_iter().map(|record| {

@@ -63,11 +63,8 @@ pub(super) fn extend(overlay: &mut Overlay, id: i64, lease: LeaseRecord) {
 
 /// Makes this server the primary, if the record still has the ID `previous`.
 pub(crate) async fn take_over(overlay: &mut Overlay, previous: u64) -> Result<()> {
-    if overlay
-        .primary()
-        .await?
-        .is_some_and(|primary| primary.id == previous)
-    {
+    let primary = overlay.primary().await?;
+    if primary.is_some_and(|primary| primary.id == previous) {
         become_primary(overlay);
     }
     Ok(())

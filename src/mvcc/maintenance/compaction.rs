@@ -111,10 +111,11 @@ impl Lookahead {
             for (revision, change) in page {
                 count += 1;
                 bytes += change.key.len() + change.value_bytes();
-                let replaced = change.replaced.map(|replaced| replaced.revision);
-                ahead
-                    .replaced
-                    .extend(replaced.filter(|replaced| *replaced >= from));
+                if let Some(replaced) = change.replaced
+                    && replaced.revision >= from
+                {
+                    ahead.replaced.insert(replaced.revision);
+                }
                 ahead.until = revision.next();
                 if count >= AHEAD.items || bytes >= AHEAD.bytes {
                     return Ok(ahead);
