@@ -63,6 +63,7 @@ impl Threads {
             Some((runtime, _)) => tasks.spawn_on(work, runtime),
             None => tasks.spawn(work),
         };
+
         async move {
             match tasks.join_next().await {
                 Some(Ok(done)) => done,

@@ -21,6 +21,7 @@ pub(crate) fn log_oversized_request(size: usize, limit: usize) {
         }
         *count += 1;
     }
+
     tracing::warn!(
         size,
         limit,

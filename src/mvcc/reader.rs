@@ -101,6 +101,7 @@ impl KeyspaceReader {
         if *start < self.changes_after(state.compacted.max(0)) {
             return Err(Error::Compacted);
         }
+
         let (page, next) = changes::page_with_values(&view, &self.layout, start, until).await?;
         let (mut records, mut bytes) = (Vec::new(), 0);
         for (at, change) in page {
@@ -110,6 +111,7 @@ impl KeyspaceReader {
             if bytes >= PAGE_BYTES {
                 return Ok((records, Some(self.layout.history(at))));
             }
+
             records.push(match change.put {
                 Some(put) => {
                     let value = lookup::value(&view, &self.layout, &put.value).await?;

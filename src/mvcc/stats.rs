@@ -8,7 +8,7 @@ use std::time::Duration;
 const TIMES: (Duration, usize) = (Duration::from_micros(100), 17);
 /// Bucket count of the batch size histogram. The first bound is 1.
 const BATCH_BOUNDS: usize = 11;
-/// The same for the round trips of a batch.
+/// Bucket count of the histogram of a batch's round trips. The first bound is 1.
 const ROUND_TRIP_BOUNDS: usize = 5;
 
 /// Operation counts for a group of requests, counted the way etcd counts them.

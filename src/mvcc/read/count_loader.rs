@@ -81,6 +81,7 @@ impl CountLoader {
         if !self.reach(revision).await {
             return Ok(None);
         }
+
         let mut permit = None;
         for _ in 0..=ATTEMPTS {
             match self.cache().count(revision, from, end) {
@@ -157,6 +158,7 @@ impl CountLoader {
         if self.cache().unknown().is_some() {
             self.restore().await?;
         }
+
         while let Some(range) = cold.clone().filter(|_| self.has_readers()) {
             // Loading more would evict other items.
             if self.cache().is_nearly_full() {
@@ -166,6 +168,7 @@ impl CountLoader {
             let fill = self.cache().fill(&range);
             *cold = self.read_some(range, fill, PAGES).await?;
         }
+
         // Only the leader counts. The other servers read its checkpoint.
         while let Some(range) = self.cache().unknown().filter(|_| self.job.leads()) {
             self.read(range).await?;
@@ -173,6 +176,7 @@ impl CountLoader {
         while let Some(range) = self.cache().large() {
             self.read(range).await?;
         }
+
         let (revision, keys) = self.cache().total();
         let keys = keys.unwrap_or(0) as i64;
         let last = self.checkpoint.load(Ordering::Relaxed);
@@ -211,11 +215,13 @@ impl CountLoader {
             }
             Err(error) => return Err(error),
         };
+
         let began = checkpoint.revision;
         let keys: usize = checkpoint.buckets.iter().map(|(_, keys)| keys).sum();
         if state.revision - began > REPLAY_REVISIONS.max(keys as i64) {
             return Ok(());
         }
+
         let mut counts = Counts::restored(checkpoint);
         let mut next = changes::after(layout, began);
         // Compaction deletes the history below its revision.
@@ -230,6 +236,7 @@ impl CountLoader {
                         next = more;
                         continue;
                     }
+
                     next = changes::after(layout, state.revision);
                     counts.advance(state.revision);
                     if self.reach(state.revision).await && self.cache().adopt(&mut counts) {
@@ -243,6 +250,7 @@ impl CountLoader {
                 }
                 Err(error) => return Err(error),
             }
+
             match lookup::open_view(store, layout, Consistency::Linearizable).await {
                 // Retry with the previous view. If it has expired, the loop ends up here again.
                 Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
@@ -265,6 +273,7 @@ impl CountLoader {
         if revision <= self.checkpoint.load(Ordering::Relaxed) {
             return Ok(());
         }
+
         let view = self.job.store.view(Consistency::Linearizable).await?;
         if checkpoint::save(&self.job, &view, checkpoint).await? {
             self.checkpoint.fetch_max(revision, Ordering::Relaxed);
@@ -308,6 +317,7 @@ impl CountLoader {
         if state.is_partial() || !self.reach(state.revision).await {
             return Err(StoreError::ViewExpired.into());
         }
+
         let mut left = Some(range.clone());
         // A server opens many tenants at once, and their values do not all fit in its memory.
         let loads_blobs = fill.adds_items() && !self.job.runs_everywhere;
@@ -319,6 +329,7 @@ impl CountLoader {
             if !cursor.is_filling() {
                 break;
             }
+
             for index in 0..page.len() {
                 let is_wanted = loads_blobs && page[index].1.value.unloaded().is_some();
                 // An unreadable blob must not stop the counting. Its reader gets the error.
@@ -329,6 +340,7 @@ impl CountLoader {
                     break;
                 }
             }
+
             left = cursor.rest().cloned();
             // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
@@ -342,11 +354,13 @@ impl CountLoader {
         if states.borrow().revision >= revision {
             return true;
         }
+
         if let Some(tailer) = &self.tailer
             && tailer.refresh().await.is_err()
         {
             return false;
         }
+
         let reached = states.wait_for(|state| state.revision >= revision);
         matches!(
             tokio::time::timeout(PUBLISH_GRACE, reached).await,

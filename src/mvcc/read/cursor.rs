@@ -27,6 +27,7 @@ const PAGE: PageLimit = PageLimit {
 /// pages help because the records between one page's changes are read too, and read again for the
 /// next page.
 const OLD_PAGES_MAX: usize = 4;
+/// A page that is read within this time counts as fast.
 const QUICK: Duration = Duration::from_millis(300);
 
 /// The page size when reading only to reach a count bucket boundary: about what a store returns in
@@ -93,6 +94,7 @@ pub struct Cursor<'a> {
     deadline: Option<tokio::time::Instant>,
 }
 
+/// Samples of a scan at an older revision, from which the number of remaining keys follows.
 enum Samples {
     /// Those of an earlier scan of the range.
     Known(Arc<Scan>),
@@ -180,14 +182,14 @@ impl<'a> Cursor<'a> {
         range: KeyRange,
         revision: i64,
     ) -> Self {
-        let latest = revision <= 0 || (revision == newest && overlay.is_none());
+        let is_latest = revision <= 0 || (revision == newest && overlay.is_none());
         Self {
             store,
             layout,
             source,
             blob_view: Mutex::new(None),
             overlay,
-            at: if latest {
+            at: if is_latest {
                 At::Latest
             } else {
                 At::Revision(revision)
@@ -218,7 +220,10 @@ impl<'a> Cursor<'a> {
 
     /// Applies [`View::outlast_hung_reads`] to the current view and to all later ones.
     pub(crate) fn outlast_hung_reads(&mut self) {
-        self.store = self.store.take().map(|it| it.reading(Replica::Lasting));
+        self.store = self
+            .store
+            .take()
+            .map(|store| store.reading(Replica::Lasting));
         if let Source::View(view) = &mut self.source {
             view.outlast_hung_reads();
         }
@@ -234,7 +239,8 @@ impl<'a> Cursor<'a> {
     /// them, if the view has the history from that revision to the snapshot's.
     pub(crate) fn starting_from(mut self, snapshot: Option<Snapshot>) -> Self {
         if let At::Revision(revision) = self.at {
-            self.later = snapshot.filter(|it| (revision..=self.pinned).contains(&it.revision));
+            self.later =
+                snapshot.filter(|snapshot| (revision..=self.pinned).contains(&snapshot.revision));
         }
         self
     }
@@ -254,6 +260,7 @@ impl<'a> Cursor<'a> {
                     ),
                 });
             }
+
             let boundary = count_loader.boundary(start, start);
             self.mark = boundary.map(|boundary| (boundary, 0));
             self.count_loader = Some(count_loader);
@@ -329,6 +336,7 @@ impl<'a> Cursor<'a> {
         let Some(rest) = &self.rest else {
             return Ok(Some(self.walked));
         };
+
         let revision = self.revision();
         match (&self.count_loader, &self.mark) {
             _ if matches!(self.samples, Some(Samples::Known(_))) => Ok(None),
@@ -372,6 +380,7 @@ impl<'a> Cursor<'a> {
             {
                 return Err(StoreError::ViewExpired.into());
             }
+
             let page = match self.at {
                 At::Latest => self.latest_page(rest.clone()).await,
                 // Store reads are boxed here and below to keep the future small for cache hits.
@@ -412,6 +421,7 @@ impl<'a> Cursor<'a> {
             let before = page.partition_point(|(key, _)| *key < boundary);
             self.mark = Some((boundary, self.walked + before));
         }
+
         match &mut self.samples {
             Some(Samples::Known(scan)) if self.known_count.is_none() => {
                 self.known_count = scan.count_from(page).map(|rest| self.walked + rest);
@@ -438,6 +448,7 @@ impl<'a> Cursor<'a> {
             self.rest = None;
             return Ok(items);
         }
+
         let (mut items, more) = match &mut self.source {
             Source::Cached(snapshot) => snapshot.next_page(),
             Source::View(_) | Source::Released => Box::pin(self.live_page(&rest)).await?,
@@ -450,6 +461,7 @@ impl<'a> Cursor<'a> {
             }
             None => self.fill_cache(&rest, &items),
         }
+
         if let Some(overlay) = self.overlay {
             items = overlaid(items, overlay, &rest, covered.as_ref());
         }
@@ -497,14 +509,15 @@ impl<'a> Cursor<'a> {
         let cached = self
             .later
             .as_mut()
-            .and_then(|it| it.headers_from(start, limit));
+            .and_then(|snapshot| snapshot.headers_from(start, limit));
+
         // The scan of the index ends about where the live keys fill the page. Otherwise every page
         // would pass over the entries that compaction has deleted from the rest of the range.
         let until = match (&cached, &self.count_loader) {
             (Some((live, true)), _) => live.last().map(|(key, _)| successor(key)),
             (None, Some(loader)) => {
                 let boundary = loader.cache().boundary_beyond(start, limit);
-                boundary.filter(|it| rest.contains(it))
+                boundary.filter(|boundary| rest.contains(boundary))
             }
             _ => None,
         };
@@ -514,6 +527,8 @@ impl<'a> Cursor<'a> {
         };
         let (mut changed, undecided) = self.changed_after(&covered, revision).await?;
         let undecided = undecided.or(until.filter(|_| cached.is_none()));
+
+        // Read the live keys only as far as the index has been scanned.
         let decided = match &undecided {
             Some(key) => KeyRange::Span(rest.start().clone(), Some(key.clone())),
             None => rest.clone(),
@@ -527,6 +542,7 @@ impl<'a> Cursor<'a> {
         };
         let last = live.last().filter(|_| more);
         let beyond = last.map(|(key, _)| successor(key)).or(undecided);
+
         let mut items = Vec::with_capacity(live.len());
         let mut chains = Vec::new();
         for (key, current) in live {
@@ -541,6 +557,8 @@ impl<'a> Cursor<'a> {
                 chains.push((key, newest));
             }
         }
+        // The keys that remain in `changed` are not among the live keys. Those from `beyond` on
+        // belong to a later page.
         if let Some(beyond) = &beyond {
             changed.split_off(beyond);
         }
@@ -549,6 +567,7 @@ impl<'a> Cursor<'a> {
             items.extend(self.walk_back(chains, revision).await?);
             items.sort_unstable_by(|(a, _), (b, _)| a.cmp(b));
         }
+
         self.rest = beyond.and_then(|key| at_or_after(&rest, key));
         self.min_items = match items.is_empty() {
             true => (4 * self.min_items).min(PAGE.items * OLD_PAGES_MAX),
@@ -576,6 +595,7 @@ impl<'a> Cursor<'a> {
         let limit = self.page_limit();
         let scan = self.view()?.scan(&start, &end, limit, Direction::Forward);
         let page = scan.await?;
+
         let mut changed = BTreeMap::new();
         let mut last = None;
         for (store_key, _) in &page.items {
@@ -585,6 +605,7 @@ impl<'a> Cursor<'a> {
             }
             last = Some(key);
         }
+
         let undecided = last.filter(|_| page.more).map(|key| match &changed {
             changed if changed.contains_key(&key) => successor(&key),
             _ => key,
@@ -646,6 +667,7 @@ fn overlaid(
     let mut changes = overlay
         .range::<Bytes, _>((Bound::Included(range.start()), upper))
         .peekable();
+
     let mut merged = Vec::with_capacity(items.len());
     for item in items {
         while let Some((key, change)) = changes.next_if(|(key, _)| **key < item.0) {

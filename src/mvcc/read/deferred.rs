@@ -19,15 +19,15 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-/// A response with more bytes of unread blobs than this is worth deferring. A smaller one is read at
-/// once, which also caches its blobs. The limit is small in unit tests so that they reach it.
+/// A response with more bytes of unread blobs than this is worth deferring. A smaller one is read
+/// at once, which also caches its blobs. The limit is small in unit tests so that they reach it.
 const DEFERRED_BYTES_MIN: usize = if cfg!(test) { 8 << 10 } else { 16 << 20 };
 /// A batch ends with the item that brings its encoded size to this.
 const BATCH_BYTES: usize = if cfg!(test) { 4 << 10 } else { 256 << 10 };
 /// No further batch is started while those in progress have this size.
 pub(crate) const AHEAD_BYTES: usize = 6 * BATCH_BYTES;
-/// How long a response keeps its view, which stops a local store from freeing disk space. Afterwards,
-/// the response fails if a compaction deletes a value that it has not sent yet.
+/// How long a response keeps its view, which stops a local store from freeing disk space.
+/// Afterwards, the response fails if a compaction deletes a value that it has not sent yet.
 const VIEW_AGE_MAX: Duration = Duration::from_secs(60);
 /// The number of new views in a row that may expire before a batch has been read.
 const VIEWS_MAX: usize = 10;
@@ -39,16 +39,16 @@ pub fn unread_sizes(items: &[Item]) -> impl Iterator<Item = usize> {
     unread.map(|value| value.len_bytes() as usize)
 }
 
-/// Returns the memory that the blobs of `items` take if they are read while the response is sent, or
-/// `None` if they should be read at once. They may take `bytes_max` at once.
+/// Returns the memory that the blobs of `items` take if they are read while the response is sent,
+/// or `None` if they should be read at once. Blobs that are read at once may take `bytes_max`.
 pub fn memory_if_worthwhile(items: &[Item], bytes_max: usize) -> Option<usize> {
     let bytes: usize = unread_sizes(items).sum();
     let deferred = batches_bytes(unread_sizes(items).max()?);
     (bytes > DEFERRED_BYTES_MIN.min(bytes_max)).then_some(deferred)
 }
 
-/// Returns the memory that it takes to encode `parts` in batches, or `None` if too few of their values
-/// are compressed to be worth other threads.
+/// Returns the memory that it takes to encode `parts` in batches, or `None` if too few of their
+/// values are compressed to be worth other threads.
 pub(super) fn memory_to_expand(parts: &VecDeque<Part>) -> Option<usize> {
     let sizes = || parts.iter().flat_map(|part| unread_sizes(part.items()));
     let memory = batches_bytes(sizes().max()?);
@@ -86,7 +86,8 @@ pub struct Source {
     cache: Fill,
     /// A view that has all the blobs, until it expires or is [`VIEW_AGE_MAX`] old.
     first: Mutex<Option<View>>,
-    /// A later view of a remote store, where opening one takes a round trip.
+    /// A later view of a remote store, where opening one takes a round trip, and the compacted
+    /// revision in that view.
     later: Mutex<Option<(View, i64)>>,
 }
 
@@ -101,6 +102,7 @@ impl Source {
             first: Mutex::new(Some(view)),
             later: Mutex::new(None),
         });
+
         let held = Arc::downgrade(&source);
         crate::task::spawn(async move {
             tokio::time::sleep(VIEW_AGE_MAX).await;
@@ -111,12 +113,14 @@ impl Source {
         source
     }
 
-    /// Returns a view and its compacted revision, as far as it matters to this source.
+    /// Returns a view and its compacted revision. For the first view, that is given as 0, because
+    /// it has all the blobs.
     async fn view(&self) -> Result<(View, i64)> {
         let first = self.first.lock().clone().map(|view| (view, 0));
         if let Some(held) = first.or_else(|| self.later.lock().clone()) {
             return Ok(held);
         }
+
         let is_local = self.store.is_on_disk();
         let consistency = match is_local {
             true => Consistency::Serializable,
@@ -132,9 +136,10 @@ impl Source {
     /// Loads the values of `items` that are not in memory.
     async fn load(&self, items: &mut [Item]) -> Result<()> {
         self.cache.take_blobs(items);
-        if items.iter().all(|(_, it)| it.value.held().is_some()) {
+        if items.iter().all(|(_, item)| item.value.held().is_some()) {
             return Ok(());
         }
+
         for _ in 0..VIEWS_MAX {
             let (view, compacted) = self.view().await?;
             match self.load_in(&view, items).await {
@@ -154,9 +159,10 @@ impl Source {
         let loading = blob::load(
             view,
             &self.layout,
-            items.iter_mut().map(|(_, it)| &mut it.value),
+            items.iter_mut().map(|(_, item)| &mut item.value),
         );
         loading.await?;
+
         // The remaining blobs are long or missing.
         let mut reads = Vec::new();
         for (_, current) in items {
@@ -207,6 +213,7 @@ impl Batches {
                 self.parts.pop_front();
             }
         }
+
         let source = self.source.clone();
         let work = async move {
             let mut items = Vec::from_iter(batch.iter().flat_map(Part::items).cloned());
@@ -241,9 +248,9 @@ impl Batches {
         Poll::Ready(Ok(()))
     }
 
-    /// Returns the next batch, no bytes while it is in progress, or `None` at the end. A caller that
-    /// never calls [`poll_ready`](Self::poll_ready) gets batches of `target_bytes`, which are encoded
-    /// on its own thread. The store's reads must then never suspend.
+    /// Returns the next batch, no bytes while it is in progress, or `None` at the end. A caller
+    /// that never calls [`poll_ready`](Self::poll_ready) gets batches of `target_bytes`, which are
+    /// encoded on its own thread. The store's reads must then never suspend.
     pub(super) fn take(&mut self, target_bytes: usize) -> Result<Option<Bytes>> {
         if self.ready.is_some() || !self.started.is_empty() {
             return Ok(Some(self.ready.take().unwrap_or_default()));

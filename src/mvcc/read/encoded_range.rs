@@ -69,6 +69,7 @@ impl EncodedRange {
         if !is_plain {
             return None;
         }
+
         let limit = usize::try_from(request.limit)
             .ok()
             .filter(|limit| *limit > 0);
@@ -79,6 +80,7 @@ impl EncodedRange {
             remaining -= part.to - part.from;
         }
         parts.retain(|part| part.from < part.to);
+
         let begin = RangeResponse {
             header: Some(header),
             ..Default::default()
@@ -88,6 +90,7 @@ impl EncodedRange {
             count: snapshot.count as i64,
             ..Default::default()
         };
+
         let mut left_bytes = begin.encoded_len() + end.encoded_len();
         for item in parts.iter().flat_map(Part::items) {
             item.1.value.held()?;
@@ -113,6 +116,7 @@ impl EncodedRange {
             let (bytes, max) = (left_bytes, RESPONSE_BYTES_MAX);
             return Err(Error::AnswerTooLarge { bytes, max });
         }
+
         let Selection {
             items,
             response: mut end,
@@ -190,7 +194,7 @@ impl EncodedRange {
     pub(crate) fn held_bytes(&self) -> usize {
         self.parts
             .iter()
-            .map(|it| read::held_bytes(it.items()))
+            .map(|part| read::held_bytes(part.items()))
             .sum()
     }
 
@@ -218,12 +222,14 @@ impl EncodedRange {
         if let Some(begin) = self.begin.take() {
             begin.encode_raw(chunk);
         }
+
         if let Some(batches) = &mut self.deferred
             && let Some(batch) = batches.take(CHUNK_BYTES)?
         {
             chunk.extend_from_slice(&batch);
             return Ok(true);
         }
+
         while let Some(part) = self.parts.front_mut() {
             while let Some(item) = part.items().first() {
                 if chunk.len() >= CHUNK_BYTES {
@@ -237,6 +243,7 @@ impl EncodedRange {
             }
             self.parts.pop_front();
         }
+
         end.encode_raw(chunk);
         (self.end, self.deferred, self.memory) = (None, None, None);
         Ok(true)

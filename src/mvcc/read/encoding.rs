@@ -52,6 +52,7 @@ pub(super) fn encode(items: &[Item], mut response: RangeResponse) -> Result<Byte
         header: response.header.take(),
         ..Default::default()
     };
+
     begin.encode_raw(&mut out);
     for item in items {
         encode_item(item, &mut out)?;
@@ -74,6 +75,7 @@ pub(super) fn encode_item((key, current): &Item, out: &mut BytesMut) -> Result<(
             int64::encode(tag, &field, out);
         }
     };
+
     let stored = current.value.held().expect("the value has been loaded");
     let value_bytes = current.value.len_bytes() as usize;
     encode_key(KVS, WireType::LengthDelimited, out);

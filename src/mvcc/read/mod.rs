@@ -107,6 +107,7 @@ pub async fn select(
         }),
         ..Default::default()
     };
+
     let target = request.sort_target();
     // Given a target but no order, etcd sorts ascending, but only after it has applied the limit.
     let order = match (request.sort_order(), target) {
@@ -118,6 +119,7 @@ pub async fn select(
     let keep = items_wanted(request);
     let by_value = target == SortTarget::Value;
     let is_long_scan = may_take_long(request) && !cursor.is_cached();
+
     let mut kept = Vec::new();
     loop {
         if kept.len() >= keep
@@ -126,6 +128,7 @@ pub async fn select(
             response.count = count as i64;
             break;
         }
+
         let _permit = match is_long_scan {
             true => memory.page_permit().await,
             false => None,
@@ -134,6 +137,7 @@ pub async fn select(
             response.count = cursor.walked() as i64;
             break;
         };
+
         let before = kept.len();
         let matching = page
             .into_iter()
@@ -151,6 +155,7 @@ pub async fn select(
         }
         reserve(&kept[before..], cursor.is_cached(), memory)?;
     }
+
     if by_value {
         load_values(cursor, &mut kept, memory).await?;
     }
@@ -161,6 +166,7 @@ pub async fn select(
             _ => compare(target, a, b),
         });
     }
+
     if limit > 0 && kept.len() > limit {
         kept.truncate(limit);
         response.more = true;

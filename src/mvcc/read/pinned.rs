@@ -67,6 +67,7 @@ impl<'a> Views<'a> {
             self.view.outlast_hung_reads();
             return Ok(());
         }
+
         let expired = || Error::Store(StoreError::ViewExpired);
         self.renew(expired()).await?;
         // A deletion in progress notices the hold only at its next batch.
@@ -101,6 +102,7 @@ impl<'a> Views<'a> {
             Error::Store(StoreError::ViewExpired) => self.outage = None,
             error => self.back_off(error).await?,
         }
+
         if self.views == VIEWS_MAX {
             return Err(StoreError::ViewExpired.into());
         }
@@ -115,9 +117,12 @@ impl<'a> Views<'a> {
             return Err(Error::InstanceRestored);
         }
         (self.view, self.state) = (view, state);
+
         if next == self.next {
             return Ok(true);
         }
+
+        // A compaction has deleted history since the last view, so the read must start again.
         if self.attempts == ATTEMPTS_MAX {
             let message = "compaction repeatedly deleted history while it was being read";
             return Err(StoreError::Unavailable(message.into()).into());

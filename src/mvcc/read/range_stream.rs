@@ -63,9 +63,9 @@ impl RangeChunks {
         }
     }
 
-    /// Returns the chunks as a stream of encoded `RangeResponse` messages. A task on `threads` reads
-    /// their items, so that it can release the view while the client is not polling. That task holds
-    /// `memory`.
+    /// Returns the chunks as a stream of encoded `RangeResponse` messages. A task on `threads`
+    /// reads their items, so that it can release the view while the client is not polling. That
+    /// task holds `memory`.
     pub fn into_stream(
         self,
         threads: &Threads,
@@ -82,6 +82,7 @@ impl RangeChunks {
             // The memory stays reserved until at most one chunk is left.
             let _ = chunks.reserve_many(CHUNKS_AHEAD - 1).await;
         });
+
         // The box keeps the stream `Unpin`.
         Box::pin(stream::try_unfold(taken, |mut taken| async move {
             match taken.recv().await {
@@ -99,6 +100,7 @@ impl RangeChunks {
                 self.cursor.release_view();
                 held_since = Instant::now();
             }
+
             let reserve = || chunks.reserve_many(free_slots);
             let permits = match tokio::time::timeout(IDLE_TIMEOUT, reserve()).await {
                 Ok(permits) => permits,
@@ -107,17 +109,21 @@ impl RangeChunks {
                     reserve().await
                 }
             };
-            let Some(permit) = permits.ok().and_then(|mut it| it.next()) else {
+            let Some(permit) = permits.ok().and_then(|mut permits| permits.next()) else {
                 return;
             };
+
             let Selection { items, response } = match self.next().await {
                 Ok(chunk) => chunk,
                 Err(error) => return permit.send(async { Err(error) }.boxed()),
             };
             let is_last = response.header.is_some();
             // Nothing is read ahead of a chunk with a large value, which limits the memory.
-            let is_large = items.iter().any(|it| encoding::item_len(it) > CHUNK_BYTES);
+            let is_large = items
+                .iter()
+                .any(|item| encoding::item_len(item) > CHUNK_BYTES);
             free_slots = if is_large { CHUNKS_AHEAD } else { 1 };
+
             let work = async move { encoding::encode(&items, response) };
             permit.send(Threads::default().run(work).boxed());
             if is_last {
@@ -148,6 +154,7 @@ impl RangeChunks {
         let Some((key, mut item)) = self.read.next() else {
             return Ok(None);
         };
+
         if self.request.keys_only {
             // etcd serves `keys_only` from its index, which has no leases.
             (item.value, item.lease) = (Value::Inline(Bytes::new()), 0);
@@ -169,6 +176,9 @@ impl RangeChunks {
                 self.sent += 1;
                 continue;
             }
+
+            // The page is used up. Past the limit, further pages are read only if the remaining
+            // keys cannot be counted without them.
             let count = match self.remaining() {
                 0 => self.cursor.count().await?,
                 _ => None,

@@ -69,6 +69,7 @@ impl ReadIndex {
         if let Some(state) = self.known() {
             return Ok(state);
         }
+
         let (sender, state) = oneshot::channel();
         let is_first = {
             let mut rounds = self.0.rounds.lock();
@@ -115,6 +116,7 @@ impl ReadIndex {
                     return;
                 }
             }
+
             let next = async {
                 while self.0.rounds.lock().waiting.is_empty() {
                     self.0.arrived.notified().await;

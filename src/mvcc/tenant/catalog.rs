@@ -10,8 +10,8 @@ use futures_util::future::try_join_all;
 
 /// The metadata record, in a server's own instance, of how its cluster selects tenants.
 pub(crate) const META_TENANCY: &str = "tenancy";
-/// The request header with which a client accepts the list of a member that knows no leader. A backup
-/// must not send it, because it takes a missing instance for a deleted one.
+/// The request header with which a client accepts the list of a member that knows no leader. A
+/// backup must not send it, because it would treat a missing instance as deleted.
 pub(crate) const STALE_LIST_HEADER: &str = "kvtool-accept-stale-list";
 /// Number of instances that are read concurrently.
 const CONCURRENT_READS: usize = 64;
@@ -41,8 +41,9 @@ pub(crate) struct Details {
     pub(crate) is_written: bool,
     /// The names of the active alarms.
     pub(crate) alarms: Vec<String>,
-    /// Changes whenever the keys or the users change, or the instance is replaced. It is empty while
-    /// the instance only reserves its name for a restore, so that no backup takes it for the tenant.
+    /// Changes whenever the keys or the users change, or the instance is replaced. It is empty
+    /// while the instance only reserves its name for a restore, so that no backup mistakes it for
+    /// the tenant.
     pub(crate) version: String,
 }
 
@@ -59,6 +60,7 @@ pub async fn list(store: &Store) -> Result<Vec<Entry>> {
 pub(crate) async fn list_details(store: &Store) -> Result<Vec<Details>> {
     let mut found = store.instances().await?;
     found.sort_unstable();
+
     let mut entries = Vec::with_capacity(found.len());
     for chunk in found.chunks(CONCURRENT_READS) {
         let chunk = chunk
@@ -89,6 +91,7 @@ pub async fn create(store: &Store, name: &str, overrides: Overrides) -> Result<E
         Ok(_) => return Err(Error::InstanceExists),
         Err(error) => return Err(error),
     }
+
     let layout = Layout::new(store.instance_prefix(name).await?);
     if overrides != Overrides::default() {
         overrides.save(store, &layout).await?;
@@ -121,6 +124,7 @@ pub async fn allow(
     let layout = layout(store, name).await?;
     let view = store.view(Consistency::Linearizable).await?;
     let before = Overrides::load(&view, &layout).await?;
+
     let overrides = change(before);
     if overrides != before {
         overrides.save(store, &layout).await?;
@@ -153,6 +157,7 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
         true => Some(lookup::state(&view, &layout).await?),
         false => None,
     };
+
     let entry = Entry {
         name: name.to_owned(),
         overrides: Overrides::load(&view, &layout).await?,
@@ -163,17 +168,20 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
             None => usage::recorded(&view, &layout).await?,
         },
     };
-    // The first open changes nothing that a client can see.
-    let (revision, auth) = state.map_or((1, 0), |it| (it.revision, it.auth.revision));
+
+    // The first open changes nothing that a client can see, so an instance that was never opened
+    // gets the same version as a new one.
+    let (revision, auth_revision) =
+        state.map_or((1, 0), |state| (state.revision, state.auth.revision));
     let suspension = Suspension::load(&view, &layout).await?;
     Ok(Details {
         alarms: state.iter().flat_map(alarms_of).collect(),
         entry,
         suspension,
-        is_written: revision > 1 || auth > 1,
+        is_written: revision > 1 || auth_revision > 1,
         version: match suspension {
             Some(Suspension::ByRestore) => String::new(),
-            _ => format!("{:x}-{revision}-{}", layout.prefix(), auth.max(1)),
+            _ => format!("{:x}-{revision}-{}", layout.prefix(), auth_revision.max(1)),
         },
     })
 }

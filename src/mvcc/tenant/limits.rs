@@ -75,6 +75,7 @@ impl Overrides {
                 detail: "tenant limits record has the wrong length",
             });
         }
+
         let mut limit = || Some(record.get_u64()).filter(|limit| *limit != UNSET);
         Ok(Self {
             size_bytes: limit(),

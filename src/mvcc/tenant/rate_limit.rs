@@ -48,6 +48,7 @@ impl Rates {
         let bytes_rate = limits.write_bytes_per_second.filter(|_| write_bytes > 0);
         let mut buckets = self.0.lock();
         let Buckets { requests, bytes } = &mut *buckets;
+
         // Charge both buckets or neither, so that a rejected request uses no tokens.
         let mut wanted = [
             (requests, limits.requests_per_second, 1.0),
@@ -79,6 +80,7 @@ impl KeptValues {
         let Some(rate) = self.limits.borrow().write_bytes_per_second else {
             return u64::MAX;
         };
+
         let mut bucket = self.bucket.lock();
         match bucket.has_tokens(rate as f64, Instant::now()) {
             true => bucket.level.ceil() as u64,

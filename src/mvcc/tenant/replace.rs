@@ -1,7 +1,7 @@
 //! Replaces a keyspace with a new copy, which is made beside it as another instance of the store.
 //!
-//! A record in the old keyspace names the one copy that may replace it. The next copy overwrites that
-//! record, and a promotion empties it, so a copy that finishes late has no effect.
+//! A record in the old keyspace names the one copy that may replace it. The next copy overwrites
+//! that record, and a promotion empties it, so a copy that finishes late has no effect.
 
 use super::catalog;
 use crate::error::Result;
@@ -9,7 +9,7 @@ use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::standby::META_NEW_COPY;
 use crate::store::{Batch, BatchId, Guard, Op, Store};
 
-/// A copy's name has that of the keyspace, this text and 16 hexadecimal digits.
+/// A copy's name consists of the keyspace's name, this text and 16 hexadecimal digits.
 const INFIX: &str = " new copy ";
 
 /// Returns the keyspace that the instance `name` is to replace, if it is a new copy.
@@ -31,6 +31,7 @@ impl Original<'_> {
         // The copies are listed before the record changes, so none of them can still replace the
         // keyspace when it is deleted.
         let earlier = self.copies().await?;
+
         let name = format!(
             "{}{INFIX}{:016x}",
             self.name,
@@ -45,6 +46,7 @@ impl Original<'_> {
             )],
         };
         self.store.apply(batch).await?;
+
         // Once the keyspace has been replaced, the listed copies may be those of its successor.
         catalog::check_not_deleted(self.store, self.name, self.layout).await?;
         for copy in earlier {
@@ -81,7 +83,7 @@ impl Original<'_> {
     async fn copies(&self) -> Result<Vec<String>> {
         let names = self.store.instances().await?.into_iter().map(|it| it.0);
         Ok(Vec::from_iter(
-            names.filter(|it| original_of(it) == Some(self.name)),
+            names.filter(|name| original_of(name) == Some(self.name)),
         ))
     }
 }

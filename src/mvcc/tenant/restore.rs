@@ -35,11 +35,12 @@ pub(crate) struct Restore {
     pub(crate) name: String,
     /// Whether the instance may have been written to.
     pub(crate) may_replace: bool,
-    /// Unless it is 0, the revision is [raised](revision_after), and all history is marked as compacted.
+    /// Unless it is 0, the revision is [raised](revision_after), and all history is marked as
+    /// compacted.
     pub(crate) bump: i64,
     /// Whether the operator has given no bump, so that it need not be the least increase.
     pub(crate) is_default_bump: bool,
-    /// These replace the instance's settings, unless it has been written to.
+    /// These replace the instance's settings, unless the instance has been written to.
     pub(crate) settings: Option<Settings>,
     /// Whether the cluster has the format with compressed values.
     pub(crate) compresses: bool,
@@ -55,6 +56,7 @@ impl Restore {
                 details.entry.revision.filter(|_| details.is_written)
             }
         };
+
         match revision.is_none() || self.may_replace {
             true => Ok(revision),
             false => Err(Error::InstanceExists),
@@ -76,6 +78,7 @@ impl Restore {
             layout,
         };
         let copy = original.begin_copy().await?;
+
         let loaded = tokio::select! {
             biased;
             () = cancelled => Err(Error::Stopped),
@@ -87,6 +90,8 @@ impl Restore {
             Ok(_) => StoreError::Fatal("another command has changed the instance".into()).into(),
             Err(error) => error,
         };
+
+        // The restore has failed. Remove the copy, and the instance too if it only reserves the name.
         store.remove_instance(&copy).await?;
         let left = catalog::details(store, name, catalog::layout(store, name).await?).await?;
         if left.suspension == Some(Suspension::ByRestore) && left.entry.revision.is_none() {
@@ -95,7 +100,8 @@ impl Restore {
         Err(error)
     }
 
-    /// A tenant must not find a new instance empty while its data is on the way.
+    /// Returns the instance's layout. A missing instance is created and suspended, because a tenant
+    /// must not find it empty while its data is being restored.
     async fn find_or_reserve(&self) -> Result<Layout> {
         match catalog::layout(&self.store, &self.name).await {
             Err(Error::InstanceNotFound) => {
@@ -110,6 +116,7 @@ impl Restore {
     async fn load(&self, copy: &str, database: Arc<Database>) -> Result<Restored> {
         let Self { store, name, .. } = self;
         let replaced = self.check().await?;
+
         let bump = match self.bump > 0 || replaced.is_some() {
             true => Bump::COMPACTED,
             false => Bump::default(),
@@ -131,6 +138,8 @@ impl Restore {
         );
         let restored = restoring.await?;
         log_clock_warning(restored.revision);
+
+        // Clients may have written to the instance while the copy was being loaded.
         let old = catalog::details(store, name, catalog::layout(store, name).await?).await?;
         if replaced.is_none() && old.is_written {
             return Err(Error::InstanceExists);
@@ -139,6 +148,7 @@ impl Restore {
             let reason = "the instance's revision has passed the copy's: run the command again";
             return Err(StoreError::Unavailable(reason.into()).into());
         }
+
         let kept = Settings {
             overrides: old.entry.overrides,
             is_suspended: old.suspension == Some(Suspension::ByOperator),
@@ -149,14 +159,15 @@ impl Restore {
     }
 }
 
-/// Puts `copy` in the place of a tenant. On FoundationDB, each write of the tenant conflicts with that,
-/// so a tenant that wins every time is suspended for the second try.
+/// Puts `copy` in the place of a tenant. On FoundationDB, each write of the tenant conflicts with
+/// the replacement. If the first try fails, the tenant is therefore suspended for a second one.
 async fn replace(original: &Original<'_>, copy: &str) -> Result<bool> {
     let Original { store, layout, .. } = *original;
     match original.replace_with(copy).await {
         Err(Error::Store(StoreError::Unavailable(_))) if matches!(store, Store::Fdb(_)) => {}
         replaced => return replaced,
     }
+
     let before = Suspension::load(&store.view(Consistency::Linearizable).await?, layout).await?;
     Suspension::save(before.or(Some(Suspension::ByOperator)), store, layout).await?;
     let replaced = original.replace_with(copy).await;
@@ -166,10 +177,11 @@ async fn replace(original: &Original<'_>, copy: &str) -> Result<bool> {
     replaced
 }
 
-/// Returns the revision of a copy whose file ends at `newest`. The clients of a `replaced` instance
-/// meet another history, whatever the `bump` is.
+/// Returns the revision of a copy whose file ends at `newest`. If the copy replaces an instance at
+/// revision `replaced`, that instance's clients will see a different history. The result is then
+/// above the revisions of both, even if `bump` is 0.
 fn raised(newest: i64, bump: i64, replaced: Option<i64>, now_ms: i64) -> i64 {
-    let above = |it: i64| revision_after(it.max(newest), BUMP_MARGIN, now_ms);
+    let above = |revision: i64| revision_after(revision.max(newest), BUMP_MARGIN, now_ms);
     revision_after(newest, bump, now_ms).max(replaced.map_or(0, above))
 }
 

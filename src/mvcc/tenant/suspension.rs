@@ -37,6 +37,7 @@ impl Suspension {
             Some(Self::ByRestore) => Op::Set(key, BY_RESTORE.into()),
             None => Op::Clear(key),
         };
+
         let id = BatchId {
             writer: crate::random::random(),
             sequence: 0,

@@ -89,6 +89,7 @@ impl Size {
         else {
             return Ok(size);
         };
+
         let deleted = match records.next().flatten().unwrap_or_default().try_get_i64() {
             Ok(deleted) => deleted,
             // Older builds did not save this. Assume that it is current, so that an upgrade does
@@ -139,6 +140,7 @@ impl Size {
         let mut measuring = self.measuring.lock().await;
         // Wait for any measurement whose caller has cancelled.
         while measuring.join_next().await.is_some() {}
+
         if let Some(known) = self.sum.lock().known {
             if known.is_exact && known.deleted >= deleted {
                 return Ok(Some(known.bytes));
@@ -147,6 +149,7 @@ impl Size {
                 return Ok(None);
             }
         }
+
         let (sum, store, prefix) = (self.sum.clone(), store.clone(), layout.prefix().clone());
         // Spawn a task: measuring may take longer than clients wait, and would never finish if each
         // one restarted it.
@@ -190,6 +193,7 @@ impl Size {
         let Some(Known { bytes, deleted, .. }) = known.filter(|_| job.leads()) else {
             return Ok(());
         };
+
         let deleted = Bytes::copy_from_slice(&deleted.to_be_bytes());
         let batch = Batch {
             id: job.batch_id(),
@@ -218,6 +222,7 @@ async fn measure(sum: Arc<Mutex<Sum>>, store: Store, prefix: Bytes, deleted: i64
         Some(bytes) => bytes,
         None => store.size(&prefix).await?,
     };
+
     let mut sum = sum.lock();
     // Concurrent writes may be counted twice, which is better than missing them.
     let bytes = found + sum.added.unwrap_or_default();
@@ -242,7 +247,7 @@ pub async fn recorded(view: &View, layout: &Layout) -> Result<Option<u64>> {
 pub fn change_bytes(key: &[u8], put: Option<&Current>) -> u64 {
     let blob = put.and_then(|put| {
         let (blob, held) = (put.value.blob()?, put.value.held());
-        Some(held.map_or(blob.len_bytes, |it| it.len() as u64))
+        Some(held.map_or(blob.len_bytes, |held| held.len() as u64))
     });
     record_bytes(key, put) + blob.unwrap_or(0)
 }
@@ -260,6 +265,7 @@ fn encode(bytes: u64, sequence: u64) -> Bytes {
     out.freeze()
 }
 
+/// Returns the saved size, and the sequence number of the last batch that it includes.
 fn decode(mut record: Bytes) -> Result<(u64, u64)> {
     if record.len() != 16 {
         return Err(Error::CorruptRecord {

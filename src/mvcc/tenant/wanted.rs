@@ -1,7 +1,7 @@
 //! Asks the leader to open a tenant, so that the other servers can forward its writes and renewals.
 //!
-//! Each request is a record of the server's own instance, which stays until a leader takes it. One more
-//! record changes with every request, so that the leader needs only one watch.
+//! Each request is a record of the server's own instance, which stays until a leader takes it. One
+//! more record changes with every request, so that the leader needs only one watch.
 
 use crate::error::Result;
 use crate::mvcc::keyspace::Layout;
@@ -40,13 +40,14 @@ pub(crate) async fn ask(store: &Store, own: &Layout, name: &str) -> Result<()> {
 
 /// Passes the name in each waiting request to `open`, and removes the request.
 pub(crate) async fn take(store: &Store, own: &Layout, open: impl Fn(&str)) -> Result<()> {
-    let [start, end] = REQUESTS.map(|it| own.meta(it));
+    let [start, end] = REQUESTS.map(|bound| own.meta(bound));
     loop {
         let view = store.view(Consistency::Linearizable).await?;
         let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
         if page.items.is_empty() {
             return Ok(());
         }
+
         for (key, _) in &page.items {
             open(&String::from_utf8_lossy(&key[start.len()..]));
         }

@@ -55,21 +55,25 @@ impl Cursor<'_> {
     /// If the first of `items` has an unloaded short blob, loads it and the next few together.
     /// Calling this before each [`value`](Self::value) saves a round trip for nearly every item.
     pub async fn load_ahead(&self, items: &mut [Item]) -> Result<()> {
-        match items.first().and_then(|(_, it)| it.value.unloaded()) {
+        match items.first().and_then(|(_, item)| item.value.unloaded()) {
             Some(_) => Box::pin(self.load(items)).await,
             None => Ok(()),
         }
     }
 
     async fn load(&self, items: &mut [Item]) -> Result<()> {
-        let count = blob::loaded_at_once(items.iter().map(|(_, it)| Some(&it.value)));
+        let count = blob::loaded_at_once(items.iter().map(|(_, item)| Some(&item.value)));
         let items = &mut items[..count];
         if let Some(cache) = self.blob_cache.as_ref().filter(|_| !self.is_cached()) {
             cache.take_blobs(items);
-            if items.iter().all(|(_, it)| it.value.unloaded().is_none()) {
+            if items
+                .iter()
+                .all(|(_, item)| item.value.unloaded().is_none())
+            {
                 return Ok(());
             }
         }
+
         let view = match (self.blob_view(), &self.store) {
             // Any view will do, because a blob never changes. If the view lacks a blob, `value`
             // finds out whether it was compacted.
@@ -82,6 +86,7 @@ impl Cursor<'_> {
             }
             loaded => loaded?,
         }
+
         if let Some(fill) = self.blob_cache.as_ref().or(self.fill.as_ref()) {
             fill.add_blobs(items);
         }
@@ -89,7 +94,7 @@ impl Cursor<'_> {
     }
 
     async fn load_in(&self, view: &View, items: &mut [Item]) -> Result<()> {
-        let values = items.iter_mut().map(|(_, it)| &mut it.value);
+        let values = items.iter_mut().map(|(_, item)| &mut item.value);
         let loading = blob::load(view, &self.layout, values);
         loading.await
     }
