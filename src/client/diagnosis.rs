@@ -24,7 +24,8 @@ pub(super) static DIALED: Mutex<Option<Endpoint>> = Mutex::new(None);
 
 /// Makes a server without a leader reject the request at once.
 pub(crate) fn requiring_leader<T>(mut request: Request<T>) -> Request<T> {
-    let (name, value) = (REQUIRE_LEADER.as_str(), MetadataValue::from_static("true"));
+    let name = REQUIRE_LEADER.as_str();
+    let value = MetadataValue::from_static("true");
     request.metadata_mut().insert(name, value);
     request
 }
@@ -53,10 +54,8 @@ pub(crate) async fn cause(has_failed: bool) -> Option<String> {
         if (lacks_leader || has_failed)
             && let Some(store) = State::ask(Transport::new(channel, Token::default())).await
         {
-            return Some(format!(
-                "{url} reports that {}",
-                store.problem(lacks_leader)?
-            ));
+            let problem = store.problem(lacks_leader)?;
+            return Some(format!("{url} reports that {problem}"));
         }
         if lacks_leader {
             return Some(format!(
@@ -64,7 +63,9 @@ pub(crate) async fn cause(has_failed: bool) -> Option<String> {
                  doctor` shows which members are down)"
             ));
         }
-        response.err()?;
+        if response.is_ok() {
+            return None;
+        }
     }
 
     timeout(PROBE_TIMEOUT, rejection(&endpoint)).await.ok()?
@@ -73,11 +74,14 @@ pub(crate) async fn cause(has_failed: bool) -> Option<String> {
 /// Describes the TLS alert with which the server rejects this client, if it sends one.
 async fn rejection(endpoint: &Endpoint) -> Option<String> {
     let url = endpoint.url();
-    endpoint.is_encrypted().then_some(())?;
+    if !endpoint.is_encrypted() {
+        return None;
+    }
 
     // In TLS 1.3 the rejection follows the handshake, and a client that writes first can miss it.
     let mut stream = endpoint.stream_for(HTTP1).await.ok()?;
-    match stream.read_u8().await.err()?.get_ref()?.downcast_ref()? {
+    let error = stream.read_u8().await.err()?;
+    match error.get_ref()?.downcast_ref()? {
         rustls::Error::AlertReceived(alert) => Some(format!(
             "{url} rejects this client ({alert:?}): --cert must be a valid certificate from a CA \
              in the server's --trusted-ca-file"

@@ -215,11 +215,16 @@ impl ClientArgs {
             ListenAddress::Unix(_) => Uri::from_static(SOCKET_ORIGIN),
         };
 
-        let encryption = parsed.tls.then(|| {
+        let encryption = if parsed.tls {
             let identity = self.cert.clone().zip(self.key.clone());
-            TlsFiles::load(self.cacert.clone(), identity, self.insecure_skip_tls_verify)
-        });
-        let encryption = encryption.transpose()?;
+            Some(TlsFiles::load(
+                self.cacert.clone(),
+                identity,
+                self.insecure_skip_tls_verify,
+            )?)
+        } else {
+            None
+        };
 
         // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
         let mut transport = Transport::from(plain(uri.clone())?)
@@ -256,12 +261,17 @@ impl ClientArgs {
     ) -> Result<Vec<String>, Unprotected> {
         let parse = |text: &String| self.url(text.trim()).parse::<HostUrl>().ok();
         let given = Vec::from_iter(self.endpoints.iter().filter_map(parse));
+        let has_tls = given.iter().any(|own| own.tls);
+        let has_socket = given
+            .iter()
+            .any(|own| matches!(own.place, ListenAddress::Unix(_)));
+
         let is_protected = |url: HostUrl| {
-            let is_exposed = has_secret && !url.is_private();
-            let is_safer = |own: &HostUrl| {
-                own.tls || (is_exposed && matches!(own.place, ListenAddress::Unix(_)))
-            };
-            url.tls || given.contains(&url) || !given.iter().any(is_safer)
+            if url.tls || given.contains(&url) {
+                return true;
+            }
+            let exposes_secret = has_socket && has_secret && !url.is_private();
+            !has_tls && !exposes_secret
         };
 
         let mut usable = urls.to_vec();
@@ -322,10 +332,20 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
+/// A new connection to a server.
+struct Opened {
+    stream: Box<dyn Stream>,
+    meter: Meter,
+    /// The Unix time at which the server's certificate chain expires, if the stream uses TLS.
+    certificate_expiry: Option<i64>,
+}
+
 impl Endpoint {
     /// Opens a gRPC channel. The error is a message that describes the cause.
     pub(crate) async fn connect(&self) -> Result<Channel, String> {
-        let (endpoint, mut may_connect) = (self.clone(), true);
+        let endpoint = self.clone();
+        // The channel calls the connector again whenever its connection has broken.
+        let mut may_connect = true;
         let connector = tower::service_fn(move |_| {
             let endpoint = endpoint.clone();
             let may_connect = std::mem::replace(&mut may_connect, endpoint.reconnects);
@@ -333,10 +353,12 @@ impl Endpoint {
                 if !may_connect {
                     return Err(io::Error::other("the server has closed it"));
                 }
-                let (stream, meter, _) = endpoint.open(HTTP2).await?;
-                let timeout = match endpoint.keepalive_time.is_zero() {
-                    true => NEVER,
-                    false => endpoint.keepalive_timeout,
+
+                let Opened { stream, meter, .. } = endpoint.open(HTTP2).await?;
+                let timeout = if endpoint.keepalive_time.is_zero() {
+                    NEVER
+                } else {
+                    endpoint.keepalive_timeout
                 };
                 io::Result::Ok(TokioIo::new(Watchdog::wrap(stream, meter, timeout)))
             }
@@ -364,18 +386,19 @@ impl Endpoint {
 
     /// Opens a byte stream, and offers `protocol` if it uses TLS.
     pub(crate) async fn stream_for(&self, protocol: &[u8]) -> io::Result<Box<dyn Stream>> {
-        Ok(self.open(protocol).await?.0)
+        Ok(self.open(protocol).await?.stream)
     }
 
     /// Returns the Unix time at which the server's certificate chain expires.
     pub(crate) async fn certificate_expiry(&self) -> Option<i64> {
-        self.encryption.as_ref()?;
-        self.open(HTTP2).await.ok()?.2
+        if !self.is_encrypted() {
+            return None;
+        }
+        self.open(HTTP2).await.ok()?.certificate_expiry
     }
 
-    /// Also returns when the server's certificate chain expires.
-    async fn open(&self, protocol: &[u8]) -> io::Result<(Box<dyn Stream>, Meter, Option<i64>)> {
-        let (mut meter, mut expiry) = (Meter::default(), None);
+    async fn open(&self, protocol: &[u8]) -> io::Result<Opened> {
+        let mut meter = Meter::default();
         let (name, mut stream): (_, Box<dyn Stream>) = match &self.place {
             ListenAddress::Tcp { host, port } => {
                 let stream = dialer::connect(host, *port).await?;
@@ -391,24 +414,33 @@ impl Endpoint {
             }
         };
 
+        let mut certificate_expiry = None;
         if let Some(encryption) = &self.encryption {
             let encrypted = encryption.current().wrap(name, protocol, stream).await?;
-            let chain = encrypted
-                .get_ref()
-                .1
-                .peer_certificates()
-                .unwrap_or_default();
-            expiry = chain.iter().filter_map(|it| tls::expiry(it)).min();
+            let (_, session) = encrypted.get_ref();
+            let chain = session.peer_certificates().unwrap_or_default();
+            certificate_expiry = chain
+                .iter()
+                .filter_map(|certificate| tls::expiry(certificate))
+                .min();
             stream = Box::new(encrypted);
         }
-        Ok((stream, meter, expiry))
+        Ok(Opened {
+            stream,
+            meter,
+            certificate_expiry,
+        })
     }
 
     /// Returns where kubeadm, k3s and RKE2 serve the metrics, if this is the endpoint of their etcd.
     pub(super) fn node_metrics(&self) -> Option<Self> {
         const URL: &str = "http://127.0.0.1:2381";
+        if self.url != "https://127.0.0.1:2379" {
+            return None;
+        }
+
         let place = URL.parse::<HostUrl>().ok()?.place;
-        (self.url == "https://127.0.0.1:2379").then(|| Self {
+        Some(Self {
             url: URL.to_owned(),
             place,
             uri: Uri::from_static(URL),

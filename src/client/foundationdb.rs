@@ -29,16 +29,20 @@ impl State {
         let response = backend.get_foundation_db(GetFoundationDbRequest {});
         match timeout(TIMEOUT, response).await.ok()? {
             Ok(response) => response.into_inner().status.map(Self::of),
-            // Servers on other stores check no permission.
-            Err(status) => (status.code() == Code::PermissionDenied
-                || Error::relayed(status.code(), status.message()) == Error::UserEmpty)
-                .then_some(Self::Hidden),
+            Err(status) => {
+                // Servers on other stores check no permission, so a denial implies FoundationDB.
+                let is_denied = status.code() == Code::PermissionDenied
+                    || Error::relayed(status.code(), status.message()) == Error::UserEmpty;
+                is_denied.then_some(Self::Hidden)
+            }
         }
     }
 
     fn of(status: FoundationDbStatus) -> Self {
+        if !status.is_available {
+            return Self::Unavailable;
+        }
         match status.limited_by.as_deref() {
-            _ if !status.is_available => Self::Unavailable,
             None | Some("workload") => Self::Healthy,
             Some(name) if status.free_bytes == Some(0) || name.contains("free_space") => Self::Full,
             Some("throttling") => Self::Throttling(None),

@@ -63,15 +63,15 @@ impl FromStr for HostUrl {
 
         for (scheme, tls) in [("unix:", false), ("unixs:", true)] {
             // As in etcd, the slashes before the path are optional.
-            let path = text.strip_prefix(scheme);
-            match path.map(|path| path.strip_prefix("//").unwrap_or(path)) {
-                Some("") => return Err("the URL must name a socket, as in unix:///run/a.sock"),
-                Some(path) => {
-                    let place = ListenAddress::Unix(path.into());
-                    return Ok(Self { tls, place });
-                }
-                None => {}
+            let Some(rest) = text.strip_prefix(scheme) else {
+                continue;
+            };
+            let path = rest.strip_prefix("//").unwrap_or(rest);
+            if path.is_empty() {
+                return Err("the URL must name a socket, as in unix:///run/a.sock");
             }
+            let place = ListenAddress::Unix(path.into());
+            return Ok(Self { tls, place });
         }
 
         let uri: Uri = text.parse().map_err(|_| FORM)?;

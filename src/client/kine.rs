@@ -95,9 +95,10 @@ impl Kine {
         }
 
         let overlaps = range.contains(b"/") || self.widest.contains(&range.start);
-        match overlaps || self.can_list(range) {
-            true => Ok(self.widest.clone()),
-            false => Err(refusal(ONLY_SLASH_KEYS)),
+        if overlaps || self.can_list(range) {
+            Ok(self.widest.clone())
+        } else {
+            Err(refusal(ONLY_SLASH_KEYS))
         }
     }
 }

@@ -66,10 +66,10 @@ impl Login {
         if let Some(token) = last {
             match self.try_token(token.clone()).await {
                 Err(status) if needs_reauthentication(&status) => {}
-                // A restored etcd does not reject a token that was issued after its snapshot. It waits
-                // until it reaches the index in that token, so the request times out.
-                Err(status) if timed_out(&status) => return (Err(status), Instant::now()),
-                _ => return (Ok(token), Instant::now()),
+                // A restored etcd does not reject a token that was issued after its snapshot. It
+                // waits until it reaches the index in that token, so the request times out.
+                Err(status) if timed_out(&status) => return Outcome::without_pause(Err(status)),
+                _ => return Outcome::without_pause(Ok(token)),
             }
         }
 
@@ -85,12 +85,30 @@ impl Login {
             Err(status) if !is_cheap(status) => PAUSE_MAX.min(PAUSE_FACTOR * begun.elapsed()),
             _ => Duration::ZERO,
         };
-        (token, Instant::now() + pause)
+        Outcome {
+            token,
+            next_attempt_at: Instant::now() + pause,
+        }
     }
 }
 
-/// The result of an attempt, and the earliest time of the next one.
-type Outcome = (Result<Token, Status>, Instant);
+/// The result of an attempt to get a token.
+#[derive(Debug, Clone)]
+struct Outcome {
+    token: Result<Token, Status>,
+    /// The earliest time of the next attempt.
+    next_attempt_at: Instant,
+}
+
+impl Outcome {
+    fn without_pause(token: Result<Token, Status>) -> Self {
+        Self {
+            token,
+            next_attempt_at: Instant::now(),
+        }
+    }
+}
+
 type Attempt = Shared<BoxFuture<'static, Outcome>>;
 
 /// The last attempt at each endpoint. They are kept separately, so that an endpoint that does not
@@ -102,7 +120,7 @@ impl SharedLogins {
     /// Returns a token for the endpoint `url`, at which only one login runs at a time.
     pub(super) async fn token(&self, url: &str, login: Login) -> Result<Token, Status> {
         match timeout(login.timeout, self.attempt(url, login)).await {
-            Ok((token, _)) => token,
+            Ok(outcome) => outcome.token,
             Err(_) => Err(Status::deadline_exceeded("the login has not finished yet")),
         }
     }
@@ -111,11 +129,16 @@ impl SharedLogins {
     /// a new one.
     fn attempt(&self, url: &str, login: Login) -> Attempt {
         let mut attempts = self.0.lock();
-        let last = match attempts.get(url).map(|it| (it, it.peek())) {
-            Some((_, Some((token, next)))) if *next <= Instant::now() => token.clone().ok(),
-            Some((current, _)) => return current.clone(),
-            None => None,
-        };
+        let mut last = None;
+        if let Some(attempt) = attempts.get(url) {
+            match attempt.peek() {
+                Some(outcome) if outcome.next_attempt_at <= Instant::now() => {
+                    last = outcome.token.clone().ok();
+                }
+                _ => return attempt.clone(),
+            }
+        }
+
         if attempts.len() >= ENDPOINTS_MAX {
             attempts.clear();
         }

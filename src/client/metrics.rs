@@ -36,11 +36,12 @@ impl Metrics {
     /// tries the port on which a Kubernetes node serves the metrics of its etcd.
     pub(crate) async fn of_member(endpoint: &Endpoint, id: u64) -> Result<Self> {
         let id = format!("{id:x}");
+        let is_own = |page: &Self| {
+            let mut servers = page.series("etcd_server_id");
+            servers.any(|(labels, _)| labels.get("server_id") == Some(&id))
+        };
+
         for _ in 0..ATTEMPTS {
-            let is_own = |page: &Self| {
-                let mut servers = page.series("etcd_server_id");
-                servers.any(|(labels, _)| labels.get("server_id") == Some(&id))
-            };
             let page = match (Self::fetch(endpoint).await, endpoint.node_metrics()) {
                 (Err(error), Some(other)) => {
                     Self::fetch(&other).await.ok().filter(is_own).ok_or(error)?
@@ -128,13 +129,18 @@ impl Metrics {
             .map(|same| (same[0].0, same.iter().map(|(_, count)| count).sum()))
             .collect();
 
-        let rank = quantile * buckets.last().filter(|(_, all)| *all > 0.0)?.1;
-        let (mut low, mut below) = (0.0, 0.0);
+        // The buckets are cumulative, so the last one counts all observations.
+        let (_, total) = buckets.last().filter(|(_, total)| *total > 0.0)?;
+        let rank = quantile * total;
+
+        let mut low = 0.0;
+        let mut below = 0.0;
         for (high, up_to) in buckets.into_iter().filter(|(high, _)| high.is_finite()) {
             if up_to >= rank {
                 return Some(low + (high - low) * (rank - below) / (up_to - below));
             }
-            (low, below) = (high, up_to);
+            low = high;
+            below = up_to;
         }
         Some(low)
     }
@@ -176,11 +182,8 @@ fn sample(line: &str) -> Option<(&str, Labels, f64)> {
     }
 
     let value = rest.trim_start_matches('}').split_whitespace().next()?;
-    Some((
-        name,
-        labels,
-        value.parse().ok().filter(|it: &f64| it.is_finite())?,
-    ))
+    let value: f64 = value.parse().ok()?;
+    value.is_finite().then_some((name, labels, value))
 }
 
 #[cfg(test)]

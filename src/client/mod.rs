@@ -340,21 +340,24 @@ impl Dialer {
     async fn connect_to_one_of(&self, endpoints: &[Endpoint]) -> Result<Client> {
         let mut failures = Vec::new();
         let mut fallback = None;
-        let mut newest = None;
-        let mut left = endpoints.len();
-        for endpoint in endpoints {
-            left -= 1;
-            let tried = match left == 0 && fallback.is_none() {
+        let mut fallback_revision = None;
+        for (index, endpoint) in endpoints.iter().enumerate() {
+            let is_last = index + 1 == endpoints.len();
+            let tried = if is_last && fallback.is_none() {
                 // This is the only candidate left, so probing it is pointless.
-                true => self.connect_to(endpoint).await.map(|client| (client, None)),
+                self.connect_to(endpoint).await.map(|client| (client, None))
+            } else {
                 // The box keeps the futures of all callers small enough for a debug build's stack.
-                false => Box::pin(self.probe(endpoint)).await,
+                Box::pin(self.probe(endpoint)).await
             };
+
+            // A server that comes with a revision is a learner or has no leader. The one with the
+            // newest data is used if no other server can serve requests.
             match tried {
                 Ok((client, None)) => return Ok(client),
-                Ok((client, revision)) if revision > newest => {
+                Ok((client, revision)) if revision > fallback_revision => {
                     fallback = Some(client);
-                    newest = revision;
+                    fallback_revision = revision;
                 }
                 Ok(_) => {}
                 Err(error) if may_differ_elsewhere(&error) => failures.push(error_message(&error)),

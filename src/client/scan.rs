@@ -234,12 +234,12 @@ impl<'a> Scan<'a> {
                     self.reconnect().await?;
                 }
                 Err(status) => {
-                    let (seen, revision) = (self.seen, self.revision());
-                    let context = match seen {
-                        0 => format!("cannot read at revision {revision}"),
-                        _ => format!(
-                            "scan incomplete: stopped after {seen} keys at revision {revision}"
-                        ),
+                    let seen = self.seen;
+                    let revision = self.revision();
+                    let context = if seen == 0 {
+                        format!("cannot read at revision {revision}")
+                    } else {
+                        format!("scan incomplete: stopped after {seen} keys at revision {revision}")
                     };
                     return Err(status).context(context);
                 }
@@ -254,7 +254,9 @@ impl<'a> Scan<'a> {
             batch.truncate((self.request.limit - self.seen) as usize);
         }
         if self.request.keys_only {
-            batch.iter_mut().for_each(|kv| kv.value.clear());
+            for kv in batch {
+                kv.value.clear();
+            }
         }
     }
 
@@ -288,10 +290,11 @@ impl<'a> Scan<'a> {
             Err(error) => return Err(error),
         }
 
-        self.source = match self.streams() {
-            true => Source::Stream(None),
+        self.source = if self.streams() {
+            Source::Stream(None)
+        } else {
             // The last page may have timed out because it was too large.
-            false => self.first_page(),
+            self.first_page()
         };
         Ok(())
     }
@@ -351,7 +354,8 @@ impl<'a> Scan<'a> {
         };
         // For kine, `correct` applies both options to the response instead.
         if self.kine.is_some() {
-            (request.keys_only, request.limit) = (false, 0);
+            request.keys_only = false;
+            request.limit = 0;
         }
         request
     }

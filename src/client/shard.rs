@@ -32,7 +32,8 @@ impl Remote {
     /// Creates a connection to the servers in `args`. Any password prompt happens now.
     pub fn new(mut args: ClientArgs) -> Result<Self> {
         if let Some((name, password)) = args.credentials()? {
-            (args.user, args.password) = (Some(name), Some(password));
+            args.user = Some(name);
+            args.password = Some(password);
         }
         Self::from_args(&args)
     }

@@ -12,8 +12,8 @@ use crate::pb::etcdserverpb::{
     StatusResponse,
 };
 use crate::retry::may_succeed_later;
-use anyhow::{Context, ensure};
-use futures_util::future::{OptionFuture, join_all};
+use anyhow::{Context, bail};
+use futures_util::future::join_all;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::Status;
@@ -81,9 +81,10 @@ pub(crate) struct Identity {
 
 impl Identity {
     pub(crate) fn of(header: Option<ResponseHeader>) -> Self {
+        let header = header.unwrap_or_default();
         Self {
-            cluster: header.unwrap_or_default().cluster_id,
-            member: header.unwrap_or_default().member_id,
+            cluster: header.cluster_id,
+            member: header.member_id,
         }
     }
 }
@@ -125,14 +126,19 @@ impl Reached {
 
     /// Fails if the response with `header` comes from another server.
     pub(crate) fn verify(&self, header: Option<ResponseHeader>) -> Result<(), Problem> {
-        let is_own = Identity::of(header) == self.id;
-        (is_own.then_some(())).ok_or_else(|| Problem::Balanced(self.client.url().to_owned()))
+        if Identity::of(header) != self.id {
+            return Err(Problem::Balanced(self.client.url().to_owned()));
+        }
+        Ok(())
     }
 
     /// Fails if further requests on the connection reach another server.
     pub(crate) async fn confirm(&self) -> Result<(), Problem> {
         let samples = join_all((0..SAMPLES).map(|_| Self::over(self.client.clone()))).await;
-        (samples.iter().flatten()).try_for_each(|sample| self.verify(sample.status.header))
+        for sample in samples.iter().flatten() {
+            self.verify(sample.status.header)?;
+        }
+        Ok(())
     }
 }
 
@@ -154,94 +160,186 @@ pub(crate) struct Survey {
 impl Survey {
     /// Asks the given endpoints and the members in `list`. Each URL has the timeouts of the flags,
     /// but no more than `limit` in all.
+    ///
+    /// 1. Every given endpoint is asked.
+    /// 2. A member has been reached only if the server that responds has its cluster ID and its
+    ///    member ID.
+    /// 3. A member's own URLs are preferred, because they are the least likely to be a proxy. If
+    ///    none of them leads to the member, any given endpoint that does is used.
+    /// 4. If the given endpoints lead to all members that have started, no other URL is asked. Such
+    ///    endpoints may be tunnels, which must not be bypassed.
     pub(crate) async fn take(dialer: &Dialer, list: MemberListResponse, limit: Duration) -> Self {
-        let ask = async |endpoint: &Endpoint| {
-            let late = format!("{} did not respond in time", endpoint.url());
-            let asked = timeout(limit, reach(dialer, endpoint.clone(), &list)).await;
-            asked.unwrap_or(Err(Problem::Unreachable(late)))
+        let endpoints = dialer.endpoints.iter();
+        let given =
+            join_all(endpoints.map(|endpoint| reach_within(limit, dialer, endpoint, &list))).await;
+
+        let search = MemberSearch {
+            dialer,
+            list: &list,
+            limit,
+            given: &given,
         };
-        let given = join_all(dialer.endpoints.iter().map(ask)).await;
-        let at_given = |id| given.iter().flatten().find(|server| server.id == id);
-        // Endpoints that cover the cluster may be tunnels, which must not be bypassed. Otherwise a
-        // member's own URL is preferred, because it is the least likely to be a proxy.
-        let has_all = (list.members.iter()).all(|member| {
-            member.client_ur_ls.is_empty() || at_given(identity(&list, member)).is_some()
-        });
-        let at_own_url = async |listed: &pb::Member, id| {
-            let mut problem = Problem::NotStarted;
-            let mut own = advertised(dialer, &listed.client_ur_ls)?;
-            own.sort_by_key(|endpoint| advertisers(&list, endpoint.url()).len());
-            for endpoint in own {
-                let url = endpoint.url();
-                let asked = match dialer.endpoints.iter().position(|given| given.url() == url) {
-                    Some(index) => given[index].clone(),
-                    None if has_all => continue,
-                    None => ask(&endpoint).await,
-                };
-                problem = match asked {
-                    Ok(server) if server.id == id => return Ok(server),
-                    Ok(_) => Problem::OtherServer(url.to_owned()),
-                    Err(problem) => problem,
-                };
-            }
-            Err(problem)
-        };
-        let members = list.members.iter().map(async |listed| {
-            let id = identity(&list, listed);
-            let own: Result<_, Problem> = at_own_url(listed, id).await;
-            Member {
-                id,
-                listed: listed.clone(),
-                reached: own.or_else(|problem| at_given(id).cloned().ok_or(problem)),
-            }
-        });
-        let members = join_all(members).await;
+        let members = join_all(list.members.iter().map(|listed| search.find(listed))).await;
         Self { given, members }
     }
 
-    /// Returns the given endpoints, which serve metrics at `metrics_urls`, and then the other members.
+    /// Returns the endpoints to poll: first the given ones, which serve metrics at `metrics_urls`,
+    /// and then those of the other members.
+    ///
+    /// 1. Every given endpoint is polled, whether it has responded or not. A load balancer is left
+    ///    out if any member has been reached, because it would show one of the members twice.
+    /// 2. A member is added unless a given endpoint stands for it, or it is the only member.
+    /// 3. A member that has been reached is polled at the URL where it responded.
+    /// 4. Any other member is polled at an advertised URL that uses TLS if and only if a given
+    ///    endpoint does. Without such a URL it is left out, because it must not seem to be down
+    ///    just because this client has no certificates.
     pub(crate) fn targets(&self, dialer: &Dialer, metrics_urls: Vec<Endpoint>) -> Vec<Target> {
-        let new = |endpoint: &Endpoint,
-                   metrics_url,
-                   server: Option<&Reached>,
-                   expected: Option<Identity>| {
-            let has_url = |member: &&Member| {
-                member
-                    .listed
-                    .client_ur_ls
-                    .iter()
-                    .any(|url| url == endpoint.url())
-            };
-            let listed = self.members.iter().find(has_url).map(|member| member.id);
-            Target {
-                endpoint: endpoint.clone(),
-                metrics_url,
-                client: server.map(|server| server.client.clone()),
-                id: expected.or(server.map(|server| server.id)).or(listed),
-                is_given: expected.is_none(),
-            }
-        };
-        let has_member = self.members.iter().any(|member| member.reached.is_ok());
         let given = dialer.endpoints().iter().zip(metrics_urls).enumerate();
-        let given = given.filter_map(|(index, (url, metrics))| match self.given.get(index) {
-            // A load balancer would show one of the members twice.
-            Some(Err(Problem::Balanced(_))) if has_member => None,
-            server => Some(new(url, metrics, server.into_iter().flatten().next(), None)),
+        let given = given.filter_map(|(index, (endpoint, metrics_url))| {
+            self.given_target(index, endpoint, metrics_url)
         });
-        let has_tls = dialer.endpoints().iter().any(Endpoint::is_encrypted);
-        let others = self.members.iter().filter_map(|member| {
-            let server = member.reached.as_ref().ok();
-            let urls = advertised(dialer, &member.listed.client_ur_ls).ok()?;
-            let is_given = (self.given.iter().flatten()).any(|given| given.id == member.id)
-                || (server.is_none() && urls.iter().any(|url| dialer.is_given(url.url())));
-            // A member must not seem to be down just because this client has no certificates.
-            let alike = urls.iter().find(|url| url.is_encrypted() == has_tls);
-            let url = server.map(|server| server.client.endpoint()).or(alike)?;
-            (!is_given && self.members.len() > 1)
-                .then(|| new(url, url.clone(), server, Some(member.id)))
-        });
+        let others = self
+            .members
+            .iter()
+            .filter_map(|member| self.member_target(dialer, member));
         given.chain(others.take(MEMBERS_MAX)).collect()
     }
+
+    /// Returns the target for the given endpoint at `index`, or `None` if it is left out.
+    fn given_target(
+        &self,
+        index: usize,
+        endpoint: &Endpoint,
+        metrics_url: Endpoint,
+    ) -> Option<Target> {
+        let has_reached_member = self.members.iter().any(|member| member.reached.is_ok());
+        let server = match self.given.get(index) {
+            Some(Err(Problem::Balanced(_))) if has_reached_member => return None,
+            Some(Ok(server)) => Some(server),
+            Some(Err(_)) | None => None,
+        };
+
+        let advertiser = self.first_advertiser(endpoint.url());
+        Some(Target {
+            endpoint: endpoint.clone(),
+            metrics_url,
+            client: server.map(|server| server.client.clone()),
+            id: server.map(|server| server.id).or(advertiser),
+            is_given: true,
+        })
+    }
+
+    /// Returns the first member whose client URLs include exactly this text.
+    fn first_advertiser(&self, url: &str) -> Option<Identity> {
+        let has_url = |member: &&Member| member.listed.client_ur_ls.iter().any(|own| own == url);
+        self.members.iter().find(has_url).map(|member| member.id)
+    }
+
+    /// Returns the target that is added for `member`, or `None` if it is left out.
+    fn member_target(&self, dialer: &Dialer, member: &Member) -> Option<Target> {
+        let server = member.reached.as_ref().ok();
+        let own_endpoints = advertised(dialer, &member.listed.client_ur_ls).ok()?;
+
+        // A given endpoint stands for the member that has responded there. It also stands for a
+        // member that advertises it and has not been reached anywhere.
+        let has_responded_at_given = find_server(&self.given, member.id).is_some();
+        let is_expected_at_given =
+            server.is_none() && own_endpoints.iter().any(|own| dialer.is_given(own.url()));
+        if has_responded_at_given || is_expected_at_given || self.members.len() == 1 {
+            return None;
+        }
+
+        let has_tls = dialer.endpoints().iter().any(Endpoint::is_encrypted);
+        let endpoint = match server {
+            Some(server) => server.client.endpoint(),
+            None => own_endpoints
+                .iter()
+                .find(|own| own.is_encrypted() == has_tls)?,
+        };
+        Some(Target {
+            endpoint: endpoint.clone(),
+            metrics_url: endpoint.clone(),
+            client: server.map(|server| server.client.clone()),
+            id: Some(member.id),
+            is_given: false,
+        })
+    }
+}
+
+/// Finds a connection to each member by the rules of [`Survey::take`], after the given endpoints
+/// have been asked.
+struct MemberSearch<'a> {
+    dialer: &'a Dialer,
+    list: &'a MemberListResponse,
+    /// The time limit for each URL.
+    limit: Duration,
+    /// The server at each of the dialer's endpoints, in the same order.
+    given: &'a [Result<Reached, Problem>],
+}
+
+impl MemberSearch<'_> {
+    /// Looks for a member at its own URLs, and then at the given endpoints.
+    async fn find(&self, listed: &pb::Member) -> Member {
+        let id = identity(self.list, listed);
+        let reached = match self.find_at_own_urls(listed, id).await {
+            Ok(server) => Ok(server),
+            Err(problem) => find_server(self.given, id).cloned().ok_or(problem),
+        };
+        Member {
+            id,
+            listed: listed.clone(),
+            reached,
+        }
+    }
+
+    /// Tries the URLs that the member `id` advertises, and fails with the problem of the last one.
+    async fn find_at_own_urls(
+        &self,
+        listed: &pb::Member,
+        id: Identity,
+    ) -> Result<Reached, Problem> {
+        // A URL that several members advertise is probably a load balancer, so it is tried last.
+        let mut own_endpoints = advertised(self.dialer, &listed.client_ur_ls)?;
+        own_endpoints.sort_by_key(|endpoint| advertisers(self.list, endpoint.url()).len());
+
+        let mut problem = Problem::NotStarted;
+        for endpoint in own_endpoints {
+            let url = endpoint.url();
+            let outcome = match self.outcome_at_given(url) {
+                Some(outcome) => outcome.clone(),
+                None if self.are_all_members_given() => continue,
+                None => reach_within(self.limit, self.dialer, &endpoint, self.list).await,
+            };
+            problem = match outcome {
+                Ok(server) if server.id == id => return Ok(server),
+                Ok(_) => Problem::OtherServer(url.to_owned()),
+                Err(problem) => problem,
+            };
+        }
+        Err(problem)
+    }
+
+    /// Returns what has been found at `url`, if that is one of the given endpoints.
+    fn outcome_at_given(&self, url: &str) -> Option<&Result<Reached, Problem>> {
+        let index = self
+            .dialer
+            .endpoints
+            .iter()
+            .position(|given| given.url() == url)?;
+        Some(&self.given[index])
+    }
+
+    /// Returns whether every member that has started has responded at a given endpoint.
+    fn are_all_members_given(&self) -> bool {
+        let members = self.list.members.iter();
+        let mut started = members.filter(|member| !member.client_ur_ls.is_empty());
+        started.all(|member| find_server(self.given, identity(self.list, member)).is_some())
+    }
+}
+
+/// Returns the first of the servers that have been reached that has the IDs `id`.
+fn find_server(outcomes: &[Result<Reached, Problem>], id: Identity) -> Option<&Reached> {
+    outcomes.iter().flatten().find(|server| server.id == id)
 }
 
 /// An endpoint that is asked repeatedly, whether it responds or not.
@@ -258,20 +356,46 @@ pub(crate) struct Target {
 impl Target {
     /// Requests the status, on a new connection if the last one has failed or its token has expired.
     pub(crate) async fn reach(&mut self, dialer: &Dialer) -> anyhow::Result<Reached> {
-        let mut server = match OptionFuture::from(self.client.clone().map(Reached::over)).await {
-            Some(Ok(server)) => server,
-            _ => {
-                self.client = None;
-                let client = dialer.connect_to(&self.endpoint).await?;
-                Reached::over(self.client.insert(client).clone()).await?
-            }
-        };
-        let is_meant = self.is_given || self.id == Some(server.id);
-        self.client.take_if(|_| !is_meant);
-        ensure!(is_meant, Problem::OtherServer(self.endpoint.url().into()));
+        let mut server = self.request_status(dialer).await?;
+
+        let is_expected_server = self.is_given || self.id == Some(server.id);
+        if !is_expected_server {
+            self.client = None;
+            bail!(Problem::OtherServer(self.endpoint.url().into()));
+        }
+
         self.id = Some(server.id);
         kine::correct_status(&mut server.client, &mut server.status).await?;
         Ok(server)
+    }
+
+    async fn request_status(&mut self, dialer: &Dialer) -> anyhow::Result<Reached> {
+        if let Some(client) = self.client.clone()
+            && let Ok(server) = Reached::over(client).await
+        {
+            return Ok(server);
+        }
+
+        self.client = None;
+        let client = dialer.connect_to(&self.endpoint).await?;
+        self.client = Some(client.clone());
+        Ok(Reached::over(client).await?)
+    }
+}
+
+/// Like [`reach`], but gives up after `limit`.
+async fn reach_within(
+    limit: Duration,
+    dialer: &Dialer,
+    endpoint: &Endpoint,
+    list: &MemberListResponse,
+) -> Result<Reached, Problem> {
+    match timeout(limit, reach(dialer, endpoint.clone(), list)).await {
+        Ok(outcome) => outcome,
+        Err(_) => {
+            let message = format!("{} did not respond in time", endpoint.url());
+            Err(Problem::Unreachable(message))
+        }
     }
 }
 
@@ -322,10 +446,13 @@ pub(crate) fn advertised(dialer: &Dialer, urls: &[String]) -> Result<Vec<Endpoin
     let urls = urls.map_err(Problem::Unprotected)?;
 
     let endpoints = Vec::from_iter(urls.iter().flat_map(|url| args.endpoint(url)));
-    match urls.first() {
-        Some(invalid) if endpoints.is_empty() => Ok(vec![args.endpoint(invalid)?]),
-        _ => Ok(endpoints),
+    // If all URLs are invalid, the first one is parsed again for its error.
+    if endpoints.is_empty()
+        && let Some(invalid) = urls.first()
+    {
+        return Ok(vec![args.endpoint(invalid)?]);
     }
+    Ok(endpoints)
 }
 
 /// Returns the members that advertise `url`. Some charts give all of them the URL of their service.

@@ -8,13 +8,20 @@ use parking_lot::Mutex;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// The inode, size and change time of each regular file. A pipe can be read only once.
+/// The inode, size and change time of each regular file. Other files are left out, because a pipe
+/// can be read only once.
 type Versions = Vec<(u64, u64, i64, i64)>;
 
 /// The TLS configuration of an endpoint.
 pub(super) struct TlsFiles {
     paths: Paths,
-    loaded: Mutex<(Versions, Encryption)>,
+    loaded: Mutex<Loaded>,
+}
+
+struct Loaded {
+    /// The versions of the files when they were last read, whether they were usable or not.
+    versions: Versions,
+    encryption: Encryption,
 }
 
 struct Paths {
@@ -45,22 +52,26 @@ impl TlsFiles {
             authorities,
             identity,
         };
-        let loaded = Mutex::new((paths.versions(), paths.read()?));
+        let loaded = Mutex::new(Loaded {
+            versions: paths.versions(),
+            encryption: paths.read()?,
+        });
         Ok(Self { paths, loaded })
     }
 
     /// Returns the configuration for a new connection. The previous one stays in use while the files
     /// are unusable, as they are between the renewal of a certificate and that of its key.
     pub(super) fn current(&self) -> Encryption {
-        let (versions, mut loaded) = (self.paths.versions(), self.loaded.lock());
-        if versions != loaded.0 {
-            loaded.0 = versions;
+        let versions = self.paths.versions();
+        let mut loaded = self.loaded.lock();
+        if versions != loaded.versions {
+            loaded.versions = versions;
             match self.paths.read() {
-                Ok(encryption) => loaded.1 = encryption,
+                Ok(encryption) => loaded.encryption = encryption,
                 Err(error) => tracing::warn!(%error, "keeping the previous TLS files"),
             }
         }
-        loaded.1.clone()
+        loaded.encryption.clone()
     }
 }
 

@@ -112,11 +112,34 @@ impl RangeWatch {
 
     /// Replaces the stream with one that starts at revision `start`.
     async fn reopen(&mut self, start: i64) -> Result<()> {
-        let (client, fragment) = (&mut self.client, self.wants_fragments);
-        (self.requests, self.responses) =
-            create(client, &self.range, start, self.prev_kv, fragment).await?;
-        self.unfragmented_from = self.unfragmented_from.and(Some(start));
+        (self.requests, self.responses) = create(
+            &mut self.client,
+            &self.range,
+            start,
+            self.prev_kv,
+            self.wants_fragments,
+        )
+        .await?;
+        if self.unfragmented_from.is_some() {
+            self.unfragmented_from = Some(start);
+        }
         Ok(())
+    }
+
+    /// Replaces the stream with one that starts at revision `start` and asks for fragments.
+    async fn switch_to_fragments(&mut self, start: i64) -> Result<()> {
+        tracing::info!(
+            revision = start,
+            "a watch response is too large for the memory limit; asking for fragments, \
+             for which etcd can need minutes after a large delete"
+        );
+        self.client = self
+            .client
+            .clone()
+            .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
+        self.wants_fragments = true;
+        self.unfragmented_from = None;
+        self.reopen(start).await
     }
 
     /// Waits for the next update, requesting progress while the watch is idle.
@@ -131,17 +154,11 @@ impl RangeWatch {
                 }
             };
 
-            if let (Err(status), Some(start)) = (&response, self.unfragmented_from)
+            if let Err(status) = &response
                 && matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted)
+                && let Some(start) = self.unfragmented_from
             {
-                tracing::info!(
-                    revision = start,
-                    "a watch response is too large for the memory limit; asking for fragments, \
-                     for which etcd can need minutes after a large delete"
-                );
-                self.client = (self.client.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES);
-                (self.wants_fragments, self.unfragmented_from) = (true, None);
-                self.reopen(start).await?;
+                self.switch_to_fragments(start).await?;
                 continue;
             }
 

@@ -115,10 +115,17 @@ impl ShardClient {
         key: impl Into<Bytes>,
         value: impl Into<Bytes>,
     ) -> Result<pb::WriteResponse, Status> {
-        let (key, value, ticket) = (key.into(), value.into(), self.ticket().await?);
+        let key = key.into();
+        let value = value.into();
+        let ticket = self.ticket().await?;
+
         let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
-            let (key, value, id) = (key.clone(), value.clone(), request_id(&ticket));
-            async move { stub.put(pb::PutRequest { key, value, id }).await }
+            let request = pb::PutRequest {
+                key: key.clone(),
+                value: value.clone(),
+                id: request_id(&ticket),
+            };
+            async move { stub.put(request).await }
         });
         writing.await
     }
@@ -129,20 +136,32 @@ impl ShardClient {
         key: impl Into<Bytes>,
         value: impl Into<Bytes>,
     ) -> Result<pb::WriteResponse, Status> {
-        let (key, value, ticket) = (key.into(), value.into(), self.ticket().await?);
+        let key = key.into();
+        let value = value.into();
+        let ticket = self.ticket().await?;
+
         let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
-            let (key, value, id) = (key.clone(), value.clone(), request_id(&ticket));
-            async move { stub.append(pb::AppendRequest { key, value, id }).await }
+            let request = pb::AppendRequest {
+                key: key.clone(),
+                value: value.clone(),
+                id: request_id(&ticket),
+            };
+            async move { stub.append(request).await }
         });
         writing.await
     }
 
     /// Deletes a key if it exists.
     pub async fn remove(&self, key: impl Into<Bytes>) -> Result<pb::WriteResponse, Status> {
-        let (key, ticket) = (key.into(), self.ticket().await?);
+        let key = key.into();
+        let ticket = self.ticket().await?;
+
         let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
-            let (key, id) = (key.clone(), request_id(&ticket));
-            async move { stub.remove(pb::RemoveRequest { key, id }).await }
+            let request = pb::RemoveRequest {
+                key: key.clone(),
+                id: request_id(&ticket),
+            };
+            async move { stub.remove(request).await }
         });
         writing.await
     }
@@ -150,10 +169,15 @@ impl ShardClient {
     /// Atomically sets keys of one partition. The keys and values may total 1 MiB.
     pub async fn upsert(&self, pairs: Vec<pb::Pair>) -> Result<pb::WriteResponse, Status> {
         let first = pairs.first().map(|pair| pair.key.clone());
-        let (target, ticket) = (Target::Key(first.unwrap_or_default()), self.ticket().await?);
+        let target = Target::Key(first.unwrap_or_default());
+        let ticket = self.ticket().await?;
+
         let writing = self.routing.call(target, |mut stub| {
-            let (pairs, id) = (pairs.clone(), request_id(&ticket));
-            async move { stub.upsert(pb::UpsertRequest { pairs, id }).await }
+            let request = pb::UpsertRequest {
+                pairs: pairs.clone(),
+                id: request_id(&ticket),
+            };
+            async move { stub.upsert(request).await }
         });
         writing.await
     }

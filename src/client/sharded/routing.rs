@@ -99,15 +99,18 @@ impl Routing {
             };
 
             let redirect = bad_node(&status);
-            if !backoff.may_retry() || (redirect.is_none() && !is_transient(&status)) {
+            let may_succeed_later = redirect.is_some() || is_transient(&status);
+            if !backoff.may_retry() || !may_succeed_later {
                 return Err(status);
             }
 
-            match (std::mem::take(&mut is_first), &redirect) {
+            if is_first {
                 // Another server is likely to respond, so the first retry is immediate.
-                (true, _) => {}
-                (false, Some(_)) => backoff.pause().await,
-                (false, None) => backoff.pause_after_failure().await,
+                is_first = false;
+            } else if redirect.is_some() {
+                backoff.pause().await;
+            } else {
+                backoff.pause_after_failure().await;
             }
 
             // An unresponsive group may have lost the key, or have new URLs.

@@ -62,7 +62,7 @@ impl Scan {
                     // A limit of 0 means that there is none.
                     let is_complete = (1..=pairs.len() as u64).contains(&request.limit);
                     request.limit = request.limit.saturating_sub(pairs.len() as u64);
-                    self.request = (!is_complete).then_some(request);
+                    self.request = if is_complete { None } else { Some(request) };
                     self.responses = Some(responses);
                     return Ok(Some(pairs));
                 }
@@ -113,7 +113,8 @@ impl Changes {
 
             let status = match responses.message().await {
                 Ok(Some(response)) => {
-                    self.after = response.position.filter(|_| response.next.is_empty());
+                    let has_ended = !response.next.is_empty();
+                    self.after = if has_ended { None } else { response.position };
                     self.responses = Some(responses);
                     return Ok(Some(response));
                 }
