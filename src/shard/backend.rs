@@ -236,6 +236,7 @@ pub(super) fn nest(mut operations: Vec<RequestOp>) -> Vec<RequestOp> {
     if operations.len() <= FLAT_MAX {
         return operations;
     }
+
     while operations.len() > FAN_OUT {
         let mut rest = std::mem::take(&mut operations).into_iter();
         while rest.len() > 0 {
@@ -253,20 +254,22 @@ pub(crate) fn batches<T>(
     max_items: usize,
     size: impl Fn(&T) -> usize,
 ) -> Vec<Vec<T>> {
-    let mut parts: Vec<Vec<T>> = Vec::new();
+    let mut batches: Vec<Vec<T>> = Vec::new();
     let mut bytes = 0;
     for item in items {
         let size = size(&item);
-        match parts.last_mut() {
-            Some(part) if part.len() < max_items && bytes + size <= WRITE_BYTES => part.push(item),
+        match batches.last_mut() {
+            Some(batch) if batch.len() < max_items && bytes + size <= WRITE_BYTES => {
+                batch.push(item)
+            }
             _ => {
-                parts.push(vec![item]);
+                batches.push(vec![item]);
                 bytes = 0;
             }
         }
         bytes += size;
     }
-    parts
+    batches
 }
 
 /// Returns the smallest key after `key`.

@@ -45,6 +45,7 @@ impl<K: Keyspace> Operator<K> {
         cleaned.0.retain(|_, (number, at)| {
             *number == known.number && at.elapsed() < timers::SHARD_CLEANUP_INTERVAL.get()
         });
+
         for name in known.groups.keys() {
             if cleaned.0.contains_key(name) || self.0.home().is_some_and(|home| home != name) {
                 continue;
@@ -63,27 +64,34 @@ impl<K: Keyspace> Operator<K> {
         if known.change.is_some() {
             return Ok(());
         }
+
         let group = self.0.group(known, name)?;
         group.probe().await?;
         let (start, end) = fence_range();
         let mut strays = group.read(with_values(&start, &end, 0)).await?.kvs;
         let (record, recorded_at) = Record::load(known, &group).await?;
         if record.number > known.number {
+            // The group has seen a later change, so `known` is outdated.
             return Ok(());
         }
+
         group.clear(&expired_range(), &[]).await?;
+
         let found = strays.len();
         strays.retain(|fence| !is_current(known, name, fence));
         if found - strays.len() < known.load(name) {
             return self.repair(known, name, record.number).await;
         }
-        // Any other fence means that the configuration is outdated, as after a restore of the
-        // master alone. The group's keys may then be the only copy.
+
+        // A stray fence is expected only from a canceled move. Any other means that the
+        // configuration is outdated, as after a restore of the master alone. The group's keys may
+        // then be the only copy, so nothing is deleted.
         for fence in &strays {
             if !self.is_from_canceled_move(known, name, fence).await? {
                 return Ok(());
             }
         }
+
         let mut leftovers = Vec::new();
         for (start, end) in foreign_ranges(known, name) {
             if !group.read(keys_only(&start, &end, 1)).await?.kvs.is_empty() {
@@ -93,6 +101,7 @@ impl<K: Keyspace> Operator<K> {
         if leftovers.is_empty() && strays.is_empty() {
             return Ok(());
         }
+
         let fences = strays.iter().map(|it| delete(&it.key, &Bytes::new()));
         let fences: Vec<_> = fences.collect();
         let deleting = async {
@@ -149,6 +158,7 @@ impl<K: Keyspace> Operator<K> {
         let Some(since) = since.filter(|since| *since < known.number) else {
             return Ok(false);
         };
+
         let change = self.configuration(Some(since + 1)).await?.change;
         Ok(match change.map(|change| change.task) {
             Some(Task::Keep {
@@ -163,7 +173,9 @@ impl<K: Keyspace> Operator<K> {
 /// Returns whether `fence` is the one that the configuration assigns to the group.
 fn is_current(known: &Configuration, name: &str, fence: &KeyValue) -> bool {
     let mut owned = known.owned_by(name);
-    owned.any(|it| fence.key == fence_key(it.id) && fence.value == known.fence_value(it.since))
+    owned.any(|partition| {
+        fence.key == fence_key(partition.id) && fence.value == known.fence_value(partition.since)
+    })
 }
 
 /// Returns the storage ranges of the partitions that a group does not own.

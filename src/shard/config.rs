@@ -202,7 +202,7 @@ impl Configuration {
 
     /// Returns each partition with the start of its successor, if any.
     pub(crate) fn ranges(&self) -> Vec<(&Partition, Option<&Bytes>)> {
-        let ends = self.partitions.iter().skip(1).map(|it| Some(&it.start));
+        let ends = self.partitions.iter().skip(1).map(|next| Some(&next.start));
         self.partitions.iter().zip(ends.chain([None])).collect()
     }
 
@@ -233,6 +233,7 @@ impl Configuration {
     pub fn joined(&self, group: &str, endpoints: Vec<String>) -> Result<Self> {
         let mut next = self.next()?;
         next.groups.insert(group.to_owned(), endpoints);
+
         let group = group.to_owned();
         if next.partitions.is_empty() {
             next.start_task(Task::Found { group });
@@ -258,6 +259,7 @@ impl Configuration {
             change: None,
             ..self.clone()
         };
+
         let (partition, left) = match &change.task {
             Task::Found { .. } | Task::Keep { .. } | Task::Clear { .. } => return Ok(next),
             Task::Split { partition, .. } | Task::Merge { partition, .. } => (*partition, None),
@@ -280,6 +282,7 @@ impl Configuration {
                 "the group still has partitions: move them away first",
             ));
         }
+
         let mut next = self.next()?;
         next.groups.remove(group);
         Ok(next)
@@ -370,15 +373,16 @@ impl Configuration {
             .keys()
             .filter(|group| Some(group.as_str()) != leaving);
         let least = others.min_by_key(|group| self.load(group))?;
-        let most = match leaving {
+        let source = match leaving {
             Some(leaving) => leaving,
             None => {
                 let most = self.groups.keys().max_by_key(|group| self.load(group))?;
                 (self.load(most) > self.load(least) + 1).then_some(most.as_str())?
             }
         };
+
         let mut partitions = self.partitions.iter();
-        let partition = partitions.find(|partition| partition.group == most)?;
+        let partition = partitions.find(|partition| partition.group == source)?;
         Some((partition.id, least.clone()))
     }
 
@@ -389,6 +393,7 @@ impl Configuration {
         let Some(Change { number, task }) = next.change.take() else {
             return Ok(next);
         };
+
         match task {
             Task::Found { group } => {
                 next.partitions = vec![Partition {

@@ -38,7 +38,7 @@ impl<K: Keyspace> Router<K> {
         retry: &mut Retry,
         target: &mut Target,
     ) -> Result<()> {
-        let at = data_key(key);
+        let storage_key = data_key(key);
         loop {
             let route = self.route(retry, (key, key)).await?;
             if target.fence_value != route.fence_value {
@@ -49,13 +49,14 @@ impl<K: Keyspace> Router<K> {
                 target.fence_value = route.fence_value.clone();
                 target.revision = 0;
             }
+
             let request = TxnRequest {
                 compare: vec![
                     route.fence_compare(),
-                    mod_revision_equals(&at, target.revision),
+                    mod_revision_equals(&storage_key, target.revision),
                 ],
-                success: vec![delete(&at, &Bytes::new())],
-                failure: vec![get(&route.fence), get(&at)],
+                success: vec![delete(&storage_key, &Bytes::new())],
+                failure: vec![get(&route.fence), get(&storage_key)],
             };
             let response = match route.group.attempt(request).await {
                 Ok(response) if response.succeeded => return Ok(()),
@@ -67,6 +68,7 @@ impl<K: Keyspace> Router<K> {
                     continue;
                 }
             };
+
             let mut keys = get_results(response);
             let (fence, data) = (keys.next().flatten(), keys.next().flatten());
             if fence.is_none_or(|fence| fence.value != route.fence_value) {

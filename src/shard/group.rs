@@ -63,7 +63,9 @@ impl<K: Keyspace> Group<K> {
         let is_stale = request.serializable;
         let found = self.attempt_range(request).await?;
         let read_at = found.header.map_or(0, |header| header.revision);
-        // The cheap serializable read nearly always sees that revision too.
+
+        // The fence must be read at that revision or a later one. A cheap serializable read nearly
+        // always achieves that, so it is tried first.
         for serializable in [true, is_stale] {
             let check = RangeRequest {
                 key: fence.clone(),
@@ -71,10 +73,13 @@ impl<K: Keyspace> Group<K> {
                 ..RangeRequest::default()
             };
             let checked = self.attempt_range(check).await?;
-            if checked.header.is_some_and(|it| it.revision >= read_at) {
+            if checked
+                .header
+                .is_some_and(|header| header.revision >= read_at)
+            {
                 let fence = checked.kvs.first();
-                let held =
-                    fence.is_some_and(|it| it.value == expected && it.mod_revision <= read_at);
+                let held = fence
+                    .is_some_and(|fence| fence.value == expected && fence.mod_revision <= read_at);
                 return Ok(held.then_some(found));
             }
         }

@@ -84,10 +84,11 @@ impl<K: Keyspace> ChangeLock<K> {
     /// Takes over the change with this number in a group.
     pub(super) async fn take(known: &Configuration, group: Group<K>, number: u64) -> Result<Self> {
         loop {
-            let (found, at) = Record::load(known, &group).await?;
+            let (found, mod_revision) = Record::load(known, &group).await?;
             if found.number > number {
                 return Err(Error::Ahead(group.name));
             }
+
             let record = Record {
                 number,
                 process: rand::random(),
@@ -98,7 +99,7 @@ impl<K: Keyspace> ChangeLock<K> {
                 },
             };
             let request = when(
-                vec![mod_revision_equals(&change_key(), at)],
+                vec![mod_revision_equals(&change_key(), mod_revision)],
                 vec![put(&change_key(), record.text()?, 0)],
             );
             if group.txn(request).await?.succeeded {
@@ -134,6 +135,7 @@ impl<K: Keyspace> ChangeLock<K> {
             success,
             failure: vec![get(&change_key())],
         };
+
         let response = self.group.txn(request).await?;
         let written_at = match response.succeeded {
             true => response.header.unwrap_or_default().revision,

@@ -75,10 +75,12 @@ impl Stored {
         let Some(found) = found else {
             return Ok(Self::default());
         };
+
         let versioned = serde_json::from_slice::<Versioned<IgnoredAny>>(&found.value);
         if versioned.is_ok_and(|versioned| versioned.layout > LAYOUT) {
             return Err(Error::Unreadable("the layout version of the configuration"));
         }
+
         let configuration = serde_json::from_slice(&found.value);
         Ok(Self {
             configuration: configuration.map_err(|_| Error::Unreadable("the configuration"))?,
@@ -104,7 +106,7 @@ impl<K: Keyspace> Master<K> {
         while start < end {
             let request = with_values(&start, &end, HISTORY_PAGE_KEYS);
             let page = self.0.read(request).await?.kvs;
-            start = page.last().map_or(end.clone(), |it| successor(&it.key));
+            start = page.last().map_or(end.clone(), |last| successor(&last.key));
             for found in page {
                 let earlier = Stored::read(Some(found))?.configuration;
                 if earlier.groups.contains_key(group) {
@@ -151,6 +153,7 @@ impl<K: Keyspace> Master<K> {
             success: operations,
             failure: vec![get(&NEWEST)],
         };
+
         let response = self.0.txn(request).await?;
         if response.succeeded {
             let header = response.header.unwrap_or_default();
@@ -159,6 +162,7 @@ impl<K: Keyspace> Master<K> {
                 revision: header.revision,
             }));
         }
+
         // An earlier attempt may have stored it and lost the response.
         let found = Stored::read(get_results(response).next().flatten())?;
         Ok((found.configuration == next).then_some(found))

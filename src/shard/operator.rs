@@ -19,9 +19,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tonic::Code;
 
-/// How often the configuration is polled, and how long another process's change may go without a
-/// heartbeat before this process takes it over.
+/// How often the configuration is polled.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How long another process's change may go without a heartbeat before this process takes it over.
 const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Changes the partition assignment. Several operators may run at once; their changes are
@@ -73,6 +73,7 @@ impl<K: Keyspace> Operator<K> {
             self.probe(&known, group).await?;
             self.0.require_data(&known, group).await?;
         }
+
         self.run_change(|known| known.moved(id, to)).await
     }
 
@@ -115,6 +116,7 @@ impl<K: Keyspace> Operator<K> {
                 return Ok(());
             }
         }
+
         self.cancel_change(stored).await
     }
 
@@ -125,14 +127,23 @@ impl<K: Keyspace> Operator<K> {
 
     /// Cancels the change of `stored`, and no later one.
     async fn cancel_change(&self, mut stored: Stored) -> Result<()> {
-        let task = stored.configuration.change.as_ref().map(|it| &it.task);
+        let task = stored
+            .configuration
+            .change
+            .as_ref()
+            .map(|change| &change.task);
         if !matches!(task, Some(Task::Keep { .. })) {
             stored = self.abandon(&stored).await?;
         }
+
+        // Canceling a split, merge or move starts a task that gives the owner its fences back. If
+        // the owner cannot carry that out now, the task is canceled too, and cleanup catches up.
         let known = &stored.configuration;
-        let Some(Task::Keep { group, .. }) = known.change.as_ref().map(|it| &it.task) else {
+        let Some(Task::Keep { group, .. }) = known.change.as_ref().map(|change| &change.task)
+        else {
             return Ok(());
         };
+
         let kept = match self.probe(known, group).await {
             Ok(()) => self.finish(stored.clone()).await,
             failed => failed,
@@ -167,7 +178,11 @@ impl<K: Keyspace> Operator<K> {
     /// Fails if a keyspace is unavailable, or another process cancels or takes over the change.
     pub async fn resume(&self) -> Result<Option<Task>> {
         let stored = self.0.master().load(None).await?;
-        let task = stored.configuration.change.clone().map(|it| it.task);
+        let task = stored
+            .configuration
+            .change
+            .clone()
+            .map(|change| change.task);
         self.finish_or_roll_back(stored).await?;
         Ok(task)
     }
@@ -196,6 +211,7 @@ impl<K: Keyspace> Operator<K> {
                     continue;
                 }
             };
+
             if heartbeat != last.0 {
                 last = (heartbeat, Instant::now());
             } else if heartbeat.is_some() && last.1.elapsed() > TAKEOVER_TIMEOUT {
@@ -219,11 +235,13 @@ impl<K: Keyspace> Operator<K> {
             Err(Error::NoGroups) => return Ok(None),
             stored => stored?,
         };
+
         // The first attempt to save this configuration may have failed.
         self.0.save().await;
         let Some(change) = &stored.configuration.change else {
             return Ok(None);
         };
+
         let mut revisions = vec![stored.revision];
         let group = match &change.task {
             Task::Move { to: group, .. } | Task::Clear { group, .. } => group,
@@ -268,11 +286,17 @@ impl<K: Keyspace> Operator<K> {
         let Err(error) = self.finish(stored.clone()).await else {
             return Ok(());
         };
-        let task = stored.configuration.change.as_ref().map(|it| &it.task);
+
+        let task = stored
+            .configuration
+            .change
+            .as_ref()
+            .map(|change| &change.task);
         let Some(task @ (Task::Move { .. } | Task::Split { .. } | Task::Merge { .. })) = task
         else {
             return Err(error);
         };
+
         let note = format!("{task} failed and was rolled back");
         let master = &self.0.master().0.name;
         let rolled_back = match error.clone() {
@@ -287,6 +311,7 @@ impl<K: Keyspace> Operator<K> {
             Error::Refused(problem) => Error::rejected(note, Code::FailedPrecondition, problem),
             _ => return Err(error),
         };
+
         Err(match self.cancel_change(stored).await {
             Ok(()) => rolled_back,
             Err(_) => error,
@@ -304,7 +329,9 @@ impl<K: Keyspace> Operator<K> {
                     continue;
                 }
             }
-            // Another process is running the same change and may be further along.
+
+            // The change has failed here, or another process has stored a configuration first. That
+            // process may be running the same change, and may be further along.
             let newest = self.0.master().load(None).await?;
             let next = newest.configuration.change.as_ref();
             if next.is_none_or(|next| next.task != change.task) {
@@ -319,15 +346,16 @@ impl<K: Keyspace> Operator<K> {
     }
 
     /// Fails if another process ended the task by canceling it.
-    async fn check_done(&self, ordered: &Configuration, task: &Task) -> Result<()> {
-        let mut number = ordered.number;
+    async fn check_done(&self, started: &Configuration, task: &Task) -> Result<()> {
+        let mut number = started.number;
         loop {
             number += 1;
             let next = self.configuration(Some(number)).await?;
-            if next.change.is_some_and(|it| it.task == *task) {
+            if next.change.is_some_and(|change| change.task == *task) {
                 continue;
             }
-            let is_undone = next.partitions == ordered.partitions;
+
+            let is_undone = next.partitions == started.partitions;
             return match task {
                 Task::Clear { .. } => Ok(()),
                 _ if is_undone => Err(Error::Overtaken),
@@ -340,6 +368,7 @@ impl<K: Keyspace> Operator<K> {
         let number = change.number;
         let serves = |partition| assign(known, partition, number);
         let stops = |partition| delete(&fence_key(partition), &Bytes::new());
+
         // The fences to write, and the partitions between which keys pass.
         let (mut fences, from, to) = match &change.task {
             Task::Move { partition, to } => {
@@ -360,9 +389,11 @@ impl<K: Keyspace> Operator<K> {
             Task::Split { partition, new, .. } => (serves(*partition), *partition, *new),
             Task::Merge { partition, next } => (vec![stops(*next)], *next, *partition),
         };
+
         fences.extend(serves(to));
         let mut lock = self.lock(known, &known.find(from)?.0.group, number).await?;
         lock.write(fences).await?;
+
         // No write is possible until the next configuration names the new fences, so the clock is
         // final.
         if let Some(clock) = lock.group.read_key(&clock_key(from)).await? {
@@ -376,13 +407,18 @@ impl<K: Keyspace> Operator<K> {
         let mut lock = self.lock(known, group, number).await?;
         let (start, end) = fence_range();
         let mut others = lock.group.read(keys_only(&start, &end, 0)).await?.kvs;
-        let owned: Vec<_> = known.owned_by(group).map(|it| it.id).collect();
+
+        let owned: Vec<_> = known
+            .owned_by(group)
+            .map(|partition| partition.id)
+            .collect();
         let mut operations = Vec::new();
         for id in owned {
-            others.retain(|it| it.key != fence_key(id));
+            others.retain(|fence| fence.key != fence_key(id));
             operations.extend(assign(known, id, number));
         }
-        operations.extend(others.iter().map(|it| delete(&it.key, &Bytes::new())));
+
+        operations.extend(others.iter().map(|fence| delete(&fence.key, &Bytes::new())));
         lock.write_all(operations).await
     }
 

@@ -78,13 +78,17 @@ impl<K: Keyspace> Scanner<K> {
         let mut retry = Retry::new(false);
         loop {
             let route = self.router.route(&retry, (&start[..], &start[..])).await?;
+
+            // The page stops at the end of the partition, unless the scan ends before that.
             let boundary = route.end.clone();
-            let boundary = boundary.filter(|it| self.end.as_ref().is_none_or(|end| it < end));
+            let boundary =
+                boundary.filter(|boundary| self.end.as_ref().is_none_or(|end| boundary < end));
             let (first, last) = data_range(&start, boundary.as_deref().or(self.end.as_deref()));
             let request = RangeRequest {
                 serializable: self.is_stale,
                 ..with_values(&first, &last, limit as i64)
             };
+
             if let Some(page) = read_fenced(&route, request, &mut retry).await? {
                 self.next = match page.kvs.last() {
                     Some(last) if page.more => Some(successor(&user_key(&last.key))),
@@ -116,6 +120,7 @@ async fn read_fenced<K: Keyspace>(
                 .await
         }
     };
+
     match read {
         Ok(Some(found)) => return Ok(Some(found)),
         Ok(None) => retry.fenced(route.revision).boxed().await?,
@@ -142,11 +147,11 @@ impl<K: Keyspace> Router<K> {
         is_stale: bool,
     ) -> Result<Option<Bytes>, DataError> {
         let mut retry = self.retry();
-        let at = data_key(key);
+        let storage_key = data_key(key);
         loop {
             let route = self.route(&retry, (key, key)).await?;
             let request = RangeRequest {
-                key: at.clone(),
+                key: storage_key.clone(),
                 serializable: is_stale,
                 ..RangeRequest::default()
             };
@@ -175,6 +180,7 @@ impl<K: Keyspace> Router<K> {
                 pairs.push((key, value));
             }
         }
+
         let next = scanner.next;
         Ok(Page { pairs, next })
     }

@@ -46,6 +46,7 @@ impl Retry {
         let Fault::Unsettled(reason) = fault else {
             return Err(fault.into_error(group));
         };
+
         self.unresponsive = Some((group.to_owned(), reason));
         self.check()?;
         self.backoff.pause_after_failure().await;
@@ -58,6 +59,7 @@ impl Retry {
         if self.backoff.may_retry() {
             return Ok(());
         }
+
         let (group, reason) = self.unresponsive.clone().unwrap_or_else(|| {
             let moving = "its partition is moving, or `kvtool shard resume` is needed";
             ("the group".to_owned(), moving.into())

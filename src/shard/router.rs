@@ -40,6 +40,7 @@ struct Inner<K> {
     home: Option<(String, Instance)>,
     /// The cached configuration, and when it was last confirmed to be the newest.
     known: RwLock<(Arc<Table<K>>, Option<Instant>)>,
+    /// Held during a reload, so that concurrent requests share one.
     loading: tokio::sync::Mutex<()>,
     /// Keyspace handles, by server URLs.
     keyspaces: Mutex<HashMap<Vec<String>, K>>,
@@ -212,6 +213,7 @@ impl<K: Keyspace> Router<K> {
         let Some(session) = self.0.session.lock().take() else {
             return;
         };
+
         let mut used = self.cached().configuration.clone();
         used.groups
             .retain(|_, urls| self.0.keyspaces.lock().contains_key(urls));
@@ -253,6 +255,7 @@ impl<K: Keyspace> Router<K> {
         {
             return Ok(route);
         }
+
         // Box the slow path, or its state would enlarge the future of every request.
         let routing = self.find_route(retry, first, last).boxed();
         let routed = timeout_at(retry.deadline, routing).await;
@@ -277,6 +280,7 @@ impl<K: Keyspace> Router<K> {
         if retry.unresponsive.is_some() {
             self.refresh().await;
         }
+
         let mut table = self.table(retry.stale).await?;
         let is_foreign = |route: &Route<K>| retry.is_local_only && route.group.local.is_none();
         let mut route = self.route_in(&table, first)?;
@@ -288,6 +292,7 @@ impl<K: Keyspace> Router<K> {
                 route = self.route_in(&table, first)?;
             }
         }
+
         if !route.reaches(last) {
             return Err(Error::SeveralPartitions.into());
         }
@@ -306,6 +311,7 @@ impl<K: Keyspace> Router<K> {
         if let Some(route) = table.routes[index].get() {
             return Ok(route.clone());
         }
+
         let known = &table.stored.configuration;
         let Partition {
             id, group, since, ..
@@ -336,17 +342,20 @@ impl<K: Keyspace> Router<K> {
         if let Some(table) = known() {
             return Ok(table);
         }
-        let _one = self.0.loading.lock().await;
+
+        let _loading = self.0.loading.lock().await;
         // Another task may have reloaded it while this one waited for the lock.
         if let Some(table) = known() {
             return Ok(table);
         }
+
         if self.0.home.is_some() && self.0.known.read().1.is_none() {
             self.load_first().await;
             if let Some(table) = known() {
                 return Ok(table);
             }
         }
+
         self.load().await?;
         Ok(self.0.known.read().0.clone())
     }
@@ -356,6 +365,7 @@ impl<K: Keyspace> Router<K> {
         if let Ok(Ok(_)) = timeout(REFRESH_TIMEOUT, self.load()).await {
             return;
         }
+
         if let Some(group) = self.home_group()
             && let Ok(Stored { configuration, .. }) = saved::load(&group).await
             && !configuration.partitions.is_empty()
@@ -422,6 +432,7 @@ impl<K: Keyspace> Router<K> {
         let before = self.cached();
         let at = Some(Instant::now());
         let stored = Arc::new(self.0.master.load(None).await?);
+
         if stored.configuration.partitions.is_empty() {
             return Err(Error::NoGroups);
         }
@@ -441,6 +452,7 @@ impl<K: Keyspace> Router<K> {
         if is_outdated(stored, &table.stored) {
             return false;
         }
+
         *read_at = at;
         let is_new = table.stored != *stored;
         if is_new {
@@ -452,7 +464,7 @@ impl<K: Keyspace> Router<K> {
     /// Reloads the configuration, in case an unresponsive group has new URLs or has lost its
     /// partitions. Keeps the cached one if the master does not respond either.
     async fn refresh(&self) {
-        if let Ok(_one) = self.0.loading.try_lock() {
+        if let Ok(_loading) = self.0.loading.try_lock() {
             let _ = timeout(REFRESH_TIMEOUT, self.load()).await;
         }
     }

@@ -25,6 +25,7 @@ pub(super) async fn store<K: Keyspace>(group: &Group<K>, known: &Configuration) 
     if saved.configuration == *known || known.is_behind(&saved.configuration) {
         return Ok(());
     }
+
     let key = saved_configuration_key();
     let guards = vec![
         value_equals(&name_key(), name_text(&known.plane, &group.name)),

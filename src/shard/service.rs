@@ -28,6 +28,7 @@ impl<K: Keyspace> DataPlane<K> {
         let Some(queues) = &self.queues else {
             return self.router.apply(request).await;
         };
+
         // The pipeline commits writes together and retries them singly, which needs markers.
         if request.identity == Identity::Unrecorded {
             request.identity = Identity::Automatic;

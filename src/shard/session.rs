@@ -125,6 +125,7 @@ impl RequestId {
             number,
             acknowledged,
         } = *self;
+
         if number <= acknowledged || number == u64::MAX {
             let problem = format!(
                 "invalid request number {number}: numbers start at 1 and must exceed the \
@@ -132,6 +133,7 @@ impl RequestId {
             );
             return Err(client.rejected(Code::InvalidArgument, problem));
         }
+
         if number - acknowledged > UNACKNOWLEDGED_MAX {
             let problem = format!(
                 "more than {UNACKNOWLEDGED_MAX} writes are unacknowledged: set `acknowledged` in \
@@ -143,7 +145,7 @@ impl RequestId {
     }
 
     /// Returns whether this write also prunes its client's markers, as one in 64 does. The number
-    /// is hashed, so that no regular pattern of writes makes a group miss every turn.
+    /// is hashed, so that no regular pattern of writes sends all of those to other groups.
     pub(super) fn is_due_to_prune(&self) -> bool {
         self.acknowledged > 0 && self.number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 58 == 0
     }
@@ -226,6 +228,7 @@ impl SharedLease {
             *keys += 1;
             return Ok(*lease);
         }
+
         // The lock is not held here, or callers would wait in turn for a group that is down.
         let granted = Instant::now();
         let lease = group.grant(LEASE_SECONDS).await?;

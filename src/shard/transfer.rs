@@ -69,10 +69,13 @@ pub(super) async fn move_partition<K: Keyspace>(
         fence,
         ..
     } = &mut transfer;
+
+    // If the destination already has its fence, an earlier run has finished the move.
     let found = destination.group.read_key(fence).await?;
     if found.is_some_and(|found| found.value == known.fence_value(number)) {
         return Ok(());
     }
+
     let mut revision = destination.record.revision;
     if revision == 0 || source.record.revision != revision {
         // Either the copy is starting, or the source was restored from a backup since it started.
@@ -83,6 +86,7 @@ pub(super) async fn move_partition<K: Keyspace>(
         source.write_with(revision, vec![serves]).await?;
         destination.write_with(revision, Vec::new()).await?;
     }
+
     transfer.run(revision).await?;
     let serves = assign(known, id, number);
     transfer.destination.write(serves).await.map(drop)
@@ -109,13 +113,16 @@ impl<K: Keyspace> Transfer<K> {
             self.copy(chunk).await?;
         }
         self.copy_markers().await?;
-        // If the history was compacted during a long copy, comparing the groups takes its place.
-        // The source keeps serving during the first comparison, after which a short history does.
+
+        // If the history was compacted during a long copy, the groups are compared instead. The
+        // source keeps serving during the first comparison, so its later writes still have to be
+        // replayed. If that history is missing too, the source stops for a second comparison.
         for is_last in [false, true] {
             match self.replay(revision).await {
                 Err(error) if history::is_missing(&error) => {}
                 replayed => return replayed,
             }
+
             let next = match is_last {
                 true => self.stop_source().await?,
                 false => self.source.write(Vec::new()).await?,
@@ -146,6 +153,7 @@ impl<K: Keyspace> Transfer<K> {
                 break;
             }
         }
+
         let end = self.stop_source().await?;
         self.replay_until(&mut history, end).await
     }
@@ -161,6 +169,7 @@ impl<K: Keyspace> Transfer<K> {
                 group: self.source.group.name.clone(),
                 reason: "its watch delivers no events".into(),
             })?;
+
             for event in events? {
                 let key = event.kv.key.clone();
                 let is_data = (&self.keys.0..&self.keys.1).contains(&&key);
@@ -172,6 +181,7 @@ impl<K: Keyspace> Transfer<K> {
                     changes.insert(key, event);
                 }
             }
+
             let is_full = changes.len() >= WRITE_KEYS || bytes >= WRITE_BYTES;
             if is_full || history.revision >= end {
                 let events = std::mem::take(&mut changes).into_values().collect();
@@ -194,6 +204,7 @@ impl<K: Keyspace> Transfer<K> {
             } else if kv.key == self.clock || is_floor_key(&kv.key) {
                 raise(&kv.key, kv.value)
             } else if kv.lease != 0 && kv.key >= self.keys.1 {
+                // This is a marker that expires. Its lease exists only in the source.
                 let lease = self.lease.get(&self.destination.group).await?;
                 put(&kv.key, kv.value, lease)
             } else {
@@ -222,9 +233,9 @@ impl<K: Keyspace> Transfer<K> {
             let request = keys_only(&next, &end, CHUNKS_PER_READ * PAGE_KEYS);
             let page = self.source.group.read(request).await?;
             self.destination.write(Vec::new()).await?;
-            for it in page.kvs.iter().step_by(PAGE_KEYS as usize).skip(1) {
-                chunks.push((start, it.key.clone()));
-                start = it.key.clone();
+            for first in page.kvs.iter().step_by(PAGE_KEYS as usize).skip(1) {
+                chunks.push((start, first.key.clone()));
+                start = first.key.clone();
             }
             match page.kvs.last() {
                 Some(last) if page.more => next = successor(&last.key),
@@ -286,13 +297,15 @@ impl<K: Keyspace> Transfer<K> {
             {
                 next = Some(successor(&last.key));
             }
+
             let covered = (start, next.clone().unwrap_or_else(|| end.clone()));
-            let present = page.kvs.iter().map(|it| it.key.clone()).collect();
+            let present = page.kvs.iter().map(|kv| kv.key.clone()).collect();
             self.delete_others(covered, &present).await?;
-            page.kvs.retain(|it| it.mod_revision > revision);
-            let changed = batches(page.kvs, FIRST_PAGE_KEYS, |it| it.key.len());
+
+            page.kvs.retain(|kv| kv.mod_revision > revision);
+            let changed = batches(page.kvs, FIRST_PAGE_KEYS, |kv| kv.key.len());
             for changed in changed {
-                let request = when(Vec::new(), changed.iter().map(|it| get(&it.key)).collect());
+                let request = when(Vec::new(), changed.iter().map(|kv| get(&kv.key)).collect());
                 let values = get_results(self.source.group.txn(request).await?);
                 let values = values.flatten().collect();
                 self.put_all(values).await?;
@@ -310,8 +323,8 @@ impl<K: Keyspace> Transfer<K> {
         loop {
             let request = keys_only(&start, &end, PAGE_KEYS);
             let page = self.destination.group.read(request).await?;
-            let gone = page.kvs.iter().filter(|it| !kept.contains(&it.key));
-            let gone = gone.map(|it| delete(&it.key, &Bytes::new())).collect();
+            let gone = page.kvs.iter().filter(|kv| !kept.contains(&kv.key));
+            let gone = gone.map(|kv| delete(&kv.key, &Bytes::new())).collect();
             self.destination.write(Vec::new()).await?;
             self.destination.write_all(gone).await?;
             match page.kvs.last() {

@@ -229,6 +229,7 @@ impl<K: Keyspace> Router<K> {
                 format!("{:032x}", request.batch.fingerprint()),
             ),
         };
+
         Ok(Pending {
             batch: request.batch,
             condition: request.condition,
@@ -247,18 +248,22 @@ impl<K: Keyspace> Router<K> {
             let problem = "an append or a conditional write must have exactly one key";
             return Err(Error::rejected("the write", Code::InvalidArgument, problem).into());
         }
+
         let mut attempts = 0;
         let error = loop {
             match self.attempt(pending, attempts).await {
                 Ok(Some(outcome)) => return Ok(outcome),
                 Ok(None) => attempts += 1,
                 Err(DataError::Shard(error)) => break error,
-                Err(settled) => return Err(settled),
+                Err(error) => return Err(error),
             }
         };
+
         if let Some((group, reason)) = pending.unknown.take() {
             return Err(Error::Unknown { group, reason }.into());
         }
+
+        // A full group cannot store a marker, but a delete must still be able to free space in it.
         let batch = &pending.batch;
         let is_deletion = batch.operation == Operation::Remove && batch.pairs.len() == 1;
         if error.is_full() && is_deletion && !pending.reads() {
@@ -280,6 +285,7 @@ impl<K: Keyspace> Router<K> {
                 id.client.check().ok()?;
             }
         }
+
         let route = self.route(&writes[0].retry, (first, last)).await.ok()?;
         let (txn, outcomes) = self.plan(&route, writes, 0).ok()?;
         match route.group.attempt(txn).await {
@@ -308,6 +314,7 @@ impl<K: Keyspace> Router<K> {
     ) -> Result<(TxnRequest, Vec<Outcome>)> {
         let mut txn = when(vec![route.fence_compare()], Vec::with_capacity(2));
         let mut outcomes = Vec::with_capacity(writes.len());
+
         // The first and the last timestamp.
         let mut stamped = None;
         for pending in writes {
@@ -320,6 +327,7 @@ impl<K: Keyspace> Router<K> {
             }
             outcomes.push(pending.plan(&mut txn, timestamp, lease)?);
         }
+
         txn.success = nest(txn.success);
         if let Some((first, last)) = stamped {
             let key = clock_key(route.partition);
@@ -340,12 +348,14 @@ impl<K: Keyspace> Router<K> {
         pending
             .seen
             .take_if(|seen| seen.fence_value != route.fence_value);
+
         let mut lease = 0;
         match &pending.marker {
             Marker::None => {}
             Marker::Numbered(id) => id.client.check()?,
             Marker::Key(..) => lease = route.lease.get(group).boxed().await?,
         }
+
         let (mut txn, mut outcomes) = self.plan(&route, std::slice::from_ref(pending), lease)?;
         // The first attempt at a blind write nearly always succeeds, so it omits these reads.
         let has_evidence = attempts > 0 || pending.reads();
@@ -354,6 +364,7 @@ impl<K: Keyspace> Router<K> {
             txn.failure = pending.evidence(&route).iter().map(get).collect();
             started = Some(Instant::now());
         }
+
         match group.attempt(txn).await {
             Ok(response) if response.succeeded => {
                 prune_if_due(&route, pending);
@@ -398,6 +409,7 @@ impl<K: Keyspace> Router<K> {
     ) -> Result<Option<Outcome>, DataError> {
         let mut found = Vec::from_iter(get_results(response)).into_iter();
         let [fence, marker, floor, clock, data] = [(); 5].map(|()| found.next().flatten());
+
         if let (Some(_), Some(marker)) = (pending.marker_key(), marker) {
             return pending.duplicate(&marker.value).map(Some);
         }
@@ -405,6 +417,7 @@ impl<K: Keyspace> Router<K> {
             pending.retry.fenced(route.revision).await?;
             return Ok(None);
         }
+
         // A value compare fails on a missing key, so the floor and the clock must be created.
         let mut missing = Vec::new();
         if let Marker::Numbered(id) = &pending.marker {
@@ -417,6 +430,7 @@ impl<K: Keyspace> Router<K> {
                 Some(_) => {}
             }
         }
+
         if pending.batch.stamp.is_some() {
             match clock.map(|clock| parse_number(&clock.value)) {
                 None => missing.push((clock_key(route.partition), 0)),
@@ -428,6 +442,7 @@ impl<K: Keyspace> Router<K> {
                 Some(_) => {}
             }
         }
+
         if pending.reads() {
             let value = data.as_ref().map(|data| &data.value[..]);
             if !pending.condition.as_ref().is_none_or(|it| it.holds(value)) {
@@ -438,6 +453,7 @@ impl<K: Keyspace> Router<K> {
                 fence_value: route.fence_value.clone(),
             });
         }
+
         for (key, number) in missing {
             let create = vec![put(&key, number_text(number), 0)];
             let request = when(vec![mod_revision_equals(&key, 0)], create);
