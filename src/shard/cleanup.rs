@@ -6,6 +6,7 @@
 
 use super::backend::{Keyspace, delete, keys_only, mod_revision_equals, nest, when, with_values};
 use super::config::{Configuration, Task};
+use super::group::Group;
 use super::layout::{Range, change_key, data_range, fence_key, fence_range, parse_number};
 use super::lock::{ChangeLock, Record};
 use super::operator::Operator;
@@ -17,9 +18,15 @@ use bytes::Bytes;
 use std::collections::HashMap;
 use tokio::time::Instant;
 
-/// When each group was last cleaned, and under which configuration.
+/// When each group was last cleaned, by group name.
 #[derive(Default)]
-pub(super) struct Cleaned(HashMap<String, (u64, Instant)>);
+pub(super) struct Cleaned(HashMap<String, LastCleanup>);
+
+struct LastCleanup {
+    /// The number of the configuration under which the group was cleaned.
+    configuration: u64,
+    at: Instant,
+}
 
 impl<K: Keyspace> Operator<K> {
     /// Deletes the keys that finished and canceled moves have left behind and the records of expired
@@ -42,8 +49,9 @@ impl<K: Keyspace> Operator<K> {
     pub(super) async fn clean_if_due(&self, cleaned: &mut Cleaned) {
         let stored = self.0.cached();
         let known = &stored.configuration;
-        cleaned.0.retain(|_, (number, at)| {
-            *number == known.number && at.elapsed() < timers::SHARD_CLEANUP_INTERVAL.get()
+        cleaned.0.retain(|_, last| {
+            last.configuration == known.number
+                && last.at.elapsed() < timers::SHARD_CLEANUP_INTERVAL.get()
         });
 
         for name in known.groups.keys() {
@@ -52,8 +60,11 @@ impl<K: Keyspace> Operator<K> {
             }
             match self.clean_group(known, name).await {
                 Ok(()) => {
-                    let now = (known.number, Instant::now());
-                    cleaned.0.insert(name.clone(), now);
+                    let last = LastCleanup {
+                        configuration: known.number,
+                        at: Instant::now(),
+                    };
+                    cleaned.0.insert(name.clone(), last);
                 }
                 Err(error) => tracing::debug!(%error, name, "cannot clean a group; retrying later"),
             }
@@ -77,9 +88,10 @@ impl<K: Keyspace> Operator<K> {
 
         group.clear(&expired_range(), &[]).await?;
 
-        let found = strays.len();
+        let fence_count = strays.len();
         strays.retain(|fence| !is_current(known, name, fence));
-        if found - strays.len() < known.load(name) {
+        let current_count = fence_count - strays.len();
+        if current_count < known.load(name) {
             return self.repair(known, name, record.number).await;
         }
 
@@ -102,46 +114,26 @@ impl<K: Keyspace> Operator<K> {
             return Ok(());
         }
 
-        let fences = strays.iter().map(|it| delete(&it.key, &Bytes::new()));
-        let fences: Vec<_> = fences.collect();
-        let deleting = async {
-            // Any later change takes the lock, before it copies keys into the group.
-            let mut lock = ChangeLock::take(known, group.clone(), known.number).await?;
-            lock.write_all(fences.clone()).await?;
-            for range in &leftovers {
-                lock.clear(range).await?;
-            }
-            Ok(())
-        };
-        match deleting.await {
-            Err(Error::Overtaken | Error::Ahead(_)) => Ok(()),
-            // A full group cannot store the lock, but it must get rid of the copy that filled it.
-            // These deletes stop as soon as a change takes the lock.
-            Err(error) if error.is_full() => {
-                let guard = vec![mod_revision_equals(&change_key(), recorded_at)];
-                group.txn(when(guard.clone(), nest(fences))).await?;
-                for range in &leftovers {
-                    group.clear(range, &guard).await?;
-                }
-                Ok(())
-            }
-            deleted => deleted,
-        }
+        delete_leftovers(known, &group, recorded_at, &strays, &leftovers).await
     }
 
     /// Gives a group new fences if the last change that it saw, `seen`, was canceled.
     async fn repair(&self, known: &Configuration, name: &str, seen: u64) -> Result<()> {
         for number in seen..=known.number.min(seen + 1) {
             let change = self.configuration(Some(number)).await?.change;
-            if change.is_some_and(|it| matches!(it.task, Task::Keep { group, .. } if group == name))
-            {
-                let urls = known.endpoints(name)?.to_vec();
-                let rejoined = |newest: &Configuration| match newest == known {
-                    true => known.joined(name, urls.clone()),
-                    false => Err(Error::Overtaken),
-                };
-                return self.run_change(rejoined).await;
+            let task = change.map(|change| change.task);
+            if !matches!(task, Some(Task::Keep { group, .. }) if group == name) {
+                continue;
             }
+
+            let urls = known.endpoints(name)?.to_vec();
+            let rejoined = |newest: &Configuration| {
+                if newest != known {
+                    return Err(Error::Overtaken);
+                }
+                known.joined(name, urls.clone())
+            };
+            return self.run_change(rejoined).await;
         }
         Ok(())
     }
@@ -170,6 +162,43 @@ impl<K: Keyspace> Operator<K> {
     }
 }
 
+/// Deletes stray fences and leftover ranges from a group, until a change takes the group's lock.
+/// `recorded_at` is the mod revision that its change record had when they were found.
+async fn delete_leftovers<K: Keyspace>(
+    known: &Configuration,
+    group: &Group<K>,
+    recorded_at: i64,
+    strays: &[KeyValue],
+    leftovers: &[Range],
+) -> Result<()> {
+    let fences = strays.iter().map(|fence| delete(&fence.key, &Bytes::new()));
+    let fences: Vec<_> = fences.collect();
+    let deleting = async {
+        // Any later change takes the lock, before it copies keys into the group.
+        let mut lock = ChangeLock::take(known, group.clone(), known.number).await?;
+        lock.write_all(fences.clone()).await?;
+        for range in leftovers {
+            lock.clear(range).await?;
+        }
+        Ok(())
+    };
+
+    match deleting.await {
+        Err(Error::Overtaken | Error::Ahead(_)) => Ok(()),
+        // A full group cannot store the lock, but it must get rid of the copy that filled it.
+        // These deletes stop as soon as a change takes the lock.
+        Err(error) if error.is_full() => {
+            let guard = vec![mod_revision_equals(&change_key(), recorded_at)];
+            group.txn(when(guard.clone(), nest(fences))).await?;
+            for range in leftovers {
+                group.clear(range, &guard).await?;
+            }
+            Ok(())
+        }
+        deleted => deleted,
+    }
+}
+
 /// Returns whether `fence` is the one that the configuration assigns to the group.
 fn is_current(known: &Configuration, name: &str, fence: &KeyValue) -> bool {
     let mut owned = known.owned_by(name);
@@ -182,10 +211,12 @@ fn is_current(known: &Configuration, name: &str, fence: &KeyValue) -> bool {
 fn foreign_ranges(known: &Configuration, name: &str) -> Vec<Range> {
     let mut ranges: Vec<Range> = Vec::new();
     for (partition, end) in known.ranges() {
+        if partition.group == name {
+            continue;
+        }
         let (start, end) = data_range(&partition.start, end.map(AsRef::as_ref));
         match ranges.last_mut() {
-            _ if partition.group == name => {}
-            Some(last) if last.1 == start => last.1 = end,
+            Some((_, last_end)) if *last_end == start => *last_end = end,
             _ => ranges.push((start, end)),
         }
     }

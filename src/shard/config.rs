@@ -189,6 +189,11 @@ impl Configuration {
         Ok(endpoints)
     }
 
+    /// Returns the task of the change in progress.
+    pub(super) fn task(&self) -> Option<&Task> {
+        self.change.as_ref().map(|change| &change.task)
+    }
+
     /// Returns the partitions that a group owns.
     pub(super) fn owned_by(&self, group: &str) -> impl Iterator<Item = &Partition> {
         let partitions = self.partitions.iter();
@@ -377,7 +382,10 @@ impl Configuration {
             Some(leaving) => leaving,
             None => {
                 let most = self.groups.keys().max_by_key(|group| self.load(group))?;
-                (self.load(most) > self.load(least) + 1).then_some(most.as_str())?
+                if self.load(most) <= self.load(least) + 1 {
+                    return None;
+                }
+                most.as_str()
             }
         };
 
@@ -411,9 +419,10 @@ impl Configuration {
                     start: at,
                     ..next.partitions[index].clone()
                 };
-                match new.start == next.partitions[index].start {
-                    true => next.partitions[index] = new,
-                    false => next.partitions.insert(index + 1, new),
+                if new.start == next.partitions[index].start {
+                    next.partitions[index] = new;
+                } else {
+                    next.partitions.insert(index + 1, new);
                 }
             }
             Task::Merge {

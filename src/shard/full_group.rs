@@ -70,7 +70,8 @@ impl<K: Keyspace> Router<K> {
             };
 
             let mut keys = get_results(response);
-            let (fence, data) = (keys.next().flatten(), keys.next().flatten());
+            let fence = keys.next().flatten();
+            let data = keys.next().flatten();
             if fence.is_none_or(|fence| fence.value != route.fence_value) {
                 retry.fenced(route.revision).await?;
             } else if target.may_be_gone {

@@ -58,18 +58,23 @@ impl Record {
         group: &Group<K>,
     ) -> Result<Option<(Self, i64)>> {
         let request = when(Vec::new(), vec![get(&change_key()), get(&name_key())]);
-        let mut found = get_results(group.txn(request).await?);
-        let (found, name) = (found.next().flatten(), found.next().flatten());
-        let (record, at) = match found {
+        let mut results = get_results(group.txn(request).await?);
+        let stored_record = results.next().flatten();
+        let stored_name = results.next().flatten();
+        let (record, mod_revision) = match stored_record {
             Some(found) => (Self::read(&found.value)?, found.mod_revision),
             None => (Self::default(), 0),
         };
-        let text = name_text(&known.plane, &group.name);
+
+        let expected_name = name_text(&known.plane, &group.name);
+        let has_name = stored_name.is_some_and(|name| name.value == expected_name);
+        // A keyspace that has not seen the change that gave it a partition has lost data.
         let mut owned = known.owned_by(&group.name);
-        if name.is_none_or(|name| name.value != text) || owned.any(|it| it.since > record.number) {
+        let has_missed_change = owned.any(|partition| partition.since > record.number);
+        if !has_name || has_missed_change {
             return Ok(None);
         }
-        Ok(Some((record, at)))
+        Ok(Some((record, mod_revision)))
     }
 }
 
@@ -137,13 +142,14 @@ impl<K: Keyspace> ChangeLock<K> {
         };
 
         let response = self.group.txn(request).await?;
-        let written_at = match response.succeeded {
-            true => response.header.unwrap_or_default().revision,
+        let written_at = if response.succeeded {
+            response.header.unwrap_or_default().revision
+        } else {
             // An earlier attempt may have succeeded and lost its response.
-            false => match get_results(response).next().flatten() {
+            match get_results(response).next().flatten() {
                 Some(found) if Record::read(&found.value)? == next => found.mod_revision,
                 _ => return Err(Error::Overtaken),
-            },
+            }
         };
         self.record = next;
         Ok(written_at)

@@ -61,9 +61,8 @@ pub(super) fn record_registered(group: &str, urls: &[String]) -> RequestOp {
 
 /// Returns the stored form of a configuration.
 pub(super) fn encode(configuration: &Configuration) -> Result<Bytes> {
-    let layout = LAYOUT;
     let text = serde_json::to_vec(&Versioned {
-        layout,
+        layout: LAYOUT,
         configuration,
     });
     let text = text.map_err(|_| Error::Unreadable("the configuration"))?;
@@ -102,7 +101,8 @@ impl<K: Keyspace> Master<K> {
 
     /// Returns whether a configuration before the one with this `number` lists `group`.
     pub(super) async fn has_listed(&self, group: &str, number: u64) -> Result<bool> {
-        let (mut start, end) = (numbered(0), numbered(number));
+        let mut start = numbered(0);
+        let end = numbered(number);
         while start < end {
             let request = with_values(&start, &end, HISTORY_PAGE_KEYS);
             let page = self.0.read(request).await?.kvs;

@@ -127,20 +127,14 @@ impl<K: Keyspace> Operator<K> {
 
     /// Cancels the change of `stored`, and no later one.
     async fn cancel_change(&self, mut stored: Stored) -> Result<()> {
-        let task = stored
-            .configuration
-            .change
-            .as_ref()
-            .map(|change| &change.task);
-        if !matches!(task, Some(Task::Keep { .. })) {
+        if !matches!(stored.configuration.task(), Some(Task::Keep { .. })) {
             stored = self.abandon(&stored).await?;
         }
 
         // Canceling a split, merge or move starts a task that gives the owner its fences back. If
         // the owner cannot carry that out now, the task is canceled too, and cleanup catches up.
         let known = &stored.configuration;
-        let Some(Task::Keep { group, .. }) = known.change.as_ref().map(|change| &change.task)
-        else {
+        let Some(Task::Keep { group, .. }) = known.task() else {
             return Ok(());
         };
 
@@ -178,11 +172,7 @@ impl<K: Keyspace> Operator<K> {
     /// Fails if a keyspace is unavailable, or another process cancels or takes over the change.
     pub async fn resume(&self) -> Result<Option<Task>> {
         let stored = self.0.master().load(None).await?;
-        let task = stored
-            .configuration
-            .change
-            .clone()
-            .map(|change| change.task);
+        let task = stored.configuration.task().cloned();
         self.finish_or_roll_back(stored).await?;
         Ok(task)
     }
@@ -201,7 +191,8 @@ impl<K: Keyspace> Operator<K> {
     }
 
     async fn resume_forever(&self) {
-        let mut last = (None, Instant::now());
+        let mut last_heartbeat = None;
+        let mut waiting_since = Instant::now();
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let heartbeat = match self.heartbeat().await {
@@ -212,16 +203,17 @@ impl<K: Keyspace> Operator<K> {
                 }
             };
 
-            if heartbeat != last.0 {
-                last = (heartbeat, Instant::now());
-            } else if heartbeat.is_some() && last.1.elapsed() > TAKEOVER_TIMEOUT {
+            if heartbeat != last_heartbeat {
+                last_heartbeat = heartbeat;
+                waiting_since = Instant::now();
+            } else if heartbeat.is_some() && waiting_since.elapsed() > TAKEOVER_TIMEOUT {
                 match self.resume().await {
                     Ok(task) => tracing::info!(?task, "finished an abandoned partition change"),
                     Err(error) => {
                         tracing::warn!(%error, "cannot finish an abandoned partition change")
                     }
                 }
-                last.1 = Instant::now();
+                waiting_since = Instant::now();
             }
         }
     }
@@ -287,11 +279,7 @@ impl<K: Keyspace> Operator<K> {
             return Ok(());
         };
 
-        let task = stored
-            .configuration
-            .change
-            .as_ref()
-            .map(|change| &change.task);
+        let task = stored.configuration.task();
         let Some(task @ (Task::Move { .. } | Task::Split { .. } | Task::Merge { .. })) = task
         else {
             return Err(error);
@@ -312,17 +300,17 @@ impl<K: Keyspace> Operator<K> {
             _ => return Err(error),
         };
 
-        Err(match self.cancel_change(stored).await {
-            Ok(()) => rolled_back,
-            Err(_) => error,
-        })
+        match self.cancel_change(stored).await {
+            Ok(()) => Err(rolled_back),
+            Err(_) => Err(error),
+        }
     }
 
     /// Runs a configuration's change and any follow-up task.
     pub(super) async fn finish(&self, mut stored: Stored) -> Result<()> {
         while let Some(change) = stored.configuration.change.clone() {
             let done = self.perform(&stored.configuration, &change).await;
-            if let Ok(()) = done {
+            if done.is_ok() {
                 let next = stored.configuration.completed()?;
                 if let Some(next) = self.0.master().store(&stored, next).await? {
                     stored = next;
@@ -356,11 +344,11 @@ impl<K: Keyspace> Operator<K> {
             }
 
             let is_undone = next.partitions == started.partitions;
-            return match task {
-                Task::Clear { .. } => Ok(()),
-                _ if is_undone => Err(Error::Overtaken),
-                _ => Ok(()),
-            };
+            // Of all tasks, only a `Clear` leaves the partitions as they were when it succeeds.
+            if is_undone && !matches!(task, Task::Clear { .. }) {
+                return Err(Error::Overtaken);
+            }
+            return Ok(());
         }
     }
 
@@ -408,14 +396,10 @@ impl<K: Keyspace> Operator<K> {
         let (start, end) = fence_range();
         let mut others = lock.group.read(keys_only(&start, &end, 0)).await?.kvs;
 
-        let owned: Vec<_> = known
-            .owned_by(group)
-            .map(|partition| partition.id)
-            .collect();
         let mut operations = Vec::new();
-        for id in owned {
-            others.retain(|fence| fence.key != fence_key(id));
-            operations.extend(assign(known, id, number));
+        for partition in known.owned_by(group) {
+            others.retain(|fence| fence.key != fence_key(partition.id));
+            operations.extend(assign(known, partition.id, number));
         }
 
         operations.extend(others.iter().map(|fence| delete(&fence.key, &Bytes::new())));

@@ -18,13 +18,14 @@ pub(super) const FIRST_PAGE_KEYS: usize = 16;
 
 /// Returns the number of keys to request after `page`.
 pub(super) fn next_page_keys(page: &[KeyValue]) -> usize {
+    if page.is_empty() {
+        return FIRST_PAGE_KEYS;
+    }
+
     let sizes = page.iter().map(|kv| kv.key.len() + kv.value.len());
     let fitting = page.len() * PAGE_BYTES / sizes.sum::<usize>().max(1);
     let grown = (4 * page.len()).clamp(FIRST_PAGE_KEYS, PAGE_KEYS as usize);
-    match page.is_empty() {
-        true => FIRST_PAGE_KEYS,
-        false => fitting.clamp(1, grown),
-    }
+    fitting.clamp(1, grown)
 }
 
 /// Consecutive keys and their values.
@@ -49,9 +50,10 @@ pub(crate) struct Scanner<K> {
 impl<K: Keyspace> Scanner<K> {
     /// Prepares to read `[start, end)`. `None` means no upper bound.
     pub(crate) fn new(router: Router<K>, start: Bytes, end: Option<Bytes>, is_stale: bool) -> Self {
+        let is_empty = end.as_ref().is_some_and(|end| start >= *end);
         Self {
             router,
-            next: Some(start).filter(|start| end.as_ref().is_none_or(|end| start < end)),
+            next: if is_empty { None } else { Some(start) },
             end,
             is_stale,
             page_keys: FIRST_PAGE_KEYS,
@@ -107,18 +109,16 @@ async fn read_fenced<K: Keyspace>(
     retry: &mut Retry,
 ) -> Result<Option<RangeResponse>> {
     let Route { group, fence, .. } = route;
-    let read = match group.local.is_none() && request.range_end.is_empty() {
+    let is_remote_get = group.local.is_none() && request.range_end.is_empty();
+    let read = if is_remote_get {
         // A transaction saves a round trip.
-        true => {
-            let request = when(vec![route.fence_compare()], vec![range(request)]);
-            let response = group.attempt(request).boxed().await;
-            response.map(|response| range_responses(response).next())
-        }
-        false => {
-            group
-                .attempt_fenced(request, fence, &route.fence_value)
-                .await
-        }
+        let request = when(vec![route.fence_compare()], vec![range(request)]);
+        let response = group.attempt(request).boxed().await;
+        response.map(|response| range_responses(response).next())
+    } else {
+        group
+            .attempt_fenced(request, fence, &route.fence_value)
+            .await
     };
 
     match read {
@@ -169,7 +169,8 @@ impl<K: Keyspace> Router<K> {
     /// Fails for the same reasons as [`get`](Self::get).
     pub async fn scan(&self, start: Bytes, end: Option<Bytes>, limit: usize) -> Result<Page> {
         let mut scanner = Scanner::new(self.clone(), start, end, false);
-        let (mut pairs, mut bytes) = (Vec::new(), 0);
+        let mut pairs = Vec::new();
+        let mut bytes = 0;
         while bytes < PAGE_BYTES {
             let more = scanner.next(limit - pairs.len()).await?;
             if more.is_empty() {

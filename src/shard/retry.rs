@@ -6,14 +6,31 @@ use crate::retry::Backoff;
 use std::sync::Arc;
 use tokio::time::Instant;
 
+/// A configuration that is, or may be, outdated.
+#[derive(Clone, Copy)]
+pub(super) struct Stale {
+    /// The master's revision of the configuration.
+    pub(super) revision: i64,
+    pub(super) detected_at: Instant,
+}
+
+impl Stale {
+    pub(super) fn detected_now(revision: i64) -> Self {
+        Self {
+            revision,
+            detected_at: Instant::now(),
+        }
+    }
+}
+
 /// What a request has learned from its failed attempts.
 pub(super) struct Retry {
     pub(super) deadline: Instant,
     backoff: Backoff,
     /// Whether a shard node rejects the request instead of sending it to another group.
     pub(super) is_local_only: bool,
-    /// The revision of the configuration that proved stale, and when that was detected.
-    pub(super) stale: Option<(i64, Instant)>,
+    /// The last configuration that did not match a fence.
+    pub(super) stale: Option<Stale>,
     /// The last group that failed to respond, and the reason.
     pub(super) unresponsive: Option<(String, Arc<str>)>,
 }
@@ -33,7 +50,9 @@ impl Retry {
     /// Records that the configuration at `revision` did not match a fence. The first retry is
     /// immediate, because reloading the configuration may be enough.
     pub(super) async fn fenced(&mut self, revision: i64) -> Result<()> {
-        if self.stale.replace((revision, Instant::now())).is_some() {
+        let is_repeated = self.stale.is_some();
+        self.stale = Some(Stale::detected_now(revision));
+        if is_repeated {
             self.check()?;
             self.backoff.pause().await;
         }

@@ -6,7 +6,7 @@ use super::group::Group;
 use super::layout::fence_key;
 use super::master::{Master, Stored};
 use super::request::DataError;
-use super::retry::Retry;
+use super::retry::{Retry, Stale};
 use super::session::{ClientId, ROUTER_TTL, Session, SharedLease, Ticket, wall_clock};
 use super::{Error, Result, saved};
 use crate::mvcc::Instance;
@@ -38,8 +38,7 @@ struct Inner<K> {
     master: Master<K>,
     /// The name and keyspace of the group that this process serves, on a shard node.
     home: Option<(String, Instance)>,
-    /// The cached configuration, and when it was last confirmed to be the newest.
-    known: RwLock<(Arc<Table<K>>, Option<Instant>)>,
+    known: RwLock<Known<K>>,
     /// Held during a reload, so that concurrent requests share one.
     loading: tokio::sync::Mutex<()>,
     /// Keyspace handles, by server URLs.
@@ -47,6 +46,13 @@ struct Inner<K> {
     session: Mutex<Option<Arc<Session>>>,
     /// The latest timestamp that this process has issued or seen.
     clock: AtomicU64,
+}
+
+/// The cached configuration.
+struct Known<K> {
+    table: Arc<Table<K>>,
+    /// When it was last confirmed to be the newest, or `None` before the first load.
+    read_at: Option<Instant>,
 }
 
 /// A configuration with the routes to its partitions, which are built on first use.
@@ -133,7 +139,10 @@ impl<K: Keyspace> Router<K> {
         Self(Arc::new(Inner {
             master: Master(master),
             home,
-            known: RwLock::new((Table::new(Arc::default()), None)),
+            known: RwLock::new(Known {
+                table: Table::new(Arc::default()),
+                read_at: None,
+            }),
             loading: tokio::sync::Mutex::default(),
             keyspaces: Mutex::default(),
             session: Mutex::default(),
@@ -267,7 +276,7 @@ impl<K: Keyspace> Router<K> {
     }
 
     fn cached_route(&self, key: &[u8]) -> Option<Arc<Route<K>>> {
-        let (table, _) = &*self.0.known.read();
+        let table = &self.0.known.read().table;
         table.routes[table.index_of(key)?].get().cloned()
     }
 
@@ -286,7 +295,7 @@ impl<K: Keyspace> Router<K> {
         let mut route = self.route_in(&table, first)?;
         if is_foreign(&route) || !route.reaches(last) {
             // The partition may just have moved here, or have been merged.
-            let suspect = Some((table.stored.revision, Instant::now()));
+            let suspect = Some(Stale::detected_now(table.stored.revision));
             if let Ok(Ok(newest)) = timeout(REFRESH_TIMEOUT, self.table(suspect)).await {
                 table = newest;
                 route = self.route_in(&table, first)?;
@@ -300,7 +309,11 @@ impl<K: Keyspace> Router<K> {
             let known = &table.stored.configuration;
             return Err(bad_node(known, route.partition, &route.group.name));
         }
-        if retry.stale.is_some_and(|it| it.0 == table.stored.revision) {
+
+        // If a reload has found no newer configuration, the group may have lost its data.
+        if let Some(stale) = retry.stale
+            && stale.revision == table.stored.revision
+        {
             self.fail_if_lost(&table.stored, &route.group.name).await?;
         }
         Ok(route)
@@ -331,33 +344,37 @@ impl<K: Keyspace> Router<K> {
 
     /// Returns the cached configuration, reloading it if it is missing or no newer than the `stale`
     /// one.
-    async fn table(&self, stale: Option<(i64, Instant)>) -> Result<Arc<Table<K>>> {
-        let known = || {
-            let (table, read_at) = self.0.known.read().clone();
-            let is_good = |read_at: Instant| {
-                stale.is_none_or(|(revision, at)| table.stored.revision > revision || read_at > at)
-            };
-            read_at.is_some_and(is_good).then_some(table)
-        };
-        if let Some(table) = known() {
+    async fn table(&self, stale: Option<Stale>) -> Result<Arc<Table<K>>> {
+        if let Some(table) = self.usable_table(stale) {
             return Ok(table);
         }
 
         let _loading = self.0.loading.lock().await;
         // Another task may have reloaded it while this one waited for the lock.
-        if let Some(table) = known() {
+        if let Some(table) = self.usable_table(stale) {
             return Ok(table);
         }
 
-        if self.0.home.is_some() && self.0.known.read().1.is_none() {
+        if self.0.home.is_some() && self.0.known.read().read_at.is_none() {
             self.load_first().await;
-            if let Some(table) = known() {
+            if let Some(table) = self.usable_table(stale) {
                 return Ok(table);
             }
         }
 
         self.load().await?;
-        Ok(self.0.known.read().0.clone())
+        Ok(self.0.known.read().table.clone())
+    }
+
+    /// Returns the cached configuration if it is newer than the `stale` one, or has been confirmed
+    /// since that one came under suspicion.
+    fn usable_table(&self, stale: Option<Stale>) -> Option<Arc<Table<K>>> {
+        let known = self.0.known.read();
+        let read_at = known.read_at?;
+        let is_usable = stale.is_none_or(|stale| {
+            known.table.stored.revision > stale.revision || read_at > stale.detected_at
+        });
+        is_usable.then(|| known.table.clone())
     }
 
     /// Caches a shard node's first configuration: the master's, or else the group's copy.
@@ -376,8 +393,11 @@ impl<K: Keyspace> Router<K> {
                 revision: 0,
             });
             let mut known = self.0.known.write();
-            if known.1.is_none() {
-                *known = (Table::new(stored), Some(Instant::now()));
+            if known.read_at.is_none() {
+                *known = Known {
+                    table: Table::new(stored),
+                    read_at: Some(Instant::now()),
+                };
             }
         }
     }
@@ -404,13 +424,13 @@ impl<K: Keyspace> Router<K> {
 
     /// Returns the cached configuration, which is empty before the first request.
     pub(crate) fn cached(&self) -> Arc<Stored> {
-        self.0.known.read().0.stored.clone()
+        self.0.known.read().table.stored.clone()
     }
 
     /// Returns the newest configuration, or the cached one if the master does not respond.
     pub(crate) async fn newest_known(&self) -> Result<Configuration> {
         let cached = self.table(None).await?;
-        let suspect = Some((cached.stored.revision, Instant::now()));
+        let suspect = Some(Stale::detected_now(cached.stored.revision));
         let table = match timeout(REFRESH_TIMEOUT, self.table(suspect)).await {
             Ok(Ok(newest)) => newest,
             _ => cached,
@@ -447,7 +467,7 @@ impl<K: Keyspace> Router<K> {
 
     /// Caches a configuration that was the newest at the time `at`. Returns whether it is new.
     fn cache(&self, stored: &Arc<Stored>, at: Option<Instant>) -> bool {
-        let (table, read_at) = &mut *self.0.known.write();
+        let Known { table, read_at } = &mut *self.0.known.write();
         // A concurrent load may have cached a newer one.
         if is_outdated(stored, &table.stored) {
             return false;

@@ -73,7 +73,8 @@ impl ClientId {
     /// Returns the transaction that raises the floor past `acknowledged` and deletes the markers
     /// below it. The transaction does nothing in a group that has no floor for the client.
     pub(super) fn prune(self, acknowledged: u64) -> TxnRequest {
-        let (key, floor) = (floor_key(self.0), acknowledged.saturating_add(1));
+        let key = floor_key(self.0);
+        let floor = acknowledged.saturating_add(1);
         let markers = delete(&done_key(self.0, 0), &done_key(self.0, floor));
         when(
             vec![value_less_than(&key, number_text(floor))],
@@ -92,11 +93,17 @@ impl FromStr for ClientId {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        let id = u128::from_str_radix(text, 16).ok();
-        id.filter(|_| text.len() == 32).map(Self).ok_or_else(|| {
-            let problem = "expected the 32 hexadecimal digits that Register returns";
-            Error::rejected("the client ID", Code::InvalidArgument, problem)
-        })
+        if text.len() == 32
+            && let Ok(id) = u128::from_str_radix(text, 16)
+        {
+            return Ok(Self(id));
+        }
+        let problem = "expected the 32 hexadecimal digits that Register returns";
+        Err(Error::rejected(
+            "the client ID",
+            Code::InvalidArgument,
+            problem,
+        ))
     }
 }
 
@@ -214,26 +221,37 @@ impl Session {
     }
 }
 
-/// A lease that many markers in one group share: its ID, its age and the number of its keys.
+/// A lease that many markers in one group share.
 #[derive(Default)]
-pub(super) struct SharedLease(tokio::sync::Mutex<Option<(i64, Instant, usize)>>);
+pub(super) struct SharedLease(tokio::sync::Mutex<Option<Lease>>);
+
+struct Lease {
+    id: i64,
+    /// When the lease was requested, which is no later than the start of its TTL.
+    requested_at: Instant,
+    keys: usize,
+}
 
 impl SharedLease {
     /// Returns a lease for one more key. It lasts for at least 50 minutes.
     pub(super) async fn get<K: Keyspace>(&self, group: &Group<K>) -> Result<i64> {
-        if let Some((lease, granted, keys)) = &mut *self.0.lock().await
-            && granted.elapsed() < LEASE_AGE_MAX
-            && *keys < LEASE_KEYS_MAX
+        if let Some(lease) = &mut *self.0.lock().await
+            && lease.requested_at.elapsed() < LEASE_AGE_MAX
+            && lease.keys < LEASE_KEYS_MAX
         {
-            *keys += 1;
-            return Ok(*lease);
+            lease.keys += 1;
+            return Ok(lease.id);
         }
 
         // The lock is not held here, or callers would wait in turn for a group that is down.
-        let granted = Instant::now();
-        let lease = group.grant(LEASE_SECONDS).await?;
-        *self.0.lock().await = Some((lease, granted, 1));
-        Ok(lease)
+        let requested_at = Instant::now();
+        let id = group.grant(LEASE_SECONDS).await?;
+        *self.0.lock().await = Some(Lease {
+            id,
+            requested_at,
+            keys: 1,
+        });
+        Ok(id)
     }
 
     /// Stops using the current lease, which was revoked.

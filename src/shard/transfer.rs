@@ -50,10 +50,8 @@ pub(super) async fn move_partition<K: Keyspace>(
     (id, to): (u64, &str),
 ) -> Result<()> {
     let (partition, end) = known.find(id)?;
-    let (from, to) = (
-        router.group(known, &partition.group)?,
-        router.group(known, to)?,
-    );
+    let from = router.group(known, &partition.group)?;
+    let to = router.group(known, to)?;
     let mut transfer = Transfer {
         source: ChangeLock::take(known, from, number).await?,
         destination: ChangeLock::take(known, to, number).await?,
@@ -92,6 +90,10 @@ pub(super) async fn move_partition<K: Keyspace>(
     transfer.destination.write(serves).await.map(drop)
 }
 
+fn contains((start, end): &Range, key: &Bytes) -> bool {
+    start <= key && key < end
+}
+
 /// A move in progress.
 struct Transfer<K> {
     source: ChangeLock<K>,
@@ -123,9 +125,10 @@ impl<K: Keyspace> Transfer<K> {
                 replayed => return replayed,
             }
 
-            let next = match is_last {
-                true => self.stop_source().await?,
-                false => self.source.write(Vec::new()).await?,
+            let next = if is_last {
+                self.stop_source().await?
+            } else {
+                self.source.write(Vec::new()).await?
             };
             for chunk in &chunks {
                 self.compare(chunk, revision).await?;
@@ -161,7 +164,8 @@ impl<K: Keyspace> Transfer<K> {
     /// Replays changes up to at least `end`, which must be the revision of a write to the source.
     async fn replay_until(&mut self, history: &mut History<K>, end: i64) -> Result<()> {
         let markers = done_range();
-        let (mut changes, mut bytes) = (BTreeMap::new(), 0);
+        let mut changes = BTreeMap::new();
+        let mut bytes = 0;
         let mut written = Instant::now();
         while history.revision < end {
             let events = timeout(RETRY_TIMEOUT, history.next()).await;
@@ -172,11 +176,11 @@ impl<K: Keyspace> Transfer<K> {
 
             for event in events? {
                 let key = event.kv.key.clone();
-                let is_data = (&self.keys.0..&self.keys.1).contains(&&key);
+                let is_data = contains(&self.keys, &key);
                 if !is_data && event.is_deletion {
                     // The destination prunes its own markers.
                     changes.remove(&key);
-                } else if is_data || key == self.clock || (&markers.0..&markers.1).contains(&&key) {
+                } else if is_data || key == self.clock || contains(&markers, &key) {
                     bytes += key.len() + event.kv.value.len();
                     changes.insert(key, event);
                 }
@@ -186,7 +190,8 @@ impl<K: Keyspace> Transfer<K> {
             if is_full || history.revision >= end {
                 let events = std::mem::take(&mut changes).into_values().collect();
                 self.apply(events).await?;
-                (bytes, written) = (0, Instant::now());
+                bytes = 0;
+                written = Instant::now();
             } else if written.elapsed() > HEARTBEAT_INTERVAL {
                 self.destination.write(Vec::new()).await?;
                 written = Instant::now();
@@ -215,10 +220,12 @@ impl<K: Keyspace> Transfer<K> {
     }
 
     async fn put_all(&mut self, kvs: Vec<KeyValue>) -> Result<()> {
-        let is_deletion = false;
         let events = kvs
             .into_iter()
-            .map(|kv| Event { kv, is_deletion })
+            .map(|kv| Event {
+                kv,
+                is_deletion: false,
+            })
             .collect();
         self.apply(events).await
     }

@@ -87,19 +87,21 @@ impl Pending {
     fn plan(&self, txn: &mut TxnRequest, timestamp: u64, lease: i64) -> Result<Outcome> {
         let found = self.seen.as_ref().and_then(|seen| seen.found.as_ref());
         let before = found.map(|found| &found.value[..]);
-        let stamp = self.batch.stamp.as_ref();
+        let is_stamped = self.batch.stamp.is_some();
         let mut outcome = Outcome {
-            timestamp: stamp.map_or(0, |_| timestamp),
+            timestamp: if is_stamped { timestamp } else { 0 },
             ..Outcome::default()
         };
-        for (key, value) in &self.batch.pairs {
-            let (key_bytes, key) = (key.len(), data_key(key));
+
+        for (user_key, value) in &self.batch.pairs {
+            let key = data_key(user_key);
             if self.reads() {
                 // The key is assumed to be missing until it has been seen. If the condition rules
                 // that out, an impossible revision turns the transaction into a read.
-                let revision = match self.condition.as_ref().is_none_or(|it| it.holds(before)) {
-                    true => found.map_or(0, |found| found.mod_revision),
-                    false => -1,
+                let revision = if self.condition_holds(before) {
+                    found.map_or(0, |found| found.mod_revision)
+                } else {
+                    -1
                 };
                 txn.compare.push(mod_revision_equals(&key, revision));
             }
@@ -107,44 +109,62 @@ impl Pending {
                 txn.success.push(delete(&key, &Bytes::new()));
                 continue;
             }
-            let mut value = match stamp.and_then(|stamp| stamp.field.as_deref()) {
-                Some(field) => json::with_number(value, field, timestamp),
-                None => value.clone(),
-            };
-            if self.batch.operation == Operation::Append {
-                value = [before.unwrap_or_default(), &value[..]].concat().into();
-            }
-            if self.is_limited && key_bytes > KEY_BYTES_MAX {
-                let problem = format!("the key exceeds {KEY_BYTES_MAX} bytes: use a shorter one");
-                return Err(Error::rejected("the write", Code::InvalidArgument, problem));
-            }
-            if self.is_limited && key_bytes + value.len() > PAIR_BYTES_MAX {
-                let problem = format!(
-                    "the key and its value would exceed {PAIR_BYTES_MAX} bytes: divide the value \
-                     among several keys"
-                );
-                let code = Code::ResourceExhausted;
-                return Err(Error::rejected("the write", code, problem));
+
+            let value = self.value_to_store(value, before, timestamp);
+            if self.is_limited {
+                check_size(user_key, &value)?;
             }
             outcome.value = (self.batch.pairs.len() == 1).then(|| value.clone());
             txn.success.push(put(&key, value, 0));
         }
-        let receipt = match &self.marker {
-            Marker::None => return Ok(outcome),
-            Marker::Numbered(id) => {
-                let (floor, above) = (floor_key(id.client.0), number_text(id.number + 1));
-                txn.compare.push(value_less_than(&floor, above));
-                stamp.map(|_| number_text(timestamp)).unwrap_or_default()
-            }
-            Marker::Key(_, fingerprint) => {
-                format!("{} {fingerprint}", number_text(outcome.timestamp))
-            }
+
+        self.plan_marker(txn, outcome.timestamp, lease);
+        Ok(outcome)
+    }
+
+    /// Returns whether the write may be applied to a key that has this value.
+    fn condition_holds(&self, value: Option<&[u8]>) -> bool {
+        self.condition
+            .as_ref()
+            .is_none_or(|condition| condition.holds(value))
+    }
+
+    /// Adds the timestamp to `value` if the write asks for that, and appends the result to the
+    /// value `before` if the write is an append.
+    fn value_to_store(&self, value: &Bytes, before: Option<&[u8]>, timestamp: u64) -> Bytes {
+        let stamp = self.batch.stamp.as_ref();
+        let value = match stamp.and_then(|stamp| stamp.field.as_deref()) {
+            Some(field) => json::with_number(value, field, timestamp),
+            None => value.clone(),
         };
+        if self.batch.operation == Operation::Append {
+            return [before.unwrap_or_default(), &value[..]].concat().into();
+        }
+        value
+    }
+
+    /// Makes `txn` store the write's marker, and fail if the marker exists or the client has
+    /// already acknowledged the write.
+    fn plan_marker(&self, txn: &mut TxnRequest, timestamp: u64, lease: i64) {
+        let receipt = match &self.marker {
+            Marker::None => return,
+            Marker::Numbered(id) => {
+                let floor = floor_key(id.client.0);
+                txn.compare
+                    .push(value_less_than(&floor, number_text(id.number + 1)));
+                if self.batch.stamp.is_some() {
+                    number_text(timestamp)
+                } else {
+                    String::new()
+                }
+            }
+            Marker::Key(_, fingerprint) => format!("{} {fingerprint}", number_text(timestamp)),
+        };
+
         if let Some(key) = self.marker_key() {
             txn.compare.push(mod_revision_equals(&key, 0));
             txn.success.push(put(&key, receipt, lease));
         }
-        Ok(outcome)
     }
 
     /// Returns the keys that show why a transaction failed: the fence, the marker, the floor, the
@@ -154,8 +174,8 @@ impl Pending {
             Marker::Numbered(id) => Some(floor_key(id.client.0)),
             _ => None,
         };
-        let clock = self.batch.stamp.as_ref();
-        let clock = clock.map(|_| clock_key(route.partition));
+        let is_stamped = self.batch.stamp.is_some();
+        let clock = is_stamped.then(|| clock_key(route.partition));
         let data = self.reads().then(|| data_key(self.batch.bounds().0));
         [None, self.marker_key(), floor, clock, data]
             .map(|key| key.unwrap_or_else(|| route.fence.clone()))
@@ -278,8 +298,9 @@ impl<K: Keyspace> Router<K> {
     pub(super) async fn commit_together(&self, writes: &mut [Pending]) -> Option<Vec<Outcome>> {
         let (mut first, mut last) = writes.first()?.batch.bounds();
         for pending in writes.iter() {
-            let bounds = pending.batch.bounds();
-            (first, last) = (first.min(bounds.0), last.max(bounds.1));
+            let (own_first, own_last) = pending.batch.bounds();
+            first = first.min(own_first);
+            last = last.max(own_last);
             pending.retry.check().ok()?;
             if let Marker::Numbered(id) = &pending.marker {
                 id.client.check().ok()?;
@@ -315,24 +336,28 @@ impl<K: Keyspace> Router<K> {
         let mut txn = when(vec![route.fence_compare()], Vec::with_capacity(2));
         let mut outcomes = Vec::with_capacity(writes.len());
 
-        // The first and the last timestamp.
-        let mut stamped = None;
+        let mut first_timestamp = None;
+        let mut last_timestamp = 0;
         for pending in writes {
             let mut timestamp = 0;
             if pending.batch.stamp.is_some() {
                 let now = wall_clock().as_micros() as u64;
                 self.clock().fetch_max(now, Ordering::Relaxed);
                 timestamp = self.clock().fetch_add(1, Ordering::Relaxed);
-                stamped.get_or_insert((timestamp, timestamp)).1 = timestamp;
+                first_timestamp.get_or_insert(timestamp);
+                last_timestamp = timestamp;
             }
             outcomes.push(pending.plan(&mut txn, timestamp, lease)?);
         }
 
         txn.success = nest(txn.success);
-        if let Some((first, last)) = stamped {
+
+        // Timestamps must increase within a partition, even if several servers issue them.
+        if let Some(first_timestamp) = first_timestamp {
             let key = clock_key(route.partition);
-            txn.compare.push(value_less_than(&key, number_text(first)));
-            txn.success.push(put(&key, number_text(last), 0));
+            txn.compare
+                .push(value_less_than(&key, number_text(first_timestamp)));
+            txn.success.push(put(&key, number_text(last_timestamp), 0));
         }
         Ok((txn, outcomes))
     }
@@ -373,8 +398,8 @@ impl<K: Keyspace> Router<K> {
             Ok(response) => {
                 if let Some(started) = started {
                     let lead = attempts * started.elapsed().as_micros() as u64;
-                    let stamped = outcomes.pop().map_or(0, |outcome| outcome.timestamp);
-                    let diagnosis = self.diagnose(&route, pending, response, (stamped, lead));
+                    let timestamp = outcomes.pop().map_or(0, |outcome| outcome.timestamp);
+                    let diagnosis = self.diagnose(&route, pending, response, timestamp, lead);
                     return diagnosis.boxed().await;
                 }
             }
@@ -405,12 +430,15 @@ impl<K: Keyspace> Router<K> {
         route: &Route<K>,
         pending: &mut Pending,
         response: TxnResponse,
-        (timestamp, lead): (u64, u64),
+        timestamp: u64,
+        lead: u64,
     ) -> Result<Option<Outcome>, DataError> {
         let mut found = Vec::from_iter(get_results(response)).into_iter();
         let [fence, marker, floor, clock, data] = [(); 5].map(|()| found.next().flatten());
 
-        if let (Some(_), Some(marker)) = (pending.marker_key(), marker) {
+        if let Some(marker) = marker
+            && pending.marker_key().is_some()
+        {
             return pending.duplicate(&marker.value).map(Some);
         }
         if fence.is_none_or(|fence| fence.value != route.fence_value) {
@@ -445,7 +473,7 @@ impl<K: Keyspace> Router<K> {
 
         if pending.reads() {
             let value = data.as_ref().map(|data| &data.value[..]);
-            if !pending.condition.as_ref().is_none_or(|it| it.holds(value)) {
+            if !pending.condition_holds(value) {
                 return Err(DataError::ConditionFailed);
             }
             pending.seen = Some(Seen {
@@ -464,6 +492,26 @@ impl<K: Keyspace> Router<K> {
         pending.retry.check()?;
         Ok(None)
     }
+}
+
+/// Fails if a key or its value would not fit into a group with default limits.
+fn check_size(key: &[u8], value: &[u8]) -> Result<()> {
+    if key.len() > KEY_BYTES_MAX {
+        let problem = format!("the key exceeds {KEY_BYTES_MAX} bytes: use a shorter one");
+        return Err(Error::rejected("the write", Code::InvalidArgument, problem));
+    }
+    if key.len() + value.len() > PAIR_BYTES_MAX {
+        let problem = format!(
+            "the key and its value would exceed {PAIR_BYTES_MAX} bytes: divide the value among \
+             several keys"
+        );
+        return Err(Error::rejected(
+            "the write",
+            Code::ResourceExhausted,
+            problem,
+        ));
+    }
+    Ok(())
 }
 
 /// Deletes the markers that the client of a committed write has acknowledged, in the background.
