@@ -1,8 +1,8 @@
 //! Spreads the data evenly over the groups, by size.
 //!
-//! Each step moves what the largest group has too much, or the smallest too little, from the one to
-//! the other. A partition is cut at the key that yields this amount, which for two groups is the
-//! median by size. A step thus settles one group, unless it has to move several small partitions.
+//! Each step moves data from the largest group to the smallest, until one of the two has the mean
+//! size. A partition is cut at the key that yields this amount, which for two groups is the median
+//! by size. A step thus settles one group, unless it has to move several small partitions.
 
 use super::backend::Keyspace;
 use super::config::Configuration;
@@ -11,7 +11,7 @@ use super::{Error, Result};
 use bytes::Bytes;
 use std::collections::HashMap;
 
-/// A group may differ from the mean by this fraction of it, as a divisor.
+/// A group's size may differ from the mean by the mean divided by this number.
 const TOLERANCE: u64 = 10;
 
 /// One move of a plan.
@@ -28,7 +28,13 @@ struct Step {
 /// Returns the next move, or `None` if the groups are even.
 fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
     let size = |id: u64| sizes.get(&id).copied().unwrap_or(0);
-    let load = |group: &String| known.owned_by(group).map(|it| size(it.id)).sum::<u64>();
+    let load = |group: &String| {
+        known
+            .owned_by(group)
+            .map(|partition| size(partition.id))
+            .sum::<u64>()
+    };
+
     let largest = known.groups.keys().max_by_key(|group| load(group))?;
     let smallest = known.groups.keys().min_by_key(|group| load(group))?;
     let mean = known.groups.keys().map(load).sum::<u64>() / known.groups.len() as u64;
@@ -36,12 +42,18 @@ fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
     if gap <= 2 * slack {
         return None;
     }
+
+    // Choose the smallest partition that has about the wanted amount or more, or else the largest.
     let wanted = (load(largest) - mean).min(mean - load(smallest)).max(1);
-    let mut owned: Vec<_> = known.owned_by(largest).map(|it| it.id).collect();
+    let mut owned: Vec<_> = known
+        .owned_by(largest)
+        .map(|partition| partition.id)
+        .collect();
     owned.sort_by_key(|id| size(*id));
     let mut sufficient = owned.iter().filter(|id| size(**id) + slack >= wanted);
     let partition = sufficient.find(|id| size(**id) > 0).or(owned.last());
     let partition = *partition?;
+
     let is_too_large = size(partition) > wanted + slack || size(partition) >= gap;
     Some(Step {
         partition,
@@ -68,6 +80,7 @@ impl<K: Keyspace> Operator<K> {
         if sizes.values().sum::<u64>() == 0 {
             return self.balance().await;
         }
+
         let moves_max = known.partitions.len() + 2 * known.groups.len();
         let mut moves = 0;
         while moves < moves_max
@@ -88,6 +101,7 @@ impl<K: Keyspace> Operator<K> {
                 moving = split.partition_of(&at).ok_or(Error::NoGroups)?.id;
                 sizes.extend([(step.partition, head), (moving, size - head)]);
             }
+
             self.relocate(moving, &step.to).await?;
             moves += 1;
             known = self.configuration(None).await?;
@@ -105,6 +119,7 @@ impl<K: Keyspace> Operator<K> {
             if pairs.is_empty() {
                 return Ok(best);
             }
+
             for (key, value) in pairs {
                 let distance = before.abs_diff(bytes);
                 if best

@@ -21,7 +21,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tonic::Code;
 
-/// How often a reader whose partition is idle gets its position, which compaction would overtake.
+/// How often a reader gets its position while the partition is idle. Otherwise compaction would
+/// overtake the last position that the reader knows.
 const POSITION_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Reads the changes of one assignment of a partition.
@@ -77,6 +78,7 @@ impl<K: Keyspace> Router<K> {
                 let problem = "it was not returned by Changes";
                 return Err(Error::rejected("the position", Code::InvalidArgument, problem).into());
             }
+
             // The group may have new URLs, or may have left.
             let has_group = newest.groups.contains_key(&partition.group);
             let addresses = if has_group { newest } else { &known };
@@ -84,6 +86,7 @@ impl<K: Keyspace> Router<K> {
             if self.home().is_some() && group.local.is_none() {
                 return Err(bad_node(addresses, partition.id, &partition.group));
             }
+
             let fence_value = known.fence_value(partition.since);
             let Some(revision) = first_revision(&group, after, &fence_value).await? else {
                 if after.since != 0 {
@@ -93,6 +96,7 @@ impl<K: Keyspace> Router<K> {
                 retry.fenced(stored.revision).await?;
                 continue;
             };
+
             return Ok(ChangeReader {
                 router: self.clone(),
                 history: History::after(group, revision),
@@ -126,6 +130,7 @@ async fn first_revision<K: Keyspace>(
         },
         (_, revision) => revision,
     };
+
     let request = RangeRequest {
         key: fence_key(after.partition),
         revision,
@@ -147,14 +152,17 @@ impl<K: Keyspace> ChangeReader<K> {
         let mut response = ChangesResponse::default();
         match self.state {
             State::Done => return Ok(None),
+            // The first response only reports the starting position.
             State::Reading if self.responded.is_none() => {}
             State::Reading => response.changes = self.read().await?,
             State::Ended => {}
         }
+
         if self.state == State::Ended && response.changes.is_empty() {
             response.next = self.successors().await?;
             self.state = State::Done;
         }
+
         response.position = Some(self.position);
         self.responded = Some(Instant::now());
         Ok(Some(response))
@@ -169,6 +177,7 @@ impl<K: Keyspace> ChangeReader<K> {
                     events => events?.into(),
                 };
             }
+
             let changes = self.take_revisions();
             let is_due = self
                 .responded
@@ -194,6 +203,7 @@ impl<K: Keyspace> ChangeReader<K> {
             if revision > self.position.revision && bytes >= WRITE_BYTES {
                 return changes;
             }
+
             self.position.revision = revision;
             if let Some(Event { kv, is_deletion }) = self.received.pop_front()
                 && (&self.keys.0..&self.keys.1).contains(&&kv.key)
@@ -206,6 +216,7 @@ impl<K: Keyspace> ChangeReader<K> {
                 });
             }
         }
+
         self.position.revision = self.history.revision;
         changes
     }

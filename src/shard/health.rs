@@ -50,6 +50,7 @@ impl<K: Keyspace> Router<K> {
     /// Fails quickly unless the master responds. Returns whether any group has joined.
     pub(crate) async fn check_master(&self) -> Result<bool> {
         self.master().0.probe().await?;
+
         let had_groups = !self.cached().configuration.partitions.is_empty();
         match self.check().await {
             Err(Error::NoGroups) if had_groups => Err(Error::Unavailable {
@@ -67,13 +68,16 @@ impl<K: Keyspace> Router<K> {
         for name in known.groups.keys() {
             checks.push(self.check_group(known.clone(), name));
         }
+
         let checked = known.groups.keys().zip(join_all(checks).await);
-        let problems = checked.filter_map(|(name, it)| Some((name.clone(), it.err()?.to_string())));
+        let problems =
+            checked.filter_map(|(name, result)| Some((name.clone(), result.err()?.to_string())));
         problems.collect()
     }
 
     async fn check_group(&self, mut known: Configuration, name: &str) -> Result<()> {
         self.group(&known, name)?.probe().await?;
+
         let mut rechecks = 0;
         while let Some(problem) = self.find_problem(&known, name).await? {
             if rechecks == RECHECKS {
@@ -93,13 +97,15 @@ impl<K: Keyspace> Router<K> {
         if self.is_lost(known, name).await? {
             return Ok(Some(describe_loss(known, name)));
         }
+
         let (start, end) = fence_range();
         let group = self.group(known, name)?;
         let fences = group.read(with_values(&start, &end, 0)).await?.kvs;
-        let fences = BTreeMap::from_iter(fences.into_iter().map(|it| (it.key, it.value)));
-        let unserved = known.owned_by(name).find(|it| {
-            let fence = fences.get(&fence_key(it.id));
-            fence.is_none_or(|fence| *fence != known.fence_value(it.since))
+        let fences = BTreeMap::from_iter(fences.into_iter().map(|fence| (fence.key, fence.value)));
+
+        let unserved = known.owned_by(name).find(|partition| {
+            let fence = fences.get(&fence_key(partition.id));
+            fence.is_none_or(|fence| *fence != known.fence_value(partition.since))
         });
         Ok(unserved.map(|partition| {
             let fix = match &known.change {

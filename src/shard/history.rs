@@ -69,6 +69,7 @@ impl<K: Keyspace> History<K> {
                 unopened.insert(self.group.watch(request).await?)
             }
         };
+
         let response = responses.next().await;
         let response = response.ok_or_else(|| Fault::Unsettled("the watch ended".into()))??;
         if response.compact_revision > 0 {
@@ -78,6 +79,7 @@ impl<K: Keyspace> History<K> {
             let reason = format!("the watch was canceled: {}", response.cancel_reason);
             return Err(Fault::Unsettled(reason.into()));
         }
+
         let events = response.events.into_iter().map(|event| Event {
             is_deletion: event.r#type() == EventType::Delete,
             kv: event.kv.unwrap_or_default(),
@@ -85,6 +87,7 @@ impl<K: Keyspace> History<K> {
         let events: Vec<_> = events.collect();
         let reached = match events.last() {
             Some(last) => last.kv.mod_revision,
+            // The response that confirms the watch comes before any events that it has to replay.
             None if response.created => 0,
             None => response.header.unwrap_or_default().revision,
         };

@@ -55,9 +55,13 @@ impl<K: Keyspace> Operator<K> {
             let plane = number_text(rand::random());
             self.run_change(|known| known.named(&plane)).await?;
         }
+
         self.check_newest(name).await?;
         let group = self.0.group_at(name, &endpoints)?;
         group.probe().await?;
+
+        // Whether the group is listed and owns partitions must not change after the keyspace has
+        // been checked.
         let state = |known: &Configuration| (known.groups.contains_key(name), known.load(name) > 0);
         let before = state(&self.verify_or_claim(&group, force).await?);
         let joined = |known: &Configuration| match state(known) == before {
@@ -93,6 +97,7 @@ impl<K: Keyspace> Operator<K> {
         } else if master.has_listed(name, known.number).await? {
             return Err(Error::NoSuchGroup(name.to_owned()));
         }
+
         urls.extend_from_slice(own);
         urls.sort();
         urls.dedup();
@@ -109,6 +114,7 @@ impl<K: Keyspace> Operator<K> {
             if name == joining {
                 continue;
             }
+
             let group = self.0.group(&known, name)?;
             let result = timeout(PROBE_TIMEOUT, group.read_key(&change_key())).await;
             if let Ok(Ok(Some(record))) = result
@@ -129,10 +135,11 @@ impl<K: Keyspace> Operator<K> {
         loop {
             // The transaction below detects any change made after these reads.
             let record = group.read_key(&change_key()).await?;
-            let record_at = record.as_ref().map_or(0, |it| it.mod_revision);
+            let record_at = record.as_ref().map_or(0, |record| record.mod_revision);
             let found = group.read_key(&name_key()).await?;
             let known = self.configuration(None).await?;
             known.next()?;
+
             let text = name_text(&known.plane, &group.name);
             let is_named = found.as_ref().map(|found| found.value == text);
             if let Some(found) = &found
@@ -140,6 +147,7 @@ impl<K: Keyspace> Operator<K> {
             {
                 return Err(already_a_group(&known, &found.value));
             }
+
             let record = record.map(|it| Record::read(&it.value)).transpose()?;
             let seen = record.filter(|_| is_named == Some(true));
             let seen = seen.map_or(0, |record| record.number);
@@ -148,6 +156,7 @@ impl<K: Keyspace> Operator<K> {
                 Some(_) if !force => return Err(WRONG_KEYSPACE),
                 _ => {}
             }
+
             // The new record fences off all earlier changes.
             let newest = Record {
                 number: seen.max(known.number),
@@ -156,7 +165,7 @@ impl<K: Keyspace> Operator<K> {
             };
             let request = TxnRequest {
                 compare: vec![
-                    mod_revision_equals(&name_key(), found.map_or(0, |it| it.mod_revision)),
+                    mod_revision_equals(&name_key(), found.map_or(0, |found| found.mod_revision)),
                     mod_revision_equals(&change_key(), record_at),
                 ],
                 success: vec![
@@ -194,6 +203,7 @@ impl<K: Keyspace> Operator<K> {
                     }
                 };
             }
+
             let last = "no other group can take its partitions: the last group cannot leave";
             let (id, to) = known.next_move(Some(name)).ok_or(Error::Refused(last))?;
             self.relocate(id, &to).await?;
@@ -233,8 +243,8 @@ async fn release<K: Keyspace>(group: &Group<K>, named_at: i64) -> Result<()> {
     let guard = vec![mod_revision_equals(&name_key(), named_at)];
     if group.clear(&data_range(b"", None), &guard).await? {
         let keys = [name_key(), saved_configuration_key()];
-        let unname = keys.iter().map(|it| delete(it, &Bytes::new())).collect();
-        group.txn(when(guard, unname)).await?;
+        let deletes = keys.iter().map(|key| delete(key, &Bytes::new())).collect();
+        group.txn(when(guard, deletes)).await?;
     }
     Ok(())
 }

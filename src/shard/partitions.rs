@@ -24,19 +24,22 @@ impl<K: Keyspace> Operator<K> {
         let known = self.configuration(None).await?;
         let (group, needs_end) = check_new_range(&known, id, start, end)?;
         self.probe(&known, group).await?;
+
         if let Some(end) = end.filter(|_| needs_end) {
             let reserved = id.unwrap_or(0);
             self.run_change(|known| known.split_as(end, known.unused_id(reserved)))
                 .await?;
         }
+
         let is_boundary = known
             .partition_of(start)
-            .is_some_and(|it| it.start == start);
+            .is_some_and(|partition| partition.start == start);
         match id {
             Some(id) => self.run_change(|known| known.split_as(start, id)).await?,
             None if is_boundary => {}
             None => self.split(start).await?,
         }
+
         let known = self.configuration(None).await?;
         Ok(known.partition_of(start).ok_or(Error::NoGroups)?.id)
     }
@@ -50,24 +53,29 @@ impl<K: Keyspace> Operator<K> {
     pub async fn remove_partition(&self, id: u64) -> Result<()> {
         let known = self.configuration(None).await?;
         let (removed, _) = known.find(id)?;
+
         let mut neighbors = Vec::new();
         for pair in known.partitions.windows(2) {
             match pair {
-                [before, it] if it.id == id => neighbors.push(before),
-                [it, after] if it.id == id => neighbors.push(after),
+                [before, partition] if partition.id == id => neighbors.push(before),
+                [partition, after] if partition.id == id => neighbors.push(after),
                 _ => {}
             }
         }
-        neighbors.sort_by_key(|it| it.group != removed.group);
+
+        // A neighbor in the same group comes first, because a merge with it needs no move.
+        neighbors.sort_by_key(|neighbor| neighbor.group != removed.group);
         let only = Error::Refused("the only partition cannot be removed");
         let heir = *neighbors.first().ok_or(only)?;
         match heir.group == removed.group {
             true => self.probe(&known, &heir.group).await?,
             false => self.relocate(id, &heir.group).await?,
         }
+
         if heir.start < removed.start {
             return self.merge(heir.id).await;
         }
+
         // A merge keeps the ID of the first partition, so the result is renamed.
         self.merge(id).await?;
         self.run_change(|known| known.split_as(&removed.start, heir.id))
@@ -85,6 +93,7 @@ fn check_new_range<'a>(
     let invalid = |code, problem: String| Err(Error::rejected("the new partition", code, problem));
     let around = known.partition_of(start).ok_or(Error::NoGroups)?;
     let limit = known.find(around.id)?.1.map(|limit| &limit[..]);
+
     if let Some(id) = id.filter(|id| *id == 0 || known.find(*id).is_ok()) {
         let problem = format!("the ID {id} is in use or reserved: choose another, or omit it");
         return invalid(Code::FailedPrecondition, problem);

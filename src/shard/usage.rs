@@ -47,6 +47,7 @@ impl<K: Keyspace> PartitionReader<K> {
         let Some(start) = self.next.take() else {
             return Ok(Vec::new());
         };
+
         let request = RangeRequest {
             revision: self.revision,
             ..with_values(&start, &self.end, self.page_keys as i64)
@@ -58,6 +59,7 @@ impl<K: Keyspace> PartitionReader<K> {
                 false => error,
             }
         })?;
+
         let last = page.kvs.last().filter(|_| page.more);
         self.next = last.map(|last| successor(&last.key));
         self.page_keys = next_page_keys(&page.kvs);
@@ -76,6 +78,7 @@ impl<K: Keyspace> Operator<K> {
             let (partition, end) = known.find(id)?;
             let group = self.0.group(known, &partition.group)?;
             group.probe().await?;
+
             let (start, end) = data_range(&partition.start, end.map(AsRef::as_ref));
             let count = RangeRequest {
                 count_only: true,
@@ -92,6 +95,7 @@ impl<K: Keyspace> Operator<K> {
                     continue;
                 }
             };
+
             if let Some(counted) = counted {
                 return Ok(PartitionReader {
                     group,
@@ -103,6 +107,7 @@ impl<K: Keyspace> Operator<K> {
                     page_keys: FIRST_PAGE_KEYS,
                 });
             }
+
             self.0.fail_if_lost(&stored, &group.name).await?;
             retry.fenced(stored.revision).await?;
         }
@@ -122,6 +127,7 @@ impl<K: Keyspace> Operator<K> {
                 bytes += (key.len() + value.len()) as u64;
             }
         }
+
         Ok(Usage {
             keys: reader.keys,
             bytes: (u128::from(bytes) * u128::from(reader.keys) / u128::from(keys.max(1))) as u64,

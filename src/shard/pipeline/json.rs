@@ -16,6 +16,7 @@ pub(super) fn with_fields(value: &Bytes, fields: &Object) -> Bytes {
         object.extend(fields.clone());
         to_raw_value(&object).ok()
     };
+
     let mut documents = serde_json::Deserializer::from_slice(value).into_iter::<&RawValue>();
     let (mut edited, mut copied) = (Vec::new(), 0);
     while let Some(Ok(document)) = documents.next() {
@@ -26,6 +27,7 @@ pub(super) fn with_fields(value: &Bytes, fields: &Object) -> Bytes {
             copied = end;
         }
     }
+
     if copied == 0 {
         return value.clone();
     }

@@ -17,6 +17,7 @@ pub(super) fn normalize(value: &[u8]) -> Vec<u8> {
         text.extend_from_slice(chunk.valid().as_bytes());
         text.resize(text.len() + chunk.invalid().len(), b'?');
     }
+
     let (mut at, mut is_in_string) = (0, false);
     while let Some(&byte) = text.get(at) {
         match byte {

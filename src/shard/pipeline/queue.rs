@@ -81,6 +81,7 @@ impl Queues {
         };
         let queued = self.queue(router, partition).try_send(job);
         queued.map_err(|_| overloaded())?;
+
         outcome.await.unwrap_or_else(|_| {
             Err(DataError::Shard(crate::shard::Error::Unknown {
                 group: route.group.name.clone(),
@@ -91,12 +92,14 @@ impl Queues {
 
     fn queue<K: Keyspace>(&self, router: &Router<K>, partition: u64) -> mpsc::Sender<Job> {
         let mut queues = self.queues.lock();
-        if let Some(queue) = queues.get(&partition).filter(|it| !it.is_closed()) {
+        if let Some(queue) = queues.get(&partition).filter(|queue| !queue.is_closed()) {
             return queue.clone();
         }
+
         // The tasks of a removed partition end when they have drained its queue.
         let stored = router.cached();
         queues.retain(|id, _| stored.configuration.find(*id).is_ok());
+
         let (queue, queued) = mpsc::channel(QUEUED_MAX);
         let (staged, to_commit) = mpsc::channel(2 * TOGETHER_MAX);
         crate::task::spawn(run_stages(self.pipeline.clone(), partition, queued, staged));
@@ -120,6 +123,7 @@ async fn run_stages(
         // `buffered` yields the results in the order of the inputs.
         jobs = passing.buffered(IN_STAGE_MAX).filter_map(ready).boxed();
     }
+
     while let Some(job) = jobs.next().await {
         if staged.send(job).await.is_err() {
             return;
@@ -140,6 +144,7 @@ async fn pass(name: Arc<str>, stage: Arc<dyn Stage>, partition: u64, mut job: Jo
             Err(DataError::Overloaded(format!("stage {name}: {why}")))
         }
     };
+
     let Job { pending, reply } = job;
     reply.send(&pending, result);
     None
@@ -157,6 +162,7 @@ async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<J
                 writes.push(job.pending);
                 replies.push(job.reply);
             }
+
             let outcomes = match count {
                 1 => None,
                 _ => router.commit_together(&mut writes).await,

@@ -46,6 +46,7 @@ impl Sanitize {
             text: &text,
             cuts: Vec::new(),
         };
+
         // The end of the last object or array. A string after it may be the name of a field.
         let mut searched = 0;
         for document in serde_json::Deserializer::from_slice(&text).into_iter::<&RawValue>() {
@@ -59,6 +60,8 @@ impl Sanitize {
                 }
                 Err(error) => error,
             };
+
+            // The rest is not JSON, so nothing can be removed from it.
             if let Some(name) = self.find_name(&value[searched..]) {
                 return Err(format!(
                     "the field {name:?} cannot be removed from a value that is not JSON in UTF-8 \
@@ -108,6 +111,7 @@ impl Search<'_> {
         if depth > DEPTH_MAX {
             return Err(format!("a JSON value has more than {DEPTH_MAX} levels"));
         }
+
         let invalid = |error| format!("a JSON value is invalid: {error}");
         let text = value.get();
         if text.starts_with('[') {
@@ -131,6 +135,7 @@ impl Search<'_> {
                 self.visit(value, depth + 1)?;
                 continue;
             }
+
             // One comma goes with the field: the one before it, unless the field would come first.
             self.cuts.push(match members.get(index + 1) {
                 _ if has_kept => self.span(members[index - 1].1).end..self.span(value).end,
@@ -165,6 +170,7 @@ fn cut(value: &Bytes, cuts: Vec<Range<usize>>) -> Bytes {
     if cuts.is_empty() {
         return value.clone();
     }
+
     let (mut kept, mut copied) = (Vec::with_capacity(value.len()), 0);
     for range in cuts {
         kept.extend_from_slice(&value[copied..range.start]);

@@ -108,7 +108,8 @@ pub(super) struct Enrich {
 impl Stage for Enrich {
     fn process<'a>(&'a self, _: u64, batch: &'a mut Batch) -> Processed<'a> {
         let fields = self.fields.iter();
-        let fields = fields.filter_map(|(name, it)| Some((name.clone(), to_raw_value(it).ok()?)));
+        let fields =
+            fields.filter_map(|(name, value)| Some((name.clone(), to_raw_value(value).ok()?)));
         let fields = fields.collect();
         for value in batch.pairs.values_mut() {
             *value = json::with_fields(value, &fields);
@@ -134,6 +135,7 @@ impl Stage for RateLimit {
             write_bytes_per_second: self.bytes_per_second.map(NonZeroU64::get),
             ..TenantLimits::default()
         };
+
         let mut partitions = self.partitions.lock();
         let rates = partitions.entry(partition).or_default();
         let result = match rates.admit(&limits, batch.bytes() as u64) {

@@ -42,7 +42,9 @@ pub(super) struct Writer {
 }
 
 fn directory_of(path: &Path) -> &Path {
-    let parent = path.parent().filter(|it| !it.as_os_str().is_empty());
+    let parent = path
+        .parent()
+        .filter(|parent| !parent.as_os_str().is_empty());
     parent.unwrap_or(Path::new("."))
 }
 
@@ -51,6 +53,7 @@ impl Writer {
         if path.symlink_metadata().is_ok() {
             return Err(ErrorKind::AlreadyExists.into());
         }
+
         let mut writer = Self {
             file: BufWriter::new(NamedTempFile::new_in(directory_of(path))?),
             path: path.to_owned(),
@@ -86,9 +89,10 @@ impl Writer {
     /// Makes the file durable and gives it its name. An existing file is never replaced.
     pub(super) fn finish(mut self) -> io::Result<()> {
         self.file.write_all(self.hash.finish().as_ref())?;
-        let file = self.file.into_inner().map_err(|it| it.into_error())?;
+        let file = self.file.into_inner().map_err(|error| error.into_error())?;
         file.as_file().sync_all()?;
-        file.persist_noclobber(&self.path).map_err(|it| it.error)?;
+        file.persist_noclobber(&self.path)
+            .map_err(|error| error.error)?;
         File::open(directory_of(&self.path))?.sync_all()
     }
 }
@@ -113,6 +117,7 @@ impl Reader {
         if !path.metadata()?.is_file() {
             return Err(invalid("it is not a regular file"));
         }
+
         let mut reader = Self {
             file: BufReader::new(File::open(path)?),
             hash: Context::new(&SHA256),
@@ -123,6 +128,7 @@ impl Reader {
             ErrorKind::UnexpectedEof => invalid("the file is truncated or corrupt"),
             _ => error,
         })?;
+
         reader.file.rewind()?;
         reader.read_header()?;
         Ok(reader)
@@ -135,12 +141,14 @@ impl Reader {
         {
             return Err(invalid("it was not written by `kvtool shard snapshot`"));
         }
+
         let format = self.read(1)?[0];
         if format != FORMAT {
             return Err(invalid(format!(
                 "it has format {format}: use a newer kvtool"
             )));
         }
+
         let header = prost::Message::decode(self.field()?);
         self.header = header.map_err(|_| invalid("its header is corrupt"))?;
         self.left = self.header.keys;
@@ -149,12 +157,14 @@ impl Reader {
 
     fn verify(&mut self) -> io::Result<()> {
         self.read_header()?;
+
         let Header { start, end, .. } = self.header.clone();
         let (mut last, mut is_ordered) = (None, true);
         while let Some((key, _)) = self.next()? {
             is_ordered &= key >= start && (end.is_empty() || key < end);
             is_ordered &= last.replace(key.clone()).is_none_or(|last| last < key);
         }
+
         let expected = self.hash.clone().finish();
         let found = self.read(SHA256_OUTPUT_LEN as u32)?;
         if !is_ordered || found != expected.as_ref() || self.file.read(&mut [0])? != 0 {

@@ -67,6 +67,7 @@ impl<K: Keyspace> Save<K> {
             keys: reader.keys,
         };
         Unfinished::check_none_in(&operator.0, &header).await?;
+
         let (path, copy) = (path.to_owned(), header.clone());
         let writer = blocking(&name, move || Writer::create(&path, &copy)).await?;
         Ok(Self {
@@ -86,6 +87,7 @@ impl<K: Keyspace> Save<K> {
             if pairs.is_empty() {
                 return blocking(&self.name, move || writer.finish()).await;
             }
+
             done += pairs.len() as u64;
             let appending = move || writer.append(&pairs).map(|()| writer);
             writer = blocking(&self.name, appending).await?;
@@ -119,6 +121,7 @@ impl<K: Keyspace> Restore<K> {
                            --force, or `force` in the request";
             return Err(Error::rejected(name, Code::FailedPrecondition, problem));
         }
+
         Ok(Self {
             header: reader.header.clone(),
             name,
@@ -133,16 +136,19 @@ impl<K: Keyspace> Restore<K> {
     pub(crate) async fn run(self, progress: impl Fn(u64)) -> Result<()> {
         let file = self.name.trim_matches('"');
         let record = Unfinished::begin(&self.router, &self.header, file).await?;
+
         let (mut reader, mut done) = (self.reader, 0);
         let mut start = self.header.start.clone();
         loop {
             let wanted;
             (reader, wanted) = blocking(&self.name, move || read_chunk(reader)).await?;
             let Some((last, _)) = wanted.last_key_value() else {
+                // The file has ended, so the rest of the range must be empty.
                 let end = Some(self.header.end).filter(|end| !end.is_empty());
                 replace(&self.router, &record, start, end, wanted).await?;
                 return record.remove(&self.router).await;
             };
+
             let end = successor(last);
             done += wanted.len() as u64;
             replace(&self.router, &record, start, Some(end.clone()), wanted).await?;
@@ -179,6 +185,7 @@ async fn replace<K: Keyspace>(
         if pairs.is_empty() {
             return write_all(router, Operation::Put, Vec::from_iter(wanted)).await;
         }
+
         let mut gone = Vec::new();
         for (key, value) in pairs {
             match wanted.get(&key) {
@@ -191,7 +198,7 @@ async fn replace<K: Keyspace>(
     }
 }
 
-/// Writes keys of any partitions.
+/// Writes keys of any partitions. A batch that spans several partitions is halved until it fits.
 async fn write_all<K: Keyspace>(
     router: &Router<K>,
     operation: Operation,
@@ -204,6 +211,7 @@ async fn write_all<K: Keyspace>(
         request.is_limited = false;
         let mut pending = router.begin(request)?;
         pending.retry.is_local_only = false;
+
         match router.commit(&mut pending).await.map_err(Error::from) {
             Ok(_) => {}
             Err(Error::SeveralPartitions) => {

@@ -65,8 +65,9 @@ impl Unfinished {
         range: &Header,
     ) -> Result<()> {
         let is_before = |key: &Bytes, end: &Bytes| end.is_empty() || key < end;
-        let overlaps =
-            |it: &Self| is_before(&it.start, &range.end) && is_before(&range.start, &it.end);
+        let overlaps = |restore: &Self| {
+            is_before(&restore.start, &range.end) && is_before(&range.start, &restore.end)
+        };
         match router
             .unfinished_restores()
             .await?
@@ -96,6 +97,7 @@ impl Unfinished {
             start: header.start.clone(),
             end: header.end.clone(),
         };
+
         let text = serde_json::to_vec(&record).map_err(|_| UNREADABLE)?;
         let mut operations = vec![put(&record.key(), text, 0)];
         for earlier in router.unfinished_restores().await? {
@@ -103,6 +105,7 @@ impl Unfinished {
                 operations.push(delete(&earlier.key(), &Bytes::new()));
             }
         }
+
         let request = when(Vec::new(), nest(operations));
         router.master().0.txn(request).await?;
         Ok(record)
@@ -129,7 +132,8 @@ impl<K: Keyspace> Router<K> {
     pub(crate) async fn unfinished_restores(&self) -> Result<Vec<Unfinished>> {
         let request = with_values(&START.into(), &END.into(), PAGE_KEYS);
         let records = self.master().0.read(request).await?.kvs.into_iter();
-        let records = records.map(|it| serde_json::from_slice(&it.value).map_err(|_| UNREADABLE));
+        let records =
+            records.map(|record| serde_json::from_slice(&record.value).map_err(|_| UNREADABLE));
         records.collect()
     }
 }
