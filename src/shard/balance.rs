@@ -25,6 +25,14 @@ struct Step {
     gap: u64,
 }
 
+/// A place at which a partition can be split.
+struct Cut {
+    /// The first key of the second part.
+    at: Bytes,
+    /// The size of the first part.
+    head_bytes: u64,
+}
+
 /// Returns the next move, or `None` if the groups are even.
 fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
     let size = |id: u64| sizes.get(&id).copied().unwrap_or(0);
@@ -38,7 +46,8 @@ fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
     let largest = known.groups.keys().max_by_key(|group| load(group))?;
     let smallest = known.groups.keys().min_by_key(|group| load(group))?;
     let mean = known.groups.keys().map(load).sum::<u64>() / known.groups.len() as u64;
-    let (gap, slack) = (load(largest) - load(smallest), mean / TOLERANCE);
+    let gap = load(largest) - load(smallest);
+    let slack = mean / TOLERANCE;
     if gap <= 2 * slack {
         return None;
     }
@@ -89,17 +98,19 @@ impl<K: Keyspace> Operator<K> {
             let mut moving = step.partition;
             if let Some(wanted) = step.tail_bytes {
                 let size = sizes.get(&moving).copied().unwrap_or(0);
-                let (at, head) = match self.find_cut(moving, size.saturating_sub(wanted)).await? {
-                    Some((at, head)) if (1..step.gap).contains(&size.saturating_sub(head)) => {
-                        (at, head)
-                    }
-                    _ => break,
+                let Some(cut) = self.find_cut(moving, size.saturating_sub(wanted)).await? else {
+                    break;
                 };
+                let tail_bytes = size.saturating_sub(cut.head_bytes);
+                if !(1..step.gap).contains(&tail_bytes) {
+                    break;
+                }
+
                 self.probe(&known, &step.to).await?;
-                self.split(&at).await?;
+                self.split(&cut.at).await?;
                 let split = self.configuration(None).await?;
-                moving = split.partition_of(&at).ok_or(Error::NoGroups)?.id;
-                sizes.extend([(step.partition, head), (moving, size - head)]);
+                moving = split.partition_of(&cut.at).ok_or(Error::NoGroups)?.id;
+                sizes.extend([(step.partition, cut.head_bytes), (moving, tail_bytes)]);
             }
 
             self.relocate(moving, &step.to).await?;
@@ -109,11 +120,11 @@ impl<K: Keyspace> Operator<K> {
         Ok(moves)
     }
 
-    /// Returns the key, other than the first, before which a partition holds closest to `bytes`,
-    /// and the size before that key.
-    async fn find_cut(&self, id: u64, bytes: u64) -> Result<Option<(Bytes, u64)>> {
+    /// Returns the cut, other than at the first key, whose first part is closest to `bytes`.
+    async fn find_cut(&self, id: u64, bytes: u64) -> Result<Option<Cut>> {
         let mut reader = self.read_partition(id).await?;
-        let (mut best, mut before) = (None::<(Bytes, u64)>, 0_u64);
+        let mut best: Option<Cut> = None;
+        let mut before = 0_u64;
         loop {
             let pairs = reader.next().await?;
             if pairs.is_empty() {
@@ -122,14 +133,16 @@ impl<K: Keyspace> Operator<K> {
 
             for (key, value) in pairs {
                 let distance = before.abs_diff(bytes);
-                if best
-                    .as_ref()
-                    .is_some_and(|it| it.1.abs_diff(bytes) < distance)
+                if let Some(cut) = &best
+                    && cut.head_bytes.abs_diff(bytes) < distance
                 {
                     return Ok(best);
                 }
                 let size = (key.len() + value.len()) as u64;
-                best = (before > 0).then_some((key, before));
+                best = (before > 0).then_some(Cut {
+                    at: key,
+                    head_bytes: before,
+                });
                 before += size;
             }
         }

@@ -15,7 +15,6 @@ use super::{Error, Result};
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::kvtool::data::v1::{Change, ChangesResponse, Continuation, Position};
 use crate::retry::REQUEST_PAUSE;
-use bytes::Bytes;
 use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -74,7 +73,8 @@ impl<K: Keyspace> Router<K> {
                 since => self.configuration(Some(since + 1)).await?,
             };
             let (partition, end) = known.find(after.partition)?;
-            if ![0, partition.since].contains(&after.since) || after.revision < 0 {
+            let matches_assignment = after.since == 0 || after.since == partition.since;
+            if !matches_assignment || after.revision < 0 {
                 let problem = "it was not returned by Changes";
                 return Err(Error::rejected("the position", Code::InvalidArgument, problem).into());
             }
@@ -139,7 +139,8 @@ async fn first_revision<K: Keyspace>(
     match group.read(request).await {
         Ok(found) => {
             let fence = found.kvs.first();
-            Ok(fence.filter(|it| it.value == fence_value).map(|_| revision))
+            let had_fence = fence.is_some_and(|fence| fence.value == fence_value);
+            Ok(had_fence.then_some(revision))
         }
         Err(error) if history::is_missing(&error) => Ok(None),
         Err(error) => Err(error),
@@ -173,7 +174,9 @@ impl<K: Keyspace> ChangeReader<K> {
         loop {
             if self.received.is_empty() {
                 self.received = match self.history.next().await {
-                    Err(error) if history::is_missing(&error) => Err(unavailable(self.position))?,
+                    Err(error) if history::is_missing(&error) => {
+                        return Err(unavailable(self.position));
+                    }
                     events => events?.into(),
                 };
             }
@@ -191,7 +194,8 @@ impl<K: Keyspace> ChangeReader<K> {
     /// Takes whole revisions from the received events, until they fill a response.
     fn take_revisions(&mut self) -> Vec<Change> {
         let fence = fence_key(self.position.partition);
-        let (mut changes, mut bytes) = (Vec::new(), 0);
+        let mut changes = Vec::new();
+        let mut bytes = 0;
         while let Some(next) = self.received.front() {
             let revision = next.kv.mod_revision;
             if next.kv.key == fence && (next.is_deletion || next.kv.value != self.fence_value) {
@@ -227,12 +231,16 @@ impl<K: Keyspace> ChangeReader<K> {
         let Position {
             partition, since, ..
         } = self.position;
+        let has_assignment = |known: &Configuration| {
+            known
+                .find(partition)
+                .is_ok_and(|(found, _)| found.since == since)
+        };
+
         let mut number = since + 1;
         loop {
             match self.router.configuration(Some(number)).await {
-                Ok(known) if known.find(partition).is_ok_and(|it| it.0.since == since) => {
-                    number += 1;
-                }
+                Ok(known) if has_assignment(&known) => number += 1,
                 Ok(known) => return Ok(overlapping(&known, &self.keys)),
                 Err(Error::NoSuchConfiguration(_)) => tokio::time::sleep(REQUEST_PAUSE).await,
                 Err(error) => return Err(error),
@@ -241,11 +249,12 @@ impl<K: Keyspace> ChangeReader<K> {
     }
 }
 
-fn overlapping(known: &Configuration, keys: &(Bytes, Bytes)) -> Vec<Continuation> {
+/// Returns where the log of each partition starts whose storage range overlaps the given one.
+fn overlapping(known: &Configuration, (keys_start, keys_end): &Range) -> Vec<Continuation> {
     let mut next = Vec::new();
     for (partition, end) in known.ranges() {
         let (start, end) = data_range(&partition.start, end.map(AsRef::as_ref));
-        if start < keys.1 && keys.0 < end {
+        if start < *keys_end && *keys_start < end {
             next.push(Continuation {
                 position: Some(Position {
                     partition: partition.id,

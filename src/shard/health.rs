@@ -27,16 +27,16 @@ fn join_command(known: &Configuration, name: &str) -> String {
 /// Describes a group whose keyspace does not match the configuration.
 fn describe_loss(known: &Configuration, name: &str) -> String {
     let join = join_command(known, name);
-    match known.load(name) {
-        0 => {
-            format!("it has lost its data, but owns no partitions: run `{join} <connection flags>`")
-        }
-        _ => format!(
-            "it has lost its data, or its URLs lead to another cluster: check the URLs. If the \
-             data is lost, restore it from a backup or leave it empty, and then run `{join} \
-             --force <connection flags>`, which gives up the keys that it lacks"
-        ),
+    if known.load(name) == 0 {
+        return format!(
+            "it has lost its data, but owns no partitions: run `{join} <connection flags>`"
+        );
     }
+    format!(
+        "it has lost its data, or its URLs lead to another cluster: check the URLs. If the data is \
+         lost, restore it from a backup or leave it empty, and then run `{join} --force \
+         <connection flags>`, which gives up the keys that it lacks"
+    )
 }
 
 fn unavailable(name: &str, reason: String) -> Error {
@@ -126,7 +126,8 @@ impl<K: Keyspace> Router<K> {
         if !self.is_lost(known, name).await? {
             return Ok(());
         }
-        let (subject, problem) = (format!("group {name}"), describe_loss(known, name));
+        let subject = format!("group {name}");
+        let problem = describe_loss(known, name);
         Err(Error::rejected(subject, Code::FailedPrecondition, problem))
     }
 

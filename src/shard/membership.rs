@@ -25,10 +25,10 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Rejects a group name that would be awkward in messages and records.
 pub(crate) fn check_group_name(name: &str) -> Result<(), &'static str> {
-    match (1..=255).contains(&name.len()) && !name.contains(char::is_control) {
-        true => Ok(()),
-        false => Err("a group name must have 1 to 255 bytes and no control characters"),
+    if !(1..=255).contains(&name.len()) || name.contains(char::is_control) {
+        return Err("a group name must have 1 to 255 bytes and no control characters");
     }
+    Ok(())
 }
 
 impl<K: Keyspace> Operator<K> {
@@ -64,11 +64,13 @@ impl<K: Keyspace> Operator<K> {
         // been checked.
         let state = |known: &Configuration| (known.groups.contains_key(name), known.load(name) > 0);
         let before = state(&self.verify_or_claim(&group, force).await?);
-        let joined = |known: &Configuration| match state(known) == before {
-            true => known.joined(name, endpoints.clone()),
-            false => Err(Error::Refused(
-                "the group was changed concurrently: try again",
-            )),
+        let joined = |known: &Configuration| {
+            if state(known) != before {
+                return Err(Error::Refused(
+                    "the group was changed concurrently: try again",
+                ));
+            }
+            known.joined(name, endpoints.clone())
         };
         self.run_change_with(joined, operations).await
     }
@@ -79,7 +81,8 @@ impl<K: Keyspace> Operator<K> {
     /// The decisions of an operator stand: URLs that were replaced stay out, and for a group that
     /// has left, this fails with [`Error::NoSuchGroup`].
     pub(crate) async fn register(&self, own: &[String], mut urls: Vec<String>) -> Result<bool> {
-        let (name, master) = (self.0.home().unwrap_or_default(), self.0.master());
+        let name = self.0.home().unwrap_or_default();
+        let master = self.0.master();
         let stored = master.load(None).await?;
         let known = &stored.configuration;
         if let Some(listed) = known.groups.get(name) {
@@ -141,17 +144,23 @@ impl<K: Keyspace> Operator<K> {
             known.next()?;
 
             let text = name_text(&known.plane, &group.name);
-            let is_named = found.as_ref().map(|found| found.value == text);
             if let Some(found) = &found
-                && is_named == Some(false)
+                && found.value != text
             {
                 return Err(already_a_group(&known, &found.value));
             }
 
-            let record = record.map(|it| Record::read(&it.value)).transpose()?;
-            let seen = record.filter(|_| is_named == Some(true));
-            let seen = seen.map_or(0, |record| record.number);
-            match known.owned_by(&group.name).map(|it| it.since).max() {
+            // The change record counts only if the keyspace already has the group's name.
+            let record = record
+                .map(|record| Record::read(&record.value))
+                .transpose()?;
+            let seen = match record {
+                Some(record) if found.is_some() => record.number,
+                _ => 0,
+            };
+            let owned = known.owned_by(&group.name);
+            let last_assignment = owned.map(|partition| partition.since).max();
+            match last_assignment {
                 Some(since) if seen >= since => return Ok(known),
                 Some(_) if !force => return Err(WRONG_KEYSPACE),
                 _ => {}

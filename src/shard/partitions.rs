@@ -25,7 +25,7 @@ impl<K: Keyspace> Operator<K> {
         let (group, needs_end) = check_new_range(&known, id, start, end)?;
         self.probe(&known, group).await?;
 
-        if let Some(end) = end.filter(|_| needs_end) {
+        if needs_end && let Some(end) = end {
             let reserved = id.unwrap_or(0);
             self.run_change(|known| known.split_as(end, known.unused_id(reserved)))
                 .await?;
@@ -67,9 +67,10 @@ impl<K: Keyspace> Operator<K> {
         neighbors.sort_by_key(|neighbor| neighbor.group != removed.group);
         let only = Error::Refused("the only partition cannot be removed");
         let heir = *neighbors.first().ok_or(only)?;
-        match heir.group == removed.group {
-            true => self.probe(&known, &heir.group).await?,
-            false => self.relocate(id, &heir.group).await?,
+        if heir.group == removed.group {
+            self.probe(&known, &heir.group).await?;
+        } else {
+            self.relocate(id, &heir.group).await?;
         }
 
         if heir.start < removed.start {
@@ -94,7 +95,9 @@ fn check_new_range<'a>(
     let around = known.partition_of(start).ok_or(Error::NoGroups)?;
     let limit = known.find(around.id)?.1.map(|limit| &limit[..]);
 
-    if let Some(id) = id.filter(|id| *id == 0 || known.find(*id).is_ok()) {
+    if let Some(id) = id
+        && (id == 0 || known.find(id).is_ok())
+    {
         let problem = format!("the ID {id} is in use or reserved: choose another, or omit it");
         return invalid(Code::FailedPrecondition, problem);
     }
@@ -102,7 +105,9 @@ fn check_new_range<'a>(
         let problem = "its range is empty: the end must sort after the start".to_owned();
         return invalid(Code::InvalidArgument, problem);
     }
-    if let Some(limit) = limit.filter(|limit| end.is_none_or(|end| end > *limit)) {
+    if let Some(limit) = limit
+        && end.is_none_or(|end| end > limit)
+    {
         let next = known.partition_of(limit).map_or(0, |next| next.id);
         let problem = format!(
             "its range overlaps partitions {} and {next}: choose a range within one partition",

@@ -53,15 +53,17 @@ impl<K: Keyspace> PartitionReader<K> {
             ..with_values(&start, &self.end, self.page_keys as i64)
         };
         let page = self.group.read(request).await.map_err(|error| {
-            let problem = "it compacted its history while the partition was being read: try again";
-            match history::is_missing(&error) {
-                true => Error::rejected(&self.group.name, Code::Aborted, problem),
-                false => error,
+            if !history::is_missing(&error) {
+                return error;
             }
+            let problem = "it compacted its history while the partition was being read: try again";
+            Error::rejected(&self.group.name, Code::Aborted, problem)
         })?;
 
-        let last = page.kvs.last().filter(|_| page.more);
-        self.next = last.map(|last| successor(&last.key));
+        self.next = match page.kvs.last() {
+            Some(last) if page.more => Some(successor(&last.key)),
+            _ => None,
+        };
         self.page_keys = next_page_keys(&page.kvs);
         let pairs = page.kvs.into_iter().map(|kv| (user_key(&kv.key), kv.value));
         Ok(pairs.collect())
@@ -84,11 +86,12 @@ impl<K: Keyspace> Operator<K> {
                 count_only: true,
                 ..with_values(&start, &end, 0)
             };
-            let (fence, expected) = (fence_key(id), known.fence_value(partition.since));
-            let counted = match group
+            let fence = fence_key(id);
+            let expected = known.fence_value(partition.since);
+            let counted = group
                 .attempt_fenced(count, &fence, expected.as_bytes())
-                .await
-            {
+                .await;
+            let counted = match counted {
                 Ok(counted) => counted,
                 Err(fault) => {
                     retry.failed(&group.name, fault).await?;
@@ -116,7 +119,8 @@ impl<K: Keyspace> Operator<K> {
     /// Measures a partition. Unless `is_exact` is set, a large one is only sampled.
     pub(super) async fn usage(&self, id: u64, is_exact: bool) -> Result<Usage> {
         let mut reader = self.read_partition(id).await?;
-        let (mut keys, mut bytes) = (0_u64, 0_u64);
+        let mut keys = 0_u64;
+        let mut bytes = 0_u64;
         while is_exact || (keys < SAMPLE_KEYS && bytes < SAMPLE_BYTES) {
             let pairs = reader.next().await?;
             if pairs.is_empty() {

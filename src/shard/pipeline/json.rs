@@ -18,7 +18,8 @@ pub(super) fn with_fields(value: &Bytes, fields: &Object) -> Bytes {
     };
 
     let mut documents = serde_json::Deserializer::from_slice(value).into_iter::<&RawValue>();
-    let (mut edited, mut copied) = (Vec::new(), 0);
+    let mut edited = Vec::new();
+    let mut copied = 0;
     while let Some(Ok(document)) = documents.next() {
         if let Some(replacement) = edit(document) {
             let end = documents.byte_offset();

@@ -18,7 +18,8 @@ pub(super) fn normalize(value: &[u8]) -> Vec<u8> {
         text.resize(text.len() + chunk.invalid().len(), b'?');
     }
 
-    let (mut at, mut is_in_string) = (0, false);
+    let mut at = 0;
+    let mut is_in_string = false;
     while let Some(&byte) = text.get(at) {
         match byte {
             b'"' => is_in_string = !is_in_string,
@@ -26,7 +27,9 @@ pub(super) fn normalize(value: &[u8]) -> Vec<u8> {
             ..b' ' if is_in_string => text[at] = b'?',
             _ if is_in_string => {}
             _ => {
-                let found = SUBSTITUTES.iter().find(|it| text[at..].starts_with(it.0));
+                let found = SUBSTITUTES
+                    .iter()
+                    .find(|(invalid, _)| text[at..].starts_with(invalid));
                 if let Some((_, substitute)) = found {
                     text[at..at + substitute.len()].copy_from_slice(substitute);
                 }
@@ -43,8 +46,8 @@ pub(super) fn decode_string(bytes: &[u8]) -> Option<String> {
         Ok(text) => text.to_owned(),
         Err(_) => bytes.iter().copied().map(char::from).collect(),
     };
-    match text.contains('\\') {
-        true => serde_json::from_str(&format!("\"{text}\"")).ok(),
-        false => Some(text),
+    if !text.contains('\\') {
+        return Some(text);
     }
+    serde_json::from_str(&format!("\"{text}\"")).ok()
 }

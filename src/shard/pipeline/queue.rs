@@ -56,7 +56,10 @@ pub(crate) struct Queues {
 impl Queues {
     /// Returns `None` for a pipeline without stages.
     pub(crate) fn new(pipeline: Pipeline) -> Option<Self> {
-        (!pipeline.0.is_empty()).then(|| Self {
+        if pipeline.0.is_empty() {
+            return None;
+        }
+        Some(Self {
             pipeline,
             queues: Mutex::default(),
         })
@@ -70,17 +73,17 @@ impl Queues {
     ) -> Result<Outcome, DataError> {
         let pending = router.begin(request)?;
         let route = router.route(&pending.retry, pending.batch.bounds()).await?;
-        let (partition, keys) = (route.partition, pending.batch.pairs.len());
+        let partition = route.partition;
+        let keys = pending.batch.pairs.len();
+
         let (sender, outcome) = oneshot::channel();
         let reply = Reply { keys, sender };
         let job = Job { pending, reply };
-        let overloaded = || {
-            DataError::Overloaded(format!(
+        if self.queue(router, partition).try_send(job).is_err() {
+            return Err(DataError::Overloaded(format!(
                 "the pipeline of partition {partition} has {QUEUED_MAX} writes waiting: retry later"
-            ))
-        };
-        let queued = self.queue(router, partition).try_send(job);
-        queued.map_err(|_| overloaded())?;
+            )));
+        }
 
         outcome.await.unwrap_or_else(|_| {
             Err(DataError::Shard(crate::shard::Error::Unknown {
@@ -157,15 +160,17 @@ async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<J
         jobs.retain(|job| !job.reply.sender.is_closed());
         while !jobs.is_empty() {
             let count = count_compatible(&jobs).max(1);
-            let (mut writes, mut replies) = (Vec::new(), Vec::new());
+            let mut writes = Vec::new();
+            let mut replies = Vec::new();
             for job in jobs.drain(..count) {
                 writes.push(job.pending);
                 replies.push(job.reply);
             }
 
-            let outcomes = match count {
-                1 => None,
-                _ => router.commit_together(&mut writes).await,
+            let outcomes = if count == 1 {
+                None
+            } else {
+                router.commit_together(&mut writes).await
             };
             let mut outcomes = outcomes.unwrap_or_default().into_iter();
             for (mut pending, reply) in writes.into_iter().zip(replies) {
@@ -181,17 +186,19 @@ async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<J
 
 /// Returns how many of the first jobs can share a transaction.
 fn count_compatible(jobs: &[Job]) -> usize {
-    let (mut keys, mut markers, mut bytes) = (HashSet::new(), HashSet::new(), 0);
-    let fitting = jobs.iter().map(|job| &job.pending).take_while(|pending| {
+    let mut keys = HashSet::new();
+    let mut markers = HashSet::new();
+    let mut bytes = 0;
+    for (index, Job { pending, .. }) in jobs.iter().enumerate() {
         bytes += pending.batch.bytes();
-        pending.is_blind()
-            && bytes <= WRITE_BYTES
-            && markers.insert(pending.marker_key())
-            && pending
-                .batch
-                .pairs
-                .keys()
-                .all(|key| keys.insert(key.clone()))
-    });
-    fitting.count()
+        if !pending.is_blind() || bytes > WRITE_BYTES || !markers.insert(pending.marker_key()) {
+            return index;
+        }
+        for key in pending.batch.pairs.keys() {
+            if !keys.insert(key.clone()) {
+                return index;
+            }
+        }
+    }
+    jobs.len()
 }

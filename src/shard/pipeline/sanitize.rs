@@ -137,11 +137,15 @@ impl Search<'_> {
             }
 
             // One comma goes with the field: the one before it, unless the field would come first.
-            self.cuts.push(match members.get(index + 1) {
-                _ if has_kept => self.span(members[index - 1].1).end..self.span(value).end,
-                Some((next, _)) => quoted.start..self.span(next).start,
-                None => quoted.start..self.span(value).end,
-            });
+            let cut = if has_kept {
+                let (_, previous_value) = members[index - 1];
+                self.span(previous_value).end..self.span(value).end
+            } else if let Some((next_name, _)) = members.get(index + 1) {
+                quoted.start..self.span(next_name).start
+            } else {
+                quoted.start..self.span(value).end
+            };
+            self.cuts.push(cut);
         }
         Ok(())
     }
@@ -171,7 +175,8 @@ fn cut(value: &Bytes, cuts: Vec<Range<usize>>) -> Bytes {
         return value.clone();
     }
 
-    let (mut kept, mut copied) = (Vec::with_capacity(value.len()), 0);
+    let mut kept = Vec::with_capacity(value.len());
+    let mut copied = 0;
     for range in cuts {
         kept.extend_from_slice(&value[copied..range.start]);
         copied = range.end;

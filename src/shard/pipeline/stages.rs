@@ -62,29 +62,41 @@ impl TryFrom<FilterSettings> for Filter {
     type Error = &'static str;
 
     fn try_from(settings: FilterSettings) -> Result<Self, Self::Error> {
-        match settings.key_prefix.is_empty() && settings.fields.is_empty() {
-            true => Err("the filter would match every write: set key-prefix or fields"),
-            false => Ok(Self(settings)),
+        if settings.key_prefix.is_empty() && settings.fields.is_empty() {
+            return Err("the filter would match every write: set key-prefix or fields");
         }
+        Ok(Self(settings))
     }
 }
 
 impl Filter {
     fn matches(&self, key: &[u8], value: &[u8]) -> bool {
         let fields = &self.0.fields;
-        let has_fields = |found: Value| fields.iter().all(|(name, it)| found.get(name) == Some(it));
-        let parse = || serde_json::from_slice(&lenient::normalize(value));
-        key.starts_with(self.0.key_prefix.as_bytes())
-            && (fields.is_empty() || parse().is_ok_and(has_fields))
+        if !key.starts_with(self.0.key_prefix.as_bytes()) {
+            return false;
+        }
+        if fields.is_empty() {
+            return true;
+        }
+
+        let Ok(found) = serde_json::from_slice::<Value>(&lenient::normalize(value)) else {
+            return false;
+        };
+        fields
+            .iter()
+            .all(|(name, wanted)| found.get(name) == Some(wanted))
     }
 }
 
 impl Stage for Filter {
     fn process<'a>(&'a self, _: u64, batch: &'a mut Batch) -> Processed<'a> {
+        if batch.operation == Operation::Remove {
+            return ready(Ok(())).boxed();
+        }
+
         let mut result = Ok(());
         let pairs = &mut batch.pairs;
         match self.0.action {
-            _ if batch.operation == Operation::Remove => {}
             Action::Drop => pairs.retain(|key, value| !self.matches(key, value)),
             Action::Keep => pairs.retain(|key, value| self.matches(key, value)),
             Action::Reject if pairs.iter().any(|(key, value)| self.matches(key, value)) => {
@@ -138,11 +150,12 @@ impl Stage for RateLimit {
 
         let mut partitions = self.partitions.lock();
         let rates = partitions.entry(partition).or_default();
-        let result = match rates.admit(&limits, batch.bytes() as u64) {
-            true => Ok(()),
-            false => Err(Rejection::Overloaded(format!(
+        let result = if rates.admit(&limits, batch.bytes() as u64) {
+            Ok(())
+        } else {
+            Err(Rejection::Overloaded(format!(
                 "partition {partition} has reached its rate limit: retry later"
-            ))),
+            )))
         };
         ready(result).boxed()
     }

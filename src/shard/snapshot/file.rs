@@ -135,10 +135,8 @@ impl Reader {
     }
 
     fn read_header(&mut self) -> io::Result<()> {
-        if !self
-            .read(MAGIC.len() as u32)
-            .is_ok_and(|it| it == MAGIC[..])
-        {
+        let magic = self.read(MAGIC.len() as u32);
+        if !magic.is_ok_and(|magic| magic == MAGIC[..]) {
             return Err(invalid("it was not written by `kvtool shard snapshot`"));
         }
 
@@ -159,7 +157,8 @@ impl Reader {
         self.read_header()?;
 
         let Header { start, end, .. } = self.header.clone();
-        let (mut last, mut is_ordered) = (None, true);
+        let mut last = None;
+        let mut is_ordered = true;
         while let Some((key, _)) = self.next()? {
             is_ordered &= key >= start && (end.is_empty() || key < end);
             is_ordered &= last.replace(key.clone()).is_none_or(|last| last < key);
@@ -187,10 +186,11 @@ impl Reader {
     }
 
     fn field(&mut self) -> io::Result<Bytes> {
-        match bytes::Buf::get_u32(&mut self.read(4)?) {
-            length @ ..=FIELD_BYTES_MAX => self.read(length),
-            _ => Err(ErrorKind::UnexpectedEof.into()),
+        let length = bytes::Buf::get_u32(&mut self.read(4)?);
+        if length > FIELD_BYTES_MAX {
+            return Err(ErrorKind::UnexpectedEof.into());
         }
+        self.read(length)
     }
 
     /// Returns the next key and its value.

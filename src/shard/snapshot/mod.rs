@@ -68,8 +68,9 @@ impl<K: Keyspace> Save<K> {
         };
         Unfinished::check_none_in(&operator.0, &header).await?;
 
-        let (path, copy) = (path.to_owned(), header.clone());
-        let writer = blocking(&name, move || Writer::create(&path, &copy)).await?;
+        let path = path.to_owned();
+        let file_header = header.clone();
+        let writer = blocking(&name, move || Writer::create(&path, &file_header)).await?;
         Ok(Self {
             header,
             name,
@@ -81,7 +82,8 @@ impl<K: Keyspace> Save<K> {
     /// Writes the file. It appears under its name only when it is complete. `progress` receives the
     /// number of keys so far.
     pub(crate) async fn run(mut self, progress: impl Fn(u64)) -> Result<()> {
-        let (mut writer, mut done) = (self.writer, 0);
+        let mut writer = self.writer;
+        let mut done = 0;
         loop {
             let pairs = self.reader.next().await?;
             if pairs.is_empty() {
@@ -137,7 +139,8 @@ impl<K: Keyspace> Restore<K> {
         let file = self.name.trim_matches('"');
         let record = Unfinished::begin(&self.router, &self.header, file).await?;
 
-        let (mut reader, mut done) = (self.reader, 0);
+        let mut reader = self.reader;
+        let mut done = 0;
         let mut start = self.header.start.clone();
         loop {
             let wanted;
@@ -159,7 +162,8 @@ impl<K: Keyspace> Restore<K> {
 }
 
 fn read_chunk(mut reader: Reader) -> io::Result<(Reader, BTreeMap<Bytes, Bytes>)> {
-    let (mut pairs, mut bytes) = (BTreeMap::new(), 0);
+    let mut pairs = BTreeMap::new();
+    let mut bytes = 0;
     while pairs.len() < WRITE_KEYS
         && bytes < WRITE_BYTES
         && let Some((key, value)) = reader.next()?
@@ -190,7 +194,9 @@ async fn replace<K: Keyspace>(
         for (key, value) in pairs {
             match wanted.get(&key) {
                 None => gone.push((key, Bytes::new())),
-                Some(same) if *same == value => drop(wanted.remove(&key)),
+                Some(same) if *same == value => {
+                    wanted.remove(&key);
+                }
                 Some(_) => {}
             }
         }

@@ -55,8 +55,8 @@ impl Unfinished {
     }
 
     fn covers(&self, other: &Self) -> bool {
-        self.start <= other.start
-            && (self.end.is_empty() || (!other.end.is_empty() && other.end <= self.end))
+        let ends_within = self.end.is_empty() || (!other.end.is_empty() && other.end <= self.end);
+        self.start <= other.start && ends_within
     }
 
     /// Fails if a restore has left the range of a snapshot with a mixture of old and restored keys.
@@ -68,20 +68,14 @@ impl Unfinished {
         let overlaps = |restore: &Self| {
             is_before(&restore.start, &range.end) && is_before(&range.start, &restore.end)
         };
-        match router
-            .unfinished_restores()
-            .await?
-            .into_iter()
-            .find(overlaps)
-        {
-            None => Ok(()),
-            Some(restore) => {
-                let problem = "it is unfinished, so a snapshot would hold both old and restored \
-                               keys: finish the restore, or end it with `kvtool shard cancel \
-                               <connection flags>`";
-                Err(Error::rejected(restore, Code::FailedPrecondition, problem))
-            }
-        }
+        let restores = router.unfinished_restores().await?;
+        let Some(restore) = restores.into_iter().find(overlaps) else {
+            return Ok(());
+        };
+
+        let problem = "it is unfinished, so a snapshot would hold both old and restored keys: \
+                       finish the restore, or end it with `kvtool shard cancel <connection flags>`";
+        Err(Error::rejected(restore, Code::FailedPrecondition, problem))
     }
 
     /// Records the start of a restore. It takes the place of earlier restores within its range.
