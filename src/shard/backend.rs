@@ -271,8 +271,3 @@ pub(crate) fn batches<T>(
     }
     batches
 }
-
-/// Returns the smallest key after `key`.
-pub(super) fn successor(key: &Bytes) -> Bytes {
-    [key, &b"\0"[..]].concat().into()
-}

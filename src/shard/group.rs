@@ -2,11 +2,12 @@
 
 use super::backend::{
     Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, delete, get, get_results, keys_only,
-    successor, when,
+    when,
 };
 use super::layout::{Range, name_key};
 use super::{Result, local};
 use crate::mvcc::Instance;
+use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{
     Compare, LeaseGrantRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
     WatchCreateRequest,

@@ -2,12 +2,13 @@
 
 use super::backend::{
     Keyspace, PAGE_KEYS, WRITE_KEYS, batches, delete, get, get_results, keys_only,
-    mod_revision_equals, nest, put, successor, value_equals, when,
+    mod_revision_equals, nest, put, value_equals, when,
 };
 use super::config::Configuration;
 use super::group::Group;
 use super::layout::{Range, change_key, name_key, name_text};
 use super::{Error, Result};
+use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{RequestOp, TxnRequest};
 use bytes::Bytes;
 use prost::Message;

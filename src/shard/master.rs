@@ -1,11 +1,10 @@
 //! Stores configurations in the master keyspace.
 
-use super::backend::{
-    Keyspace, get, get_results, mod_revision_equals, put, successor, when, with_values,
-};
+use super::backend::{Keyspace, get, get_results, mod_revision_equals, put, when, with_values};
 use super::config::Configuration;
 use super::group::Group;
 use super::{Error, Result};
+use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{RequestOp, TxnRequest};
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;

@@ -1,11 +1,12 @@
 //! Reads single keys and ranges from the groups that own them.
 
 use super::Result;
-use super::backend::{Keyspace, PAGE_KEYS, range, range_responses, successor, when, with_values};
+use super::backend::{Keyspace, PAGE_KEYS, range, range_responses, when, with_values};
 use super::layout::{data_key, data_range, user_key};
 use super::request::DataError;
 use super::retry::Retry;
 use super::router::{Route, Router};
+use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;

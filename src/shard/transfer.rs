@@ -6,7 +6,7 @@
 
 use super::backend::{
     Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WRITE_BYTES, WRITE_KEYS, batches, delete, get, get_results,
-    keys_only, put, raise, successor, when, with_values,
+    keys_only, put, raise, when, with_values,
 };
 use super::config::Configuration;
 use super::history::{self, Event, History};
@@ -18,6 +18,7 @@ use super::read::{FIRST_PAGE_KEYS, next_page_keys};
 use super::router::Router;
 use super::session::SharedLease;
 use super::{Error, Result};
+use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::RequestOp;
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;

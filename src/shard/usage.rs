@@ -1,6 +1,6 @@
 //! Reads a whole partition at one revision, and measures it.
 
-use super::backend::{Keyspace, successor, with_values};
+use super::backend::{Keyspace, with_values};
 use super::config::{Configuration, Partition};
 use super::group::Group;
 use super::layout::{data_range, fence_key, user_key};
@@ -8,6 +8,7 @@ use super::operator::Operator;
 use super::read::{FIRST_PAGE_KEYS, next_page_keys};
 use super::retry::Retry;
 use super::{Error, Result, history};
+use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::RangeRequest;
 use bytes::Bytes;
 use futures_util::future::join_all;

@@ -8,13 +8,14 @@ mod unfinished;
 pub(crate) use file::Header;
 pub(crate) use unfinished::Unfinished;
 
-use super::backend::{Keyspace, WRITE_BYTES, WRITE_KEYS, batches, successor};
+use super::backend::{Keyspace, WRITE_BYTES, WRITE_KEYS, batches};
 use super::operator::Operator;
 use super::read::Scanner;
 use super::request::{Batch, Identity, Operation, WriteRequest};
 use super::router::Router;
 use super::usage::PartitionReader;
 use super::{Error, Result};
+use crate::mvcc::keyspace::successor;
 use bytes::Bytes;
 use file::{Reader, Writer};
 use std::collections::BTreeMap;
