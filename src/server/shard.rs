@@ -66,6 +66,7 @@ impl Service {
             stopping,
             tasks: JoinSet::new(),
         };
+
         if let Some(url) = control.first().map(Listener::url) {
             tracing::info!(url, "serving the control plane of the sharded service");
             let api = ShardApi::control(operator.clone(), access, settings.snapshot_dir);
@@ -76,6 +77,7 @@ impl Service {
             let serving = service.serve(api, control, &limits);
             service.tasks.spawn(serving);
         }
+
         if is_protected {
             let warning = open_keyspaces::warn_forever(router, master);
             service.tasks.spawn(warning);
@@ -112,6 +114,7 @@ fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str
         if plain.is_private() {
             continue;
         }
+
         if settings.clients.is_none() && !(url.tls && settings.has_authorities()) {
             tracing::warn!(
                 %url,
@@ -145,24 +148,28 @@ pub(crate) async fn serve_gateway(
         let error = error_message(&error);
         tracing::warn!(error, "cannot reach the shard master yet; retrying");
     }
+
     let router = Router::new(remote);
     let signals = Signals::listen()?;
     let urls = [url];
     let control = bind(settings.control_url.as_slice(), &settings).await?;
     let listeners = bind(&urls, &settings).await?;
     warn_if_exposed(&urls, &settings, "--auth-file");
+
     let files = raise_file_limit().and_then(|files| usize::try_from(files).ok());
     let limits = Limits {
-        max_connections: files.map_or(usize::MAX, |it| {
-            left_for_clients(it, false, GROUP_CONNECTIONS)
+        max_connections: files.map_or(usize::MAX, |files| {
+            left_for_clients(files, false, GROUP_CONNECTIONS)
         }),
         ..limits
     };
+
     let url = listeners::urls(&listeners);
     let service = Service::start(router.clone(), master, settings, None, control, &limits);
     let serving = crate::task::spawn(service.serve(service.api.clone(), listeners, &limits));
     tracing::info!(%url, "ready to serve");
     notify_init("READY=1");
+
     signals.first().await;
     service.stop();
     if timeout(SHUTDOWN_GRACE, serving).await.is_err() {
@@ -206,6 +213,7 @@ impl Node {
                  <connection flags>`"
             );
         }
+
         let router = Router::with_home(self.master, Some((self.group, instance.clone())));
         let operator = Operator::new(router.clone());
         let keyspace = Some(instance.clone());
@@ -217,6 +225,7 @@ impl Node {
             self.control,
             limits,
         );
+
         let registering = register(operator, instance.clone(), own.to_vec());
         service.tasks.spawn(registering);
         service
@@ -228,7 +237,10 @@ async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<Strin
     let (mut confirmed, mut warned) = (0, Instant::now());
     while confirmed < CONFIRMATIONS {
         let members = instance.members(false).await.unwrap_or_default();
-        let urls = members.into_iter().flat_map(|it| it.client_ur_ls).collect();
+        let urls = members
+            .into_iter()
+            .flat_map(|member| member.client_ur_ls)
+            .collect();
         match operator.register(&own, urls).await {
             Ok(true) => {
                 if confirmed == 0 {
@@ -250,6 +262,7 @@ async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<Strin
             }
             Err(error) => tracing::debug!(%error, "cannot register with the shard master yet"),
         }
+
         // The delay is random, so that members do not keep interrupting each other.
         let delay = rand::random_range(REGISTER_DELAY_MS / 10..REGISTER_DELAY_MS);
         sleep(Duration::from_millis(delay)).await;

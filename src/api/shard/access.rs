@@ -90,6 +90,7 @@ impl Clients {
             let name = origin?.shown.as_ref()?.common_name()?;
             return self.names.get(name).copied();
         };
+
         let (scheme, token) = header.to_str().ok()?.split_once(' ')?;
         let hash = digest(&SHA256, token.trim_start().as_bytes());
         let role = self.tokens.get(hash.as_ref()).copied();
@@ -125,6 +126,7 @@ impl Access {
             }
             (None, _) => Some(Role::Write),
         };
+
         match role {
             Some(role) if role >= needed => Ok(()),
             Some(_) => Err(Status::permission_denied(

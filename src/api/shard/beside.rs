@@ -55,7 +55,11 @@ impl<S: ConnectionService<Body = CountedResponseBody>> Service<Request<Body>> fo
         match &mut self.shard {
             Some(shard) if is_for_shard(request.uri().path()) => {
                 let responding = shard.call(request);
-                Either::Right(responding.map_ok(|it| count_response(it, None)).boxed())
+                Either::Right(
+                    responding
+                        .map_ok(|response| count_response(response, None))
+                        .boxed(),
+                )
             }
             _ => Either::Left(self.etcd.call(request)),
         }

@@ -70,6 +70,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         if request.urls.is_empty() {
             return Err(Status::invalid_argument("the group needs at least one URL"));
         }
+
         detached(async move {
             let urls = request.urls;
             operator.join(&request.group, urls, request.force).await?;
@@ -113,8 +114,9 @@ impl<K: Keyspace> master_server::Master for Control<K> {
             operator.add_partition(id, &start, end).await
         })
         .await?;
+
         let partitions = self.configuration(None).await?.into_inner().partitions;
-        let added = partitions.into_iter().find(|it| it.id == id);
+        let added = partitions.into_iter().find(|partition| partition.id == id);
         Ok(Response::new(added.ok_or(shard::Error::Overtaken)?))
     }
 
@@ -133,11 +135,12 @@ impl<K: Keyspace> master_server::Master for Control<K> {
     ) -> Result<Response<pb::ListPartitionsResponse>, Status> {
         let known = self.operator.configuration(None).await?;
         let usages = self.operator.usages(&known, false).await;
+
         let partitions = Configuration::from(&known).partitions.into_iter();
         let partitions = partitions
             .zip(usages)
-            .map(|(it, usage)| pb::PartitionStatus {
-                partition: Some(it),
+            .map(|(partition, usage)| pb::PartitionStatus {
+                partition: Some(partition),
                 keys: usage.map(|usage| usage.keys),
                 bytes: usage.map(|usage| usage.bytes),
                 bytes_estimated: usage.is_some_and(|usage| usage.is_estimate),
@@ -155,6 +158,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         let pb::SnapshotRequest { partition, path } = request.into_inner();
         let (file, permit) = (self.jobs.resolve(&path)?, self.jobs.reserve()?);
         let save = Save::prepare(&self.operator, partition, &file, format!("{path:?}")).await?;
+
         let (job, running) = self.jobs.start(permit, save.header.keys);
         crate::task::spawn(async move {
             let result = save.run(|keys| running.advance(keys)).await;
@@ -170,6 +174,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         let pb::RestoreRequest { path, force } = request.into_inner();
         let (file, permit) = (self.jobs.resolve(&path)?, self.jobs.reserve()?);
         let restore = Restore::prepare(&self.operator, file, format!("{path:?}"), force).await?;
+
         let (job, running) = self.jobs.start(permit, restore.header.keys);
         crate::task::spawn(async move {
             let result = restore.run(|keys| running.advance(keys)).await;

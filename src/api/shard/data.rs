@@ -118,6 +118,7 @@ impl<K: Keyspace> Data<K> {
             None if self.plane.router.home().is_some() => Identity::Unrecorded,
             None => Identity::Automatic,
         };
+
         let mut request = WriteRequest::new(batch, identity);
         request.condition = condition;
         let outcome = self.plane.write(request).await?;
@@ -146,6 +147,7 @@ async fn scan_page<K: Keyspace>(
 ) -> Result<Vec<Result<pb::ScanResponse, Status>>, Status> {
     let pairs = scanner.next(*left).await?;
     *left -= pairs.len();
+
     let pairs = pairs
         .into_iter()
         .map(|(key, value)| pb::Pair { key, value });
@@ -212,11 +214,15 @@ impl<K: Keyspace> data_server::Data for Data<K> {
         if !request.end.is_empty() && request.end < request.start {
             return Err(Status::invalid_argument("the range ends before it starts"));
         }
+
         let ends = [request.end, prefix_end(&request.prefix).unwrap_or_default()];
         let end = ends.into_iter().filter(|end| !end.is_empty()).min();
         let start = request.start.max(request.prefix);
         let scanner = Scanner::new(self.plane.router.clone(), start, end, request.stale);
-        let limit = usize::try_from(request.limit).ok().filter(|it| *it > 0);
+
+        let limit = usize::try_from(request.limit)
+            .ok()
+            .filter(|limit| *limit > 0);
         let state = (scanner, limit.unwrap_or(usize::MAX));
         let pages = stream::try_unfold(state, |(mut scanner, mut left)| async move {
             let page = scan_page(&mut scanner, &mut left).await?;
@@ -233,6 +239,7 @@ impl<K: Keyspace> data_server::Data for Data<K> {
         let missing = || Status::invalid_argument("set `after.partition` to a partition ID");
         let after = request.into_inner().after.ok_or_else(missing)?;
         let reader = self.plane.router.changes(after).await?;
+
         let state = (reader, self.stopping.clone());
         let responses = stream::try_unfold(state, |(mut reader, stopping)| async move {
             let response = tokio::select! {
@@ -296,6 +303,7 @@ impl<K: Keyspace> conditional_server::Conditional for Data<K> {
                 return Err(Status::invalid_argument(problem));
             }
         }
+
         let write = match request.action {
             Some(Action::Value(value)) => Write::Put([(request.key, value)].into()),
             Some(Action::Remove(true)) => Write::Remove(request.key),
@@ -304,6 +312,7 @@ impl<K: Keyspace> conditional_server::Conditional for Data<K> {
                 return Err(Status::invalid_argument(problem));
             }
         };
+
         let writing = self.write_if(write.into(), request.id, Some(condition));
         let write = match writing.await {
             Err(DataError::ConditionFailed) => None,

@@ -69,8 +69,9 @@ impl Jobs {
                  path without `..`"
             ))
         };
+
         let mut components = Path::new(name).components();
-        let is_plain = components.all(|it| matches!(it, Component::Normal(_)));
+        let is_plain = components.all(|component| matches!(component, Component::Normal(_)));
         let path = directory.join(name);
         let (Some(parent), Some(file)) = (path.parent(), path.file_name()) else {
             return Err(outside());
@@ -78,6 +79,8 @@ impl Jobs {
         if name.is_empty() || name.contains('\0') || !is_plain {
             return Err(outside());
         }
+
+        // A new snapshot's file does not exist yet, so only its directory can be resolved.
         let real = path.canonicalize();
         let real = real.or_else(|_| parent.canonicalize().map(|parent| parent.join(file)));
         let real = real.map_err(|error| {
@@ -107,11 +110,13 @@ impl Jobs {
             ..Job::default()
         };
         let job = Arc::new(Mutex::new(started.clone()));
+
         let mut kept = self.kept.lock();
         if kept.len() == KEPT_MAX {
             kept.pop_front();
         }
         kept.push_back(job.clone());
+
         let running = Running {
             job,
             _permit: permit,

@@ -95,6 +95,7 @@ impl ShardApi {
             .add_service(server)
             .add_service(conditional)
             .add_service(HealthServer::new(Health::new(stopping)));
+
         let routes = grpc.into_axum_router().reset_fallback();
         let calls = Arc::new(ShardCalls::new());
         let routes = routes.merge(rest::routes(plane, hosts, calls.clone()));
@@ -158,6 +159,7 @@ impl Shared {
             let response = (StatusCode::UNSUPPORTED_MEDIA_TYPE, problem).into_response();
             return Some(response.map(Body::new));
         }
+
         let needed = match &self.plane {
             Plane::Control(_) => Role::Admin,
             Plane::Data(_) => data_role(request.method(), path)?,
@@ -182,6 +184,7 @@ impl Shared {
             }
             (Ok(()), _) => return None,
         };
+
         if is_call {
             return Some(status.into_http());
         }
@@ -249,7 +252,7 @@ impl Service<Request<Body>> for ShardApi {
             None => Either::Right(self.routes.call(request)),
         };
         responding
-            .inspect_ok(move |it| calls.finish(call, it))
+            .inspect_ok(move |response| calls.finish(call, response))
             .boxed()
     }
 }

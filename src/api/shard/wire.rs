@@ -25,6 +25,7 @@ impl From<DataError> for Status {
         let DataError::BadNode(bad_node) = error else {
             return Self::new(code, message);
         };
+
         let details = RichStatus {
             code: code as i32,
             message: message.clone(),
@@ -50,14 +51,18 @@ impl From<&Configuration> for pb::Configuration {
             name: name.clone(),
             urls: urls.clone(),
         });
-        let partitions = known.ranges().into_iter().map(|(it, end)| pb::Partition {
-            id: it.id,
-            start: it.start.clone(),
-            end: end.cloned().unwrap_or_default(),
-            group: it.group.clone(),
-            since: it.since,
-        });
-        let change = known.change.as_ref().map(|it| it.task.to_string());
+        let partitions = known
+            .ranges()
+            .into_iter()
+            .map(|(partition, end)| pb::Partition {
+                id: partition.id,
+                start: partition.start.clone(),
+                end: end.cloned().unwrap_or_default(),
+                group: partition.group.clone(),
+                since: partition.since,
+            });
+        let change = known.change.as_ref().map(|change| change.task.to_string());
+
         Self {
             number: known.number,
             groups: groups.collect(),

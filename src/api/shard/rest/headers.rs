@@ -44,6 +44,7 @@ impl Options {
                 ));
             }
         };
+
         let condition = Condition {
             if_match: versions(headers, &IF_MATCH)?,
             if_none_match: versions(headers, &IF_NONE_MATCH)?,
@@ -64,6 +65,7 @@ fn versions(headers: &HeaderMap, name: &HeaderName) -> Result<Option<Versions>, 
     if lines.is_empty() {
         return Ok(None);
     }
+
     match parse_tags(&lines.join(","), *name == IF_NONE_MATCH) {
         Some(versions) => Ok(Some(versions)),
         None => Err(format!(
@@ -78,6 +80,7 @@ fn parse_tags(text: &str, matches_weak: bool) -> Option<Versions> {
     if text.trim() == "*" {
         return Some(Versions::Any);
     }
+
     let (mut rest, mut versions) = (text.trim_start_matches(SEPARATORS), Vec::new());
     loop {
         let weak = rest.strip_prefix("W/");

@@ -42,6 +42,7 @@ pub(super) async fn list<K: Keyspace>(
         let problem = "cursor must be the `next` field of the previous page\n";
         return (StatusCode::BAD_REQUEST, problem).into_response();
     };
+
     let prefix = prefix(&query.unwrap_or_default());
     let end = prefix_end(&prefix);
     let start = Ord::max(prefix, Bytes::from(cursor));
@@ -58,7 +59,9 @@ pub(super) async fn list<K: Keyspace>(
 /// Returns the parameter `prefix` of a query, which need not be UTF-8.
 fn prefix(query: &str) -> Bytes {
     let decode = |text: &str| -> Bytes { percent_decode_str(&text.replace('+', " ")).collect() };
-    let mut parameters = query.split('&').filter_map(|it| it.split_once('='));
+    let mut parameters = query
+        .split('&')
+        .filter_map(|parameter| parameter.split_once('='));
     let found = parameters.find(|(name, _)| decode(name) == "prefix");
     found.map(|(_, value)| decode(value)).unwrap_or_default()
 }

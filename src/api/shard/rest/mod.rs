@@ -49,14 +49,15 @@ pub(super) fn routes<K: Keyspace>(
 ) -> axum::Router {
     let metrics = move || ready(([(header::CONTENT_TYPE, CONTENT_TYPE)], calls.gateway_page()));
     let openapi = || ready(([(header::CONTENT_TYPE, "application/json")], OPENAPI));
-    let one = get(read::<K>)
+    let single_key = get(read::<K>)
         .put(write::<K>)
         .post(append::<K>)
         .delete(remove::<K>);
+
     axum::Router::new()
         .route("/v1/kv", get(list::list::<K>).put(write_all::<K>))
-        .route("/v1/kv/{*key}", one.clone())
-        .route("/v1/kv/", one)
+        .route("/v1/kv/{*key}", single_key.clone())
+        .route("/v1/kv/", single_key)
         .route("/v1/shards", get(configuration::<K>))
         .route("/v1/cluster", get(cluster::<K>))
         .route("/metrics", get(metrics))
@@ -81,6 +82,7 @@ async fn reject_browsers(
     };
     let is_allowed = is_listed || host == "localhost" || host.parse::<IpAddr>().is_ok();
     let has_origin = request.headers().contains_key(header::ORIGIN);
+
     if request.uri().path() != HEALTH && (has_origin || !is_allowed) {
         let refused = match has_origin {
             true => "browser requests are not allowed\n",
@@ -91,6 +93,7 @@ async fn reject_browsers(
         };
         return (StatusCode::FORBIDDEN, refused).into_response();
     }
+
     let response = timeout(REQUEST_TIME, next.run(request)).await;
     response.unwrap_or_else(|_| StatusCode::REQUEST_TIMEOUT.into_response())
 }
@@ -108,6 +111,7 @@ fn error_response(error: impl Into<DataError>) -> Response {
             return (status, format!("{error}\n")).into_response();
         }
     };
+
     let is_full = error.is_full();
     let error = Error::from(error);
     let status = StatusCode::from_u16(error.http_status());
@@ -130,9 +134,12 @@ async fn apply<K: Keyspace>(
     let has_key = options.identity != Identity::Automatic;
     let mut request = WriteRequest::new(write, options.identity);
     request.condition = Some(options.condition).filter(|it| *it != Condition::default());
+
     match plane.write(request).await {
         Ok(outcome) => {
-            let tag = outcome.value.map(|it| [(header::ETAG, entity_tag(&it))]);
+            let tag = outcome
+                .value
+                .map(|value| [(header::ETAG, entity_tag(&value))]);
             let is_replay = has_key && outcome.is_duplicate;
             let replayed = is_replay.then_some([("idempotent-replayed", "true")]);
             (StatusCode::NO_CONTENT, tag, replayed, ()).into_response()
@@ -159,14 +166,15 @@ async fn read<K: Keyspace>(State(plane): Plane<K>, key: Key, options: Options) -
         Ok(None) => return StatusCode::NOT_FOUND.into_response(),
         Err(error) => return error_response(error),
     };
+
     let Condition {
         if_match,
         if_none_match,
     } = options.condition;
     let tag = [(header::ETAG, entity_tag(&value))];
-    if if_match.is_some_and(|it| !it.contains(Some(&value[..]))) {
+    if if_match.is_some_and(|versions| !versions.contains(Some(&value[..]))) {
         error_response(DataError::ConditionFailed)
-    } else if if_none_match.is_some_and(|it| it.contains(Some(&value[..]))) {
+    } else if if_none_match.is_some_and(|versions| versions.contains(Some(&value[..]))) {
         (StatusCode::NOT_MODIFIED, tag).into_response()
     } else {
         (tag, value).into_response()
@@ -190,6 +198,7 @@ async fn write_all<K: Keyspace>(
     let pairs = pairs.into_iter();
     let pairs = pairs.map(|(key, value)| (key.into(), value.into()));
     let batch = Batch::from(Write::Put(pairs.collect()));
+
     if batch.pairs.is_empty() && options.condition == Condition::default() {
         return StatusCode::NO_CONTENT.into_response();
     }
@@ -222,10 +231,14 @@ async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
         plane.router.problems(&known),
         timeout(RESTORES_TIME, plane.router.unfinished_restores())
     );
+
     let mut groups = Vec::new();
     for (name, urls) in &known.groups {
-        let owned = known.partitions.iter().filter(|it| it.group == *name);
-        let partitions: Vec<u64> = owned.map(|it| it.id).collect();
+        let owned = known
+            .partitions
+            .iter()
+            .filter(|partition| partition.group == *name);
+        let partitions: Vec<u64> = owned.map(|partition| partition.id).collect();
         let error = problems.get(name);
         groups.push(json!({
             "name": name,
@@ -235,7 +248,8 @@ async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
             "error": error,
         }));
     }
-    let change = known.change.as_ref().map(|it| it.task.to_string());
+
+    let change = known.change.as_ref().map(|change| change.task.to_string());
     let cluster = json!({
         "configuration": known.number,
         "group": plane.router.home(),

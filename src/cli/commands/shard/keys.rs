@@ -51,6 +51,7 @@ struct Found {
 pub(super) async fn get(key: String, common: Common) -> Result<()> {
     let router = connect(common.client).await?;
     let value = router.get(key.as_bytes()).await.map_err(Error::from)?;
+
     if common.output.format != Format::Table {
         let found = Found {
             key,
@@ -59,6 +60,7 @@ pub(super) async fn get(key: String, common: Common) -> Result<()> {
         };
         return common.output.print(&found, |_| String::new());
     }
+
     let mut out = io::stdout().lock();
     if let Some(value) = value {
         out.write_all(&value)?;

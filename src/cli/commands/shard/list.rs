@@ -62,7 +62,7 @@ pub(super) fn print(output: &OutputArgs, known: &Configuration, state: &State) -
         change: known.change.as_ref(),
         state,
     };
-    output.print(&listing, |it| draw(known, &it.partitions, state))
+    output.print(&listing, |listing| draw(known, &listing.partitions, state))
 }
 
 fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
@@ -73,11 +73,11 @@ fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
     let mut partitions = table(columns, &["PARTITION", "SINCE", "KEYS", "BYTES"]);
     for Row { partition, usage } in rows {
         let start = &partition.start;
-        let size = |it: Usage| {
+        let size = |usage: Usage| {
             format!(
                 "{}{}",
-                if it.is_estimate { "~" } else { "" },
-                bytes(it.bytes)
+                if usage.is_estimate { "~" } else { "" },
+                bytes(usage.bytes)
             )
         };
         let cells = [
@@ -85,15 +85,17 @@ fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
             or_dash((!start.is_empty()).then(|| printable(start, KEY_CHARS_MAX))),
             text(&partition.group),
             partition.since.to_string(),
-            or_dash(usage.map(|it| it.keys.to_string())),
+            or_dash(usage.map(|usage| usage.keys.to_string())),
             or_dash(usage.map(size)),
         ];
         partitions.add_row(cells.into_iter().take(columns.len()));
     }
+
     let mut groups = table(&["GROUP", "PARTITIONS", "SERVERS"], &["PARTITIONS"]);
     for (name, urls) in &known.groups {
         groups.add_row([text(name), known.load(name).to_string(), urls.join(",")]);
     }
+
     let mut notes = match &known.change {
         Some(Change { task, .. }) => format!("\nin progress: {task}\n"),
         None => String::new(),
@@ -107,6 +109,7 @@ fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
     for problem in state.problems.values() {
         notes += &format!("\n{}\n", printable(problem.as_bytes(), PROBLEM_CHARS_MAX));
     }
+
     format!(
         "configuration {}\n\n{}\n\n{}\n{notes}",
         known.number,

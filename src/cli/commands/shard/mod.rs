@@ -291,29 +291,33 @@ async fn act(action: OneShot) -> Result<()> {
             rebalance,
             common,
         } => {
-            let joined = async |it: &Operator<_>| {
-                it.join(&group, urls.clone(), force).await?;
+            let joined = async |operator: &Operator<_>| {
+                operator.join(&group, urls.clone(), force).await?;
                 if rebalance {
-                    it.balance_by_size().await?;
+                    operator.balance_by_size().await?;
                 }
                 Ok(())
             };
             common.change(joined).await
         }
-        OneShot::Leave { group, common } => common.change(async |it| it.leave(&group).await).await,
+        OneShot::Leave { group, common } => {
+            common
+                .change(async |operator| operator.leave(&group).await)
+                .await
+        }
         OneShot::Move {
             partition,
             group,
             common,
         } => {
             common
-                .change(async |it| it.relocate(partition, &group).await)
+                .change(async |operator| operator.relocate(partition, &group).await)
                 .await
         }
         OneShot::Balance { split, common } => {
-            let balanced = async |it: &Operator<_>| match split {
-                true => it.balance_by_size().await.map(drop),
-                false => it.balance().await.map(drop),
+            let balanced = async |operator: &Operator<_>| match split {
+                true => operator.balance_by_size().await.map(drop),
+                false => operator.balance().await.map(drop),
             };
             common.change(balanced).await
         }
@@ -325,27 +329,31 @@ async fn act(action: OneShot) -> Result<()> {
         } => {
             let end = end.as_deref().filter(|end| !end.is_empty());
             let (start, end) = (start.as_bytes(), end.map(str::as_bytes));
-            let added = async |it: &Operator<_>| it.add_partition(id, start, end).await.map(drop);
+            let added = async |operator: &Operator<_>| {
+                operator.add_partition(id, start, end).await.map(drop)
+            };
             common.change(added).await
         }
         OneShot::RemovePartition { partition, common } => {
-            let removed = async |it: &Operator<_>| it.remove_partition(partition).await;
+            let removed = async |operator: &Operator<_>| operator.remove_partition(partition).await;
             common.change(removed).await
         }
         OneShot::Snapshot(args) => snapshot::save(args).await,
         OneShot::Restore(args) => snapshot::restore(args).await,
         OneShot::Split { name, common } => {
             common
-                .change(async |it| it.split(name.as_bytes()).await)
+                .change(async |operator| operator.split(name.as_bytes()).await)
                 .await
         }
         OneShot::Merge { partition, common } => {
-            common.change(async |it| it.merge(partition).await).await
+            common
+                .change(async |operator| operator.merge(partition).await)
+                .await
         }
         OneShot::Resume { common } => {
-            let resumed = async |it: &Operator<_>| {
-                it.resume().await?;
-                match it.clean().await {
+            let resumed = async |operator: &Operator<_>| {
+                operator.resume().await?;
+                match operator.clean().await {
                     // The change is finished, and a group that is down is cleaned later.
                     Err(error @ crate::shard::Error::Unavailable { .. }) => {
                         progress::note(format!("a group was not cleaned up: {error}"));
@@ -357,11 +365,11 @@ async fn act(action: OneShot) -> Result<()> {
             common.change(resumed).await
         }
         OneShot::Cancel { common } => {
-            let canceled = async |it: &Operator<_>| {
-                let before = it.unfinished_restores().await?;
-                it.cancel().await?;
-                let after = it.unfinished_restores().await?;
-                for restore in before.iter().filter(|it| !after.contains(it)) {
+            let canceled = async |operator: &Operator<_>| {
+                let before = operator.unfinished_restores().await?;
+                operator.cancel().await?;
+                let after = operator.unfinished_restores().await?;
+                for restore in before.iter().filter(|restore| !after.contains(restore)) {
                     progress::note(format!(
                         "canceled {restore}: its range stays partly restored"
                     ));
@@ -401,6 +409,7 @@ impl Common {
         let changed = change(&operator).await;
         spinner.finish_and_clear();
         changed.map_err(Error::from)?;
+
         let known = operator.configuration(None).await.map_err(Error::from)?;
         let state = list::State {
             restores: operator.unfinished_restores().await.map_err(Error::from)?,

@@ -132,6 +132,7 @@ pub(super) async fn run(args: ServeArgs) -> Result<()> {
         json: false,
         outputs: [Output::Stderr].into(),
     })?;
+
     let tls = args.cert_file.zip(args.key_file);
     let tls = tls.map(|(certificate, key)| tls::Options {
         certificate,
@@ -147,6 +148,7 @@ pub(super) async fn run(args: ServeArgs) -> Result<()> {
         })
         .into());
     }
+
     let flags = ServiceFlags {
         prefix: "",
         auth_file: args.auth_file.as_deref(),
@@ -157,6 +159,7 @@ pub(super) async fn run(args: ServeArgs) -> Result<()> {
         tls,
     };
     let settings = flags.validate()?;
+
     // A gateway has the default stream limit and keepalive of a server.
     let limits = Settings::validate(&Layers::of(|_| None))?.limits(usize::MAX);
     serve_gateway(args.client, args.listen_url, settings, limits).await

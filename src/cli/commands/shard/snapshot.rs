@@ -63,11 +63,13 @@ pub(super) async fn save(args: SnapshotArgs) -> Result<()> {
     let save = Save::prepare(&operator, args.partition, &args.file, name).await;
     let save = save.map_err(Error::from)?;
     let header = save.header.clone();
+
     let bar = progress::counted("saving", "keys");
     let saved = save
         .run(|keys| progress::advance(&bar, keys, header.keys))
         .await;
     bar.finish_and_clear();
+
     saved.map_err(Error::from)?;
     print(&args.common.output, &args.file, &header)
 }
@@ -79,12 +81,14 @@ pub(super) async fn restore(args: RestoreArgs) -> Result<()> {
     let restore = Restore::prepare(&operator, args.file.clone(), name, args.force).await;
     let restore = restore.map_err(Error::from)?;
     let header = restore.header.clone();
+
     let bar = progress::counted("restoring", "keys");
     let restored = restore
         .run(|keys| progress::advance(&bar, keys, header.keys))
         .await;
     bar.finish_and_clear();
     router.close().await;
+
     restored.map_err(Error::from)?;
     print(&args.common.output, &args.file, &header)
 }
@@ -104,13 +108,13 @@ fn print(output: &OutputArgs, file: &Path, header: &Header) -> Result<()> {
         revision: header.revision,
         keys: header.keys,
     };
-    output.print(&summary, |it| {
+    output.print(&summary, |summary| {
         let columns = ["FILE", "PARTITION", "REVISION", "KEYS"];
         let cells = [
-            it.file.clone(),
-            it.partition.to_string(),
-            it.revision.to_string(),
-            it.keys.to_string(),
+            summary.file.clone(),
+            summary.partition.to_string(),
+            summary.revision.to_string(),
+            summary.keys.to_string(),
         ];
         table(&columns, &columns[1..]).add_row(cells).draw()
     })

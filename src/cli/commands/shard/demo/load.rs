@@ -87,14 +87,15 @@ impl Load {
         let mut scan = client.scan(ScanRequest::default());
         let mut stored: HashMap<Bytes, Bytes> = HashMap::new();
         while let Some(page) = scan.page().await? {
-            stored.extend(page.into_iter().map(|it| (it.key, it.value)));
+            stored.extend(page.into_iter().map(|pair| (pair.key, pair.value)));
         }
+
         let log = |partition: usize| {
             let value = stored.get(log_key(partition).as_bytes()).cloned();
             String::from_utf8_lossy(&value.unwrap_or_default()).into_owned()
         };
         let logs: Vec<String> = (0..PREFIXES.len()).map(log).collect();
-        let is_intact = |it: &Pair| stored.get(&it.key) == Some(&it.value);
+        let is_intact = |pair: &Pair| stored.get(&pair.key) == Some(&pair.value);
         Ok(Verdict {
             keys_intact: (0..keys).map(pair).filter(is_intact).count(),
             ..compare(&self.acknowledged.lock(), &logs)
@@ -109,6 +110,7 @@ fn compare(acknowledged: &[(usize, String)], logs: &[String]) -> Verdict {
             *counts.entry((partition, word)).or_default() += 1;
         }
     }
+
     let found = acknowledged.iter();
     let lost = found.filter(|(partition, word)| !counts.contains_key(&(*partition, word.as_str())));
     Verdict {

@@ -102,12 +102,14 @@ async fn run_to_end(args: DemoArgs) -> Result<()> {
         view: ProgressBar::no_length().with_style(ProgressStyle::with_template("{msg}")?),
         step: Mutex::default(),
     };
+
     let report = tokio::select! {
         report = Box::pin(demo.play(args.rounds, args.keys as usize)) => report?,
         failed = Box::pin(demo.show()) => match failed? {},
     };
     demo.view.finish_and_clear();
     drop(demo);
+
     args.output.print(&report, Report::draw)?;
     let verdict = &report.verdict;
     ensure!(
@@ -135,6 +137,7 @@ impl Demo {
             if let Ok(Ok(newest)) = newest {
                 known = newest;
             }
+
             let step = self.step.lock().clone();
             self.view.set_message(format!(
                 "{}\n\nconfiguration {}, {} appends acknowledged\n{step}",
@@ -156,8 +159,10 @@ impl Demo {
             Ok(())
         })
         .await?;
+
         self.announce(format!("loading {keys} keys"));
         load::fill(&self.client, keys).await?;
+
         self.announce("splitting the keys into partitions and spreading them".to_owned());
         persist(async || {
             self.operator.resume().await?;
@@ -169,6 +174,7 @@ impl Demo {
             Ok(())
         })
         .await?;
+
         self.announce("appending to every partition".to_owned());
         let writing = join_all((0..WRITERS).map(|writer| self.load.write(&self.client, writer)));
         let faults = async {
@@ -179,6 +185,7 @@ impl Demo {
             anyhow::Ok(())
         };
         tokio::try_join!(faults, async { anyhow::Ok(writing.await) })?;
+
         self.announce("verifying every key and append".to_owned());
         let verdict = self.load.verify(&self.client, keys).await?;
         Ok(Report {
@@ -198,9 +205,11 @@ impl Demo {
         let position = GROUPS.iter().position(|group| *group == from.as_str());
         let to = GROUPS[(position.unwrap_or_default() + 1) % GROUPS.len()];
         let group = if round % 2 == 1 { from.as_str() } else { to };
+
         self.wait_for_appends().await?;
         let victim = persist(async || self.servers.leader(group).context("no leader")).await?;
         let name = victim.row.lock().name.clone();
+
         let title = format!("round {round} of {rounds}");
         self.announce(format!(
             "{title}: moving partition {id} from {from} to {to}, and killing leader {name}"
@@ -218,6 +227,7 @@ impl Demo {
             victim.kill();
         };
         tokio::join!(moving, killing).0?;
+
         self.wait_for_appends().await?;
         self.announce(format!("{title}: restarting {name}"));
         victim.start()?;
@@ -258,8 +268,8 @@ fn draw(rows: &[Row], known: &Configuration) -> String {
     let mut servers = table(&columns, &["REVISION", "KILLS"]);
     for row in rows {
         let owned = known.partitions.iter();
-        let owned = owned.filter(|it| row.group == Some(it.group.as_str()));
-        let ids: Vec<String> = owned.map(|it| it.id.to_string()).collect();
+        let owned = owned.filter(|partition| row.group == Some(partition.group.as_str()));
+        let ids: Vec<String> = owned.map(|partition| partition.id.to_string()).collect();
         servers.add_row([
             row.name.clone(),
             row.url.clone(),

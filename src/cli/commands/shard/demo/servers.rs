@@ -59,6 +59,7 @@ impl Server {
         command.arg("--data-dir").arg(self.directory.join("data"));
         command.stdin(Stdio::null()).stdout(Stdio::null());
         command.stderr(File::create(self.directory.join("log"))?);
+
         *self.child.lock() = Some(command.spawn().context("cannot start a server")?);
         self.row.lock().state = "starting";
         Ok(())
@@ -86,6 +87,7 @@ impl Server {
             Some((status.leader, status.header?))
         };
         let status = timeout(STATUS_TIMEOUT, asking).await.ok().flatten();
+
         let exited = match self.child.lock().as_mut() {
             Some(child) => child.try_wait()?,
             None => return Ok(()),
@@ -96,6 +98,7 @@ impl Server {
             let last = log.lines().next_back().unwrap_or_default();
             bail!("server {} has stopped ({exit}): {last}", row.name);
         }
+
         match status {
             Some((leader, header)) => {
                 row.revision = header.revision;
@@ -128,6 +131,7 @@ impl Servers {
     pub(super) fn start() -> Result<Self> {
         let root = TempDir::with_prefix_in("kvtool-demo-", crate::input::temp_dir());
         let root = root.context("cannot create a temporary directory")?;
+
         let first = rand::random_range(PORTS);
         let ports = (first..PORTS.end).chain(PORTS.start..first);
         let mut ports = ports.filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());
@@ -135,6 +139,7 @@ impl Servers {
             let port = ports.next().context("no port is free on 127.0.0.1");
             port.map(|port| format!("http://127.0.0.1:{port}"))
         };
+
         let server = |name: String, group: Option<&'static str>, url: String, flags: &[String]| {
             let named = [
                 format!("--name={name}"),
@@ -154,6 +159,7 @@ impl Servers {
                 }),
             }
         };
+
         let master = free_url()?;
         let mut all = vec![server("master".to_owned(), None, master.clone(), &[])];
         for group in GROUPS {
@@ -173,13 +179,17 @@ impl Servers {
                 all.push(server(name, Some(group), free_url()?, &flags));
             }
         }
+
         let servers = Self { all, _root: root };
         servers.all.iter().try_for_each(Server::start)?;
         Ok(servers)
     }
 
     pub(super) fn rows(&self) -> Vec<Row> {
-        self.all.iter().map(|it| it.row.lock().clone()).collect()
+        self.all
+            .iter()
+            .map(|server| server.row.lock().clone())
+            .collect()
     }
 
     /// Returns the server that last reported that it leads `group`.
