@@ -58,7 +58,8 @@ impl Threads {
         T: Send + 'static,
         W: Future<Output = Result<T>> + Send + 'static,
     {
-        let (mut tasks, work) = (JoinSet::new(), self.reading(work));
+        let mut tasks = JoinSet::new();
+        let work = self.reading(work);
         match &self.0 {
             Some((runtime, _)) => tasks.spawn_on(work, runtime),
             None => tasks.spawn(work),

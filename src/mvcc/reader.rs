@@ -65,8 +65,14 @@ impl KeyspaceReader {
     pub(crate) async fn keys(&self, range: KeyRange, revision: i64) -> Result<Cursor<'static>> {
         let (view, state) = self.view().await?;
         lookup::check_revision(revision, &state)?;
-        let (store, layout) = (self.store.clone(), self.layout.clone());
-        Ok(Cursor::open(store, layout, view, &state, range, revision))
+        Ok(Cursor::open(
+            self.store.clone(),
+            self.layout.clone(),
+            view,
+            &state,
+            range,
+            revision,
+        ))
     }
 
     /// Returns the start of the first page of the changes after `revision`.
@@ -103,7 +109,8 @@ impl KeyspaceReader {
         }
 
         let (page, next) = changes::page_with_values(&view, &self.layout, start, until).await?;
-        let (mut records, mut bytes) = (Vec::new(), 0);
+        let mut records = Vec::new();
+        let mut bytes = 0;
         for (at, change) in page {
             if !range.contains(&change.key) {
                 continue;

@@ -5,6 +5,7 @@ use crate::mvcc::cache::{Cache, Fill};
 use crate::mvcc::count::scans::Scans;
 use crate::mvcc::count::{Count, Counts, checkpoint};
 use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{KeyRange, changes, lookup};
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::publish::tailer::Tailer;
@@ -159,7 +160,9 @@ impl CountLoader {
             self.restore().await?;
         }
 
-        while let Some(range) = cold.clone().filter(|_| self.has_readers()) {
+        while let Some(range) = cold.clone()
+            && self.has_readers()
+        {
             // Loading more would evict other items.
             if self.cache().is_nearly_full() {
                 *cold = None;
@@ -170,7 +173,9 @@ impl CountLoader {
         }
 
         // Only the leader counts. The other servers read its checkpoint.
-        while let Some(range) = self.cache().unknown().filter(|_| self.job.leads()) {
+        while let Some(range) = self.cache().unknown()
+            && self.job.leads()
+        {
             self.read(range).await?;
         }
         while let Some(range) = self.cache().large() {
@@ -228,10 +233,11 @@ impl CountLoader {
         while state.compacted <= began {
             match changes::page(&view, layout, &next, state.revision).await {
                 Ok((changes, more)) => {
-                    let transitions = changes.iter().filter_map(|(at, it)| it.transition(*at));
-                    transitions.for_each(|transition| {
-                        counts.record(transition);
-                    });
+                    for (at, change) in &changes {
+                        if let Some(transition) = change.transition(*at) {
+                            counts.record(transition);
+                        }
+                    }
                     if let Some(more) = more {
                         next = more;
                         continue;
@@ -265,8 +271,10 @@ impl CountLoader {
     /// Writes a checkpoint if this server is the leader and its counts are newer than the last
     /// checkpoint.
     pub async fn save(&self) -> Result<()> {
-        let checkpoint = || self.cache().checkpoint();
-        let Some(checkpoint) = self.job.leads().then(checkpoint).flatten() else {
+        if !self.job.leads() {
+            return Ok(());
+        }
+        let Some(checkpoint) = self.cache().checkpoint() else {
             return Ok(());
         };
         let revision = checkpoint.revision;
@@ -307,7 +315,8 @@ impl CountLoader {
         fill: Fill,
         pages: usize,
     ) -> Result<Option<KeyRange>> {
-        let (store, layout) = (self.job.store.clone(), self.job.layout.clone());
+        let store = self.job.store.clone();
+        let layout = self.job.layout.clone();
         // Results are applied as of the view's revision, so a stale view is sufficient and needs no
         // quorum.
         let view = store.view(Consistency::Serializable).await?;
@@ -330,15 +339,8 @@ impl CountLoader {
                 break;
             }
 
-            for index in 0..page.len() {
-                let is_wanted = loads_blobs && page[index].1.value.unloaded().is_some();
-                // An unreadable blob must not stop the counting. Its reader gets the error.
-                if is_wanted
-                    && !(self.cache().has_room_for_blobs()
-                        && cursor.load_ahead(&mut page[index..]).await.is_ok())
-                {
-                    break;
-                }
+            if loads_blobs {
+                self.load_blobs(&cursor, &mut page).await;
             }
 
             left = cursor.rest().cloned();
@@ -346,6 +348,23 @@ impl CountLoader {
             tokio::task::yield_now().await;
         }
         Ok(left)
+    }
+
+    /// Loads the blobs of `page` while the cache has room for them. An error is ignored, because
+    /// an unreadable blob must not stop the counting. The client that reads it gets the error.
+    async fn load_blobs(&self, cursor: &Cursor<'_>, page: &mut [Item]) {
+        for index in 0..page.len() {
+            let (_, current) = &page[index];
+            if current.value.unloaded().is_none() {
+                continue;
+            }
+            if !self.cache().has_room_for_blobs() {
+                return;
+            }
+            if cursor.load_ahead(&mut page[index..]).await.is_err() {
+                return;
+            }
+        }
     }
 
     /// Waits for the cache to reach a revision seen in a view. Returns whether it did.

@@ -133,8 +133,8 @@ impl Cursor<'static> {
         range: KeyRange,
         revision: i64,
     ) -> Self {
-        let (source, newest) = (Source::View(view), state.revision);
-        Self::new(None, layout, source, None, newest, range, revision).hiding_steps(state)
+        let source = Source::View(view);
+        Self::new(None, layout, source, None, state.revision, range, revision).hiding_steps(state)
     }
 }
 
@@ -161,8 +161,8 @@ impl<'a> Cursor<'a> {
         revision: i64,
     ) -> Self {
         let source = Source::View(view);
-        let (overlay, newest) = (Some(overlay), state.revision);
-        Self::new(None, layout, source, overlay, newest, range, revision).hiding_steps(state)
+        let newest = state.revision;
+        Self::new(None, layout, source, Some(overlay), newest, range, revision).hiding_steps(state)
     }
 
     /// Reads the latest revision as an older one, if the view has a part of the next revision.
@@ -196,7 +196,7 @@ impl<'a> Cursor<'a> {
             },
             pinned: newest,
             later: None,
-            rest: (!range.is_empty()).then_some(range),
+            rest: if range.is_empty() { None } else { Some(range) },
             fill: None,
             blob_cache: None,
             count_loader: None,
@@ -231,7 +231,7 @@ impl<'a> Cursor<'a> {
 
     /// Passes the items read to `fill`.
     pub fn filling(mut self, fill: Option<Fill>) -> Self {
-        self.fill = fill.filter(|_| self.at == At::Latest);
+        self.fill = if self.at == At::Latest { fill } else { None };
         self
     }
 
@@ -271,19 +271,27 @@ impl<'a> Cursor<'a> {
 
     /// Sets the result of [`count`](Self::count), so that only `wanted` keys need to be scanned.
     pub fn with_count(mut self, count: usize, wanted: usize) -> Self {
-        (self.known_count, self.wanted) = (Some(count), wanted);
+        self.known_count = Some(count);
+        self.wanted = wanted;
         self
     }
 
     fn page_limit(&self) -> PageLimit {
-        let items = match self.wanted.saturating_sub(self.walked) {
-            _ if matches!(self.rest, Some(KeyRange::Point(_))) => 1,
-            _ if self.count_loader.is_none() && self.known_count.is_none() => {
-                PAGE.items * self.pages
-            }
-            0 => TO_BOUNDARY_ITEMS,
+        let full_page = PAGE.items * self.pages;
+        let can_count = self.count_loader.is_some() || self.known_count.is_some();
+        let still_wanted = self.wanted.saturating_sub(self.walked);
+        let items = if matches!(self.rest, Some(KeyRange::Point(_))) {
+            1
+        } else if !can_count {
+            full_page
+        } else if still_wanted == 0 {
+            TO_BOUNDARY_ITEMS
+        } else {
             // One extra key shows whether there are more.
-            wanted => (wanted.saturating_add(1).max(self.min_items)).min(PAGE.items * self.pages),
+            still_wanted
+                .saturating_add(1)
+                .max(self.min_items)
+                .min(full_page)
         };
         PageLimit {
             items,
@@ -337,18 +345,21 @@ impl<'a> Cursor<'a> {
             return Ok(Some(self.walked));
         };
 
-        let revision = self.revision();
-        match (&self.count_loader, &self.mark) {
-            _ if matches!(self.samples, Some(Samples::Known(_))) => Ok(None),
-            (Some(count_loader), Some((from, before))) => {
-                let rest_count = Box::pin(count_loader.count(revision, from, rest.end())).await?;
-                let count = rest_count.map(|rest_count| before + rest_count);
-                // Drop the loader after a failed count, or it would be retried for every page.
-                self.count_loader = self.count_loader.take().filter(|_| count.is_some());
-                Ok(count)
-            }
-            _ => Ok(None),
+        if matches!(self.samples, Some(Samples::Known(_))) {
+            return Ok(None);
         }
+        let (Some(count_loader), Some((from, before))) = (&self.count_loader, &self.mark) else {
+            return Ok(None);
+        };
+
+        let revision = self.revision();
+        let rest_count = Box::pin(count_loader.count(revision, from, rest.end())).await?;
+        let count = rest_count.map(|rest_count| before + rest_count);
+        if count.is_none() {
+            // Drop the loader after a failed count, or it would be retried for every page.
+            self.count_loader = None;
+        }
+        Ok(count)
     }
 
     fn view(&self) -> Result<&View> {
@@ -364,7 +375,8 @@ impl<'a> Cursor<'a> {
         *self.blob_view.get_mut() = None;
         if matches!(self.source, Source::View(_)) && self.store.is_some() {
             self.source = Source::Released;
-            (self.fill, self.later) = (None, None);
+            self.fill = None;
+            self.later = None;
         }
     }
 
@@ -453,7 +465,10 @@ impl<'a> Cursor<'a> {
             Source::Cached(snapshot) => snapshot.next_page(),
             Source::View(_) | Source::Released => Box::pin(self.live_page(&rest)).await?,
         };
-        let covered = items.last().filter(|_| more).map(|(key, _)| key.clone());
+        let covered = match items.last() {
+            Some((key, _)) if more => Some(key.clone()),
+            _ => None,
+        };
         match &covered {
             Some(last) => {
                 let walked = KeyRange::Span(rest.start().clone(), Some(successor(last)));
@@ -472,7 +487,8 @@ impl<'a> Cursor<'a> {
     /// Returns the first live keys of a range and whether there may be more.
     async fn live_page(&self, range: &KeyRange) -> Result<(Vec<Item>, bool)> {
         let (start, end) = self.layout.current_range(range);
-        let (view, limit) = (self.view()?, self.page_limit());
+        let view = self.view()?;
+        let limit = self.page_limit();
         let page = match self.at {
             At::Latest => view.scan_once(&start, &end, limit).await?,
             // Short pages would cause the neighbouring changes to be read more often.
@@ -505,7 +521,8 @@ impl<'a> Cursor<'a> {
     /// first indexed change after that revision, or else from its live version.
     async fn old_page(&mut self, rest: KeyRange, revision: i64) -> Result<Vec<Item>> {
         let begin = Instant::now();
-        let (start, limit) = (rest.start(), self.page_limit().items);
+        let start = rest.start();
+        let limit = self.page_limit().items;
         let cached = self
             .later
             .as_mut()
@@ -526,7 +543,11 @@ impl<'a> Cursor<'a> {
             None => rest.clone(),
         };
         let (mut changed, undecided) = self.changed_after(&covered, revision).await?;
-        let undecided = undecided.or(until.filter(|_| cached.is_none()));
+        let undecided = if cached.is_none() {
+            undecided.or(until)
+        } else {
+            undecided
+        };
 
         // Read the live keys only as far as the index has been scanned.
         let decided = match &undecided {
@@ -540,8 +561,10 @@ impl<'a> Cursor<'a> {
             }
             None => self.live_page(&decided).await?,
         };
-        let last = live.last().filter(|_| more);
-        let beyond = last.map(|(key, _)| successor(key)).or(undecided);
+        let beyond = match live.last() {
+            Some((key, _)) if more => Some(successor(key)),
+            _ => undecided,
+        };
 
         let mut items = Vec::with_capacity(live.len());
         let mut chains = Vec::new();
@@ -569,15 +592,22 @@ impl<'a> Cursor<'a> {
         }
 
         self.rest = beyond.and_then(|key| at_or_after(&rest, key));
-        self.min_items = match items.is_empty() {
-            true => (4 * self.min_items).min(PAGE.items * OLD_PAGES_MAX),
-            false => 1,
-        };
-        self.pages = match begin.elapsed() < QUICK {
-            true => OLD_PAGES_MAX.min(2 * self.pages),
-            false => 1,
-        };
+        self.adapt_page_size(&items, begin.elapsed());
         Ok(items)
+    }
+
+    /// Sets the size of the next page at an older revision, after one that yielded `items`.
+    fn adapt_page_size(&mut self, items: &[Item], took: Duration) {
+        self.min_items = if items.is_empty() {
+            (4 * self.min_items).min(PAGE.items * OLD_PAGES_MAX)
+        } else {
+            1
+        };
+        self.pages = if took < QUICK {
+            OLD_PAGES_MAX.min(2 * self.pages)
+        } else {
+            1
+        };
     }
 
     /// Returns the first indexed change after `revision` for each key in the range that has one. If
@@ -606,10 +636,11 @@ impl<'a> Cursor<'a> {
             last = Some(key);
         }
 
-        let undecided = last.filter(|_| page.more).map(|key| match &changed {
-            changed if changed.contains_key(&key) => successor(&key),
-            _ => key,
-        });
+        let undecided = match last {
+            Some(key) if page.more && changed.contains_key(&key) => Some(successor(&key)),
+            Some(key) if page.more => Some(key),
+            _ => None,
+        };
         Ok((changed, undecided))
     }
 
@@ -645,10 +676,10 @@ impl<'a> Cursor<'a> {
 /// Opens a view in which `revision` has not been compacted.
 async fn view_of(store: &Store, layout: &Layout, revision: i64) -> Result<View> {
     let (view, state) = open_view(store, layout, Consistency::Linearizable).await?;
-    match revision < state.compacted {
-        true => Err(Error::Compacted),
-        false => Ok(view),
+    if revision < state.compacted {
+        return Err(Error::Compacted);
     }
+    Ok(view)
 }
 
 /// Merges `overlay` into `items` through key `covered`, or to the end of the range if that is
@@ -693,11 +724,12 @@ fn after(range: &KeyRange, last: &Bytes) -> Option<KeyRange> {
 
 /// Returns the part of `range` from `key` on.
 fn at_or_after(range: &KeyRange, key: Bytes) -> Option<KeyRange> {
-    match range {
-        KeyRange::Point(point) => (key <= *point).then(|| range.clone()),
-        KeyRange::Span(_, end) => Some(KeyRange::Span(key, end.clone())),
-    }
-    .filter(|rest| !rest.is_empty())
+    let rest = match range {
+        KeyRange::Point(point) if key <= *point => range.clone(),
+        KeyRange::Point(_) => return None,
+        KeyRange::Span(_, end) => KeyRange::Span(key, end.clone()),
+    };
+    if rest.is_empty() { None } else { Some(rest) }
 }
 
 #[cfg(test)]

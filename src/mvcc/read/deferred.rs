@@ -122,9 +122,10 @@ impl Source {
         }
 
         let is_local = self.store.is_on_disk();
-        let consistency = match is_local {
-            true => Consistency::Serializable,
-            false => Consistency::Linearizable,
+        let consistency = if is_local {
+            Consistency::Serializable
+        } else {
+            Consistency::Linearizable
         };
         let (view, state) = lookup::open_view(&self.store, &self.layout, consistency).await?;
         if !is_local {
@@ -156,20 +157,17 @@ impl Source {
     }
 
     async fn load_in(&self, view: &View, items: &mut [Item]) -> Result<()> {
-        let loading = blob::load(
-            view,
-            &self.layout,
-            items.iter_mut().map(|(_, item)| &mut item.value),
-        );
-        loading.await?;
+        let values = items.iter_mut().map(|(_, item)| &mut item.value);
+        blob::load(view, &self.layout, values).await?;
 
         // The remaining blobs are long or missing.
         let mut reads = Vec::new();
         for (_, current) in items {
             if let Value::Blob(unread) = current.value {
                 reads.push(async move {
-                    let read = blob::read(view, &self.layout, &unread).await;
-                    read.map(|bytes| current.value = Value::Inline(bytes))
+                    let bytes = blob::read(view, &self.layout, &unread).await?;
+                    current.value = Value::Inline(bytes);
+                    Ok(())
                 });
             }
         }
@@ -196,7 +194,8 @@ impl Batches {
     /// Takes items until their encoded size reaches `target_bytes`. Returns that size and the work
     /// of encoding them, or `None` if no item is left.
     fn next(&mut self, target_bytes: usize) -> Option<(usize, BoxFuture<'static, Result<Bytes>>)> {
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         while bytes < target_bytes
             && let Some(part) = self.parts.front_mut()
         {
@@ -213,6 +212,9 @@ impl Batches {
                 self.parts.pop_front();
             }
         }
+        if bytes == 0 {
+            return None;
+        }
 
         let source = self.source.clone();
         let work = async move {
@@ -222,7 +224,7 @@ impl Batches {
             }
             encode(&items, RangeResponse::default())
         };
-        (bytes > 0).then(|| (bytes, work.boxed()))
+        Some((bytes, work.boxed()))
     }
 
     fn start_more(&mut self) {

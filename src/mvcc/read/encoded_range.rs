@@ -93,10 +93,16 @@ impl EncodedRange {
 
         let mut left_bytes = begin.encoded_len() + end.encoded_len();
         for item in parts.iter().flat_map(Part::items) {
-            item.1.value.held()?;
+            let (_, current) = item;
+            // A value that is not in memory cannot be encoded from the snapshot.
+            current.value.held()?;
             left_bytes += item_len(item);
         }
-        (left_bytes <= RESPONSE_BYTES_MAX).then_some(Self {
+        if left_bytes > RESPONSE_BYTES_MAX {
+            return None;
+        }
+
+        Some(Self {
             left_bytes,
             begin: Some(begin),
             parts,
@@ -113,8 +119,10 @@ impl EncodedRange {
         let items_bytes: usize = selection.items.iter().map(item_len).sum();
         let left_bytes = selection.response.encoded_len() + items_bytes;
         if left_bytes > RESPONSE_BYTES_MAX {
-            let (bytes, max) = (left_bytes, RESPONSE_BYTES_MAX);
-            return Err(Error::AnswerTooLarge { bytes, max });
+            return Err(Error::AnswerTooLarge {
+                bytes: left_bytes,
+                max: RESPONSE_BYTES_MAX,
+            });
         }
 
         let Selection {
@@ -149,10 +157,11 @@ impl EncodedRange {
 
     /// Lets `threads` expand the values if many are compressed, and adds their buffers to `memory`.
     pub(crate) fn expanding_on(self, threads: &Threads, memory: &mut Reservation) -> Result<Self> {
-        match deferred::memory_to_expand(&self.parts) {
-            Some(bytes) => memory.add(bytes).map(|()| self.deferring(None, threads)),
-            None => Ok(self),
-        }
+        let Some(bytes) = deferred::memory_to_expand(&self.parts) else {
+            return Ok(self);
+        };
+        memory.add(bytes)?;
+        Ok(self.deferring(None, threads))
     }
 
     /// Keeps `memory` reserved until the last chunk has been encoded.
@@ -174,14 +183,18 @@ impl EncodedRange {
 
     /// Returns the next chunk without copying it, if another thread has encoded it.
     pub(crate) fn take_encoded(&mut self) -> Option<Bytes> {
-        let batches = self.deferred.as_mut().filter(|_| self.begin.is_none())?;
-        let chunk = batches.ready.take()?;
+        // The fields that precede the keys must be sent first.
+        if self.begin.is_some() {
+            return None;
+        }
+        let chunk = self.deferred.as_mut()?.ready.take()?;
         self.left_bytes -= chunk.len();
         Some(chunk)
     }
 
     fn fail(&mut self, error: Error) {
-        (self.end, self.deferred) = (None, None);
+        self.end = None;
+        self.deferred = None;
         self.error = Some(Box::new(error));
     }
 
@@ -245,7 +258,9 @@ impl EncodedRange {
         }
 
         end.encode_raw(chunk);
-        (self.end, self.deferred, self.memory) = (None, None, None);
+        self.end = None;
+        self.deferred = None;
+        self.memory = None;
         Ok(true)
     }
 }

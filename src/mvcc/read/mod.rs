@@ -65,9 +65,11 @@ pub fn is_get(request: &RangeRequest) -> bool {
 
 /// Returns how many items, in key order, are needed to serve a request. The rest are only counted.
 pub fn items_wanted(request: &RangeRequest) -> usize {
+    if request.count_only {
+        return 0;
+    }
     let limit_applies_last = has_filter(request) || has_custom_order(request);
     match usize::try_from(request.limit) {
-        _ if request.count_only => 0,
         Ok(limit @ 1..) if !limit_applies_last => limit.saturating_add(1),
         _ => usize::MAX,
     }
@@ -129,9 +131,10 @@ pub async fn select(
             break;
         }
 
-        let _permit = match is_long_scan {
-            true => memory.page_permit().await,
-            false => None,
+        let _permit = if is_long_scan {
+            memory.page_permit().await
+        } else {
+            None
         };
         let Some(page) = cursor.next_page().await? else {
             response.count = cursor.walked() as i64;
@@ -146,7 +149,8 @@ pub async fn select(
         if request.keys_only && !by_value {
             for (key, item) in &mut kept[before..] {
                 // etcd serves `keys_only` from its index, which has no leases.
-                (item.value, item.lease) = (Value::Inline(Bytes::new()), 0);
+                item.value = Value::Inline(Bytes::new());
+                item.lease = 0;
                 if !cursor.is_cached() {
                     // A slice would keep the values on its page in memory.
                     *key = Bytes::copy_from_slice(key);
@@ -192,9 +196,10 @@ fn held_bytes(items: &[Item]) -> usize {
 fn reserve(items: &[Item], is_cached: bool, memory: &mut Reservation) -> Result<()> {
     let bytes = held_bytes(items);
     memory.add(size_of_val(items))?;
-    match is_cached {
-        true => memory.add_cached(bytes),
-        false => memory.add(bytes),
+    if is_cached {
+        memory.add_cached(bytes)
+    } else {
+        memory.add(bytes)
     }
 }
 
@@ -243,13 +248,13 @@ impl Selection {
     }
 }
 
-fn compare(target: SortTarget, a: &Item, b: &Item) -> Ordering {
+fn compare(target: SortTarget, (a_key, a): &Item, (b_key, b): &Item) -> Ordering {
     match target {
-        SortTarget::Key => a.0.cmp(&b.0),
-        SortTarget::Version => a.1.version.cmp(&b.1.version),
-        SortTarget::Create => a.1.create_revision.cmp(&b.1.create_revision),
-        SortTarget::Mod => a.1.mod_revision.cmp(&b.1.mod_revision),
-        SortTarget::Value => match (&a.1.value, &b.1.value) {
+        SortTarget::Key => a_key.cmp(b_key),
+        SortTarget::Version => a.version.cmp(&b.version),
+        SortTarget::Create => a.create_revision.cmp(&b.create_revision),
+        SortTarget::Mod => a.mod_revision.cmp(&b.mod_revision),
+        SortTarget::Value => match (&a.value, &b.value) {
             (Value::Inline(a), Value::Inline(b)) => a.cmp(b),
             _ => Ordering::Equal,
         },

@@ -116,7 +116,8 @@ impl<'a> Views<'a> {
         if state.lacks(&self.state) {
             return Err(Error::InstanceRestored);
         }
-        (self.view, self.state) = (view, state);
+        self.view = view;
+        self.state = state;
 
         if next == self.next {
             return Ok(true);

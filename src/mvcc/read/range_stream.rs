@@ -157,7 +157,8 @@ impl RangeChunks {
 
         if self.request.keys_only {
             // etcd serves `keys_only` from its index, which has no leases.
-            (item.value, item.lease) = (Value::Inline(Bytes::new()), 0);
+            item.value = Value::Inline(Bytes::new());
+            item.lease = 0;
         } else if item.value.held().is_none() || self.request.sort_target() == SortTarget::Value {
             item.value = Value::Inline(self.cursor.value(&item).await?);
         }
@@ -165,7 +166,8 @@ impl RangeChunks {
     }
 
     async fn next_unsorted(&mut self) -> Result<Selection> {
-        let (mut items, mut response) = (Vec::new(), RangeResponse::default());
+        let mut items = Vec::new();
+        let mut response = RangeResponse::default();
         let mut bytes = 0;
         // The chunk that reaches the limit must be the last one, whatever its size, because a
         // client may stop reading once it has the number of keys it requested.
@@ -201,8 +203,10 @@ impl RangeChunks {
 
     /// Returns how many more keys the limit allows.
     fn remaining(&self) -> usize {
+        if self.request.count_only {
+            return 0;
+        }
         match self.request.limit {
-            _ if self.request.count_only => 0,
             1.. => usize::try_from(self.request.limit - self.sent).unwrap_or(0),
             _ => usize::MAX,
         }

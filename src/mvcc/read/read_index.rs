@@ -102,10 +102,11 @@ impl ReadIndex {
 
     /// Runs rounds for as long as reads wait.
     async fn serve(self, tailer: Arc<Tailer>) {
-        let (mut running, mut due) = (FuturesUnordered::new(), Instant::now());
+        let mut running = FuturesUnordered::new();
+        let mut due = Instant::now();
         loop {
             let may_start =
-                running.is_empty() || running.len() < ROUNDS_MAX && due <= Instant::now();
+                running.is_empty() || (running.len() < ROUNDS_MAX && due <= Instant::now());
             if may_start {
                 let mut rounds = self.0.rounds.lock();
                 if !rounds.waiting.is_empty() {

@@ -105,10 +105,10 @@ pub async fn create(store: &Store, name: &str, overrides: Overrides) -> Result<E
 ///
 /// Fails if it does not exist or the store cannot be written.
 pub async fn delete(store: &Store, name: &str) -> Result<()> {
-    match store.remove_instance(name).await? {
-        true => Ok(()),
-        false => Err(Error::InstanceNotFound),
+    if !store.remove_instance(name).await? {
+        return Err(Error::InstanceNotFound);
     }
+    Ok(())
 }
 
 /// Updates an instance's overrides.
@@ -153,9 +153,10 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
     let view = store.view(Consistency::Linearizable).await?;
     let estimated = store.estimated_size(layout.prefix()).await?;
     let is_opened = view.get(&layout.state()).await?.is_some();
-    let state = match is_opened {
-        true => Some(lookup::state(&view, &layout).await?),
-        false => None,
+    let state = if is_opened {
+        Some(lookup::state(&view, &layout).await?)
+    } else {
+        None
     };
 
     let entry = Entry {

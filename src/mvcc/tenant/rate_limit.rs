@@ -45,7 +45,11 @@ impl Rates {
     }
 
     fn admit_at(&self, limits: &TenantLimits, write_bytes: u64, now: Instant) -> bool {
-        let bytes_rate = limits.write_bytes_per_second.filter(|_| write_bytes > 0);
+        let bytes_rate = if write_bytes > 0 {
+            limits.write_bytes_per_second
+        } else {
+            None
+        };
         let mut buckets = self.0.lock();
         let Buckets { requests, bytes } = &mut *buckets;
 
@@ -57,14 +61,16 @@ impl Rates {
         let has_tokens = wanted
             .iter_mut()
             .all(|(bucket, rate, _)| rate.is_none_or(|rate| bucket.has_tokens(rate as f64, now)));
-        if has_tokens {
-            for (bucket, rate, amount) in wanted {
-                if rate.is_some() {
-                    bucket.level -= amount;
-                }
+        if !has_tokens {
+            return false;
+        }
+
+        for (bucket, rate, amount) in wanted {
+            if rate.is_some() {
+                bucket.level -= amount;
             }
         }
-        has_tokens
+        true
     }
 }
 
@@ -82,9 +88,10 @@ impl KeptValues {
         };
 
         let mut bucket = self.bucket.lock();
-        match bucket.has_tokens(rate as f64, Instant::now()) {
-            true => bucket.level.ceil() as u64,
-            false => 0,
+        if bucket.has_tokens(rate as f64, Instant::now()) {
+            bucket.level.ceil() as u64
+        } else {
+            0
         }
     }
 

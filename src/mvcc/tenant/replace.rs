@@ -15,7 +15,8 @@ const INFIX: &str = " new copy ";
 /// Returns the keyspace that the instance `name` is to replace, if it is a new copy.
 pub(crate) fn original_of(name: &str) -> Option<&str> {
     let (original, number) = name.rsplit_once(INFIX)?;
-    (number.len() == 16 && u64::from_str_radix(number, 16).is_ok()).then_some(original)
+    let is_copy = number.len() == 16 && u64::from_str_radix(number, 16).is_ok();
+    is_copy.then_some(original)
 }
 
 /// A keyspace that is to be replaced.
@@ -81,9 +82,10 @@ impl Original<'_> {
     }
 
     async fn copies(&self) -> Result<Vec<String>> {
-        let names = self.store.instances().await?.into_iter().map(|it| it.0);
-        Ok(Vec::from_iter(
-            names.filter(|name| original_of(name) == Some(self.name)),
-        ))
+        let instances = self.store.instances().await?;
+        let names = instances.into_iter().map(|(name, _)| name);
+        Ok(names
+            .filter(|name| original_of(name) == Some(self.name))
+            .collect())
     }
 }

@@ -53,14 +53,18 @@ impl Restore {
             Err(Error::InstanceNotFound) => None,
             layout => {
                 let details = catalog::details(&self.store, &self.name, layout?).await?;
-                details.entry.revision.filter(|_| details.is_written)
+                if details.is_written {
+                    details.entry.revision
+                } else {
+                    None
+                }
             }
         };
 
-        match revision.is_none() || self.may_replace {
-            true => Ok(revision),
-            false => Err(Error::InstanceExists),
+        if revision.is_some() && !self.may_replace {
+            return Err(Error::InstanceExists);
         }
+        Ok(revision)
     }
 
     /// Restores `database` beside the instance, and then replaces it in one step. Nothing changes if
@@ -117,9 +121,10 @@ impl Restore {
         let Self { store, name, .. } = self;
         let replaced = self.check().await?;
 
-        let bump = match self.bump > 0 || replaced.is_some() {
-            true => Bump::COMPACTED,
-            false => Bump::default(),
+        let bump = if self.bump > 0 || replaced.is_some() {
+            Bump::COMPACTED
+        } else {
+            Bump::default()
         };
         let given = if self.is_default_bump { 0 } else { self.bump };
         let raise = |newest| {
@@ -153,8 +158,11 @@ impl Restore {
             overrides: old.entry.overrides,
             is_suspended: old.suspension == Some(Suspension::ByOperator),
         };
-        let settings = self.settings.filter(|_| replaced.is_none());
-        settings.unwrap_or(kept).save(store, copy).await?;
+        let settings = match self.settings {
+            Some(settings) if replaced.is_none() => settings,
+            _ => kept,
+        };
+        settings.save(store, copy).await?;
         Ok(restored)
     }
 }

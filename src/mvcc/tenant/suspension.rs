@@ -19,9 +19,12 @@ pub(crate) enum Suspension {
 impl Suspension {
     pub(crate) async fn load(view: &View, layout: &Layout) -> Result<Option<Self>> {
         let record = view.get(&layout.meta(META)).await?;
-        Ok(record.map(|record| match record == BY_RESTORE {
-            true => Self::ByRestore,
-            false => Self::ByOperator,
+        Ok(record.map(|record| {
+            if record == BY_RESTORE {
+                Self::ByRestore
+            } else {
+                Self::ByOperator
+            }
         }))
     }
 
@@ -42,7 +45,11 @@ impl Suspension {
             writer: crate::random::random(),
             sequence: 0,
         };
-        let (guard, ops) = (None, vec![op]);
-        Ok(store.apply(Batch { id, guard, ops }).await?)
+        let batch = Batch {
+            id,
+            guard: None,
+            ops: vec![op],
+        };
+        Ok(store.apply(batch).await?)
     }
 }

@@ -150,10 +150,10 @@ impl Size {
             }
         }
 
-        let (sum, store, prefix) = (self.sum.clone(), store.clone(), layout.prefix().clone());
+        let prefix = layout.prefix().clone();
         // Spawn a task: measuring may take longer than clients wait, and would never finish if each
         // one restarted it.
-        measuring.spawn(measure(sum, store, prefix, deleted));
+        measuring.spawn(measure(self.sum.clone(), store.clone(), prefix, deleted));
         match measuring.join_next().await {
             Some(Ok(measured)) => measured.map(Some),
             // The task panicked, which has already been logged.
@@ -190,9 +190,12 @@ impl Size {
     /// so nothing is saved if the instance was deleted or written since.
     pub async fn save(&self, job: &Job, state: &State) -> Result<()> {
         let known = self.sum.lock().known;
-        let Some(Known { bytes, deleted, .. }) = known.filter(|_| job.leads()) else {
+        let Some(Known { bytes, deleted, .. }) = known else {
             return Ok(());
         };
+        if !job.leads() {
+            return Ok(());
+        }
 
         let deleted = Bytes::copy_from_slice(&deleted.to_be_bytes());
         let batch = Batch {
@@ -246,7 +249,8 @@ pub async fn recorded(view: &View, layout: &Layout) -> Result<Option<u64>> {
 /// or not in memory counts as uncompressed.
 pub fn change_bytes(key: &[u8], put: Option<&Current>) -> u64 {
     let blob = put.and_then(|put| {
-        let (blob, held) = (put.value.blob()?, put.value.held());
+        let blob = put.value.blob()?;
+        let held = put.value.held();
         Some(held.map_or(blob.len_bytes, |held| held.len() as u64))
     });
     record_bytes(key, put) + blob.unwrap_or(0)

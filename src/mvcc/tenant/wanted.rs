@@ -22,20 +22,14 @@ const PAGE: PageLimit = PageLimit {
 
 /// Asks for the tenant `name`.
 pub(crate) async fn ask(store: &Store, own: &Layout, name: &str) -> Result<()> {
-    let last = [
-        &crate::random::random::<u64>().to_be_bytes()[..],
-        name.as_bytes(),
-    ]
-    .concat();
+    let nonce = crate::random::random::<u64>().to_be_bytes();
+    let last = [&nonce[..], name.as_bytes()].concat();
     let request = own.meta(&[REQUESTS[0], name].concat());
-    write(
-        store,
-        vec![
-            Op::Set(request, Bytes::new()),
-            Op::Set(own.meta(META), last.into()),
-        ],
-    )
-    .await
+    let ops = vec![
+        Op::Set(request, Bytes::new()),
+        Op::Set(own.meta(META), last.into()),
+    ];
+    write(store, ops).await
 }
 
 /// Passes the name in each waiting request to `open`, and removes the request.
@@ -51,11 +45,8 @@ pub(crate) async fn take(store: &Store, own: &Layout, open: impl Fn(&str)) -> Re
         for (key, _) in &page.items {
             open(&String::from_utf8_lossy(&key[start.len()..]));
         }
-        write(
-            store,
-            page.items.into_iter().map(|it| Op::Clear(it.0)).collect(),
-        )
-        .await?;
+        let removals = page.items.into_iter().map(|(key, _)| Op::Clear(key));
+        write(store, removals.collect()).await?;
     }
 }
 
@@ -72,9 +63,17 @@ async fn write(store: &Store, ops: Vec<Op>) -> Result<()> {
 pub(crate) fn follow(store: Store, own: &Layout) -> impl Stream<Item = String> + use<> {
     let mut last = None;
     follow_record(store, own.meta(META)).filter_map(move |record| {
-        let is_new = last.replace(record.clone()).is_some_and(|it| it != record);
-        let name = record.as_ref().and_then(|it| it.get(size_of::<u64>()..));
-        let name = name.and_then(|it| String::from_utf8(it.to_vec()).ok());
-        ready(name.filter(|_| is_new))
+        let previous = last.replace(record.clone());
+        let is_new = previous.is_some_and(|previous| previous != record);
+        if !is_new {
+            return ready(None);
+        }
+        ready(record.as_deref().and_then(requested_name))
     })
+}
+
+/// Returns the tenant's name in the record [`META`].
+fn requested_name(record: &[u8]) -> Option<String> {
+    let name = record.get(size_of::<u64>()..)?;
+    String::from_utf8(name.to_vec()).ok()
 }

@@ -64,7 +64,9 @@ impl Cursor<'_> {
     async fn load(&self, items: &mut [Item]) -> Result<()> {
         let count = blob::loaded_at_once(items.iter().map(|(_, item)| Some(&item.value)));
         let items = &mut items[..count];
-        if let Some(cache) = self.blob_cache.as_ref().filter(|_| !self.is_cached()) {
+        if let Some(cache) = &self.blob_cache
+            && !self.is_cached()
+        {
             cache.take_blobs(items);
             if items
                 .iter()
@@ -95,8 +97,7 @@ impl Cursor<'_> {
 
     async fn load_in(&self, view: &View, items: &mut [Item]) -> Result<()> {
         let values = items.iter_mut().map(|(_, item)| &mut item.value);
-        let loading = blob::load(view, &self.layout, values);
-        loading.await
+        blob::load(view, &self.layout, values).await
     }
 
     /// Returns a view that has all blobs of this cursor's items.
@@ -106,10 +107,10 @@ impl Cursor<'_> {
             (Err(_), Some(store)) if store.is_on_disk() => {
                 let (view, state) =
                     lookup::open_view(store, &self.layout, Consistency::Serializable).await?;
-                match self.revision() < state.compacted {
-                    true => Err(Error::Compacted),
-                    false => Ok(view),
+                if self.revision() < state.compacted {
+                    return Err(Error::Compacted);
                 }
+                Ok(view)
             }
             (Err(_), _) => self.renew_blob_view().await,
             (view, _) => view,
