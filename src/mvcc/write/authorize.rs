@@ -17,6 +17,7 @@ pub async fn check(overlay: &mut Overlay, caller: &Caller, request: &Request) ->
     if !overlay.state.auth.enabled || *caller == Caller::Server {
         return Ok(());
     }
+
     let rules = overlay.rules().await?;
     let mut authorizer = Authorizer {
         rules: &rules,
@@ -24,6 +25,7 @@ pub async fn check(overlay: &mut Overlay, caller: &Caller, request: &Request) ->
         overlay,
         leases: HashSet::new(),
     };
+
     match request {
         Request::Put(put) => authorizer.put(put).await,
         Request::Delete(delete) => authorizer.delete(delete),
@@ -48,6 +50,7 @@ pub async fn check_reads(overlay: &mut Overlay, caller: &Caller, txn: &TxnReques
     if !overlay.state.auth.enabled || *caller == Caller::Server {
         return Ok(());
     }
+
     let rules = overlay.rules().await?;
     let mut authorizer = Authorizer {
         rules: &rules,
@@ -122,8 +125,9 @@ impl Authorizer<'_> {
         if self.rules.check_admin(self.caller).is_ok() || self.overlay.lease(id).await?.is_none() {
             return Ok(());
         }
-        // This check blocks all writes. It searches only where the caller may not write, because the
-        // permitted ranges can have many keys, and a scan also passes over the deleted ones.
+
+        // This check blocks all writes. It searches only where the caller may not write, because
+        // the permitted ranges can have many keys, and a scan also passes over the deleted ones.
         for (mut from, until) in self.rules.write_gaps(self.caller) {
             while let Some(key) = self
                 .overlay

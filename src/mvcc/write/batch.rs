@@ -26,7 +26,7 @@ pub struct BatchLimits {
     pub requests: usize,
     /// Size of ops and responses above which the batch takes no more requests.
     pub bytes: usize,
-    /// The same with the values at their full length, at which the events hold them.
+    /// Like `bytes`, but with the values uncompressed, as the events hold them.
     pub expanded_bytes: usize,
     /// The store's hard limit on the size of a batch's ops.
     pub batch_bytes: usize,
@@ -64,6 +64,7 @@ impl Evaluation {
     pub async fn extend(&mut self, waiting: &VecDeque<Pending>, limits: BatchLimits) -> Result<()> {
         self.overlay.options.batch_bytes = limits.batch_bytes;
         self.overlay.options.has_replicas = limits.has_replicas;
+
         // The timer leaves out the first prefetch and the opening of the view. All requests share
         // those costs, so a distant quorum should not shrink the batch.
         let mut started: Option<Instant> = None;
@@ -74,22 +75,26 @@ impl Evaluation {
             && !self.is_full_for(pending, limits)
         {
             self.request_started = Instant::now();
-            let elapsed = started.map(|it| self.request_started - self.overlay.open_time() - it);
+            let elapsed =
+                started.map(|started| self.request_started - self.overlay.open_time() - started);
             if elapsed >= Some(MAX_EVALUATION_TIME) {
                 break;
             }
+
             if self.responses.len() == prefetched {
                 if prefetched > first {
                     self.overlay.forget_unchanged();
                 }
                 prefetched = self.prefetch(waiting, limits).await?;
             }
+
             let now = Instant::now();
             started.get_or_insert_with(|| now - self.overlay.open_time());
             self.overlay.options.deadline = Some(now + MAX_READ_TIME);
             self.overlay.add_staged(pending.staged.iter().cloned());
             self.overlay.compressed.clone_from(&pending.compressed);
             self.overlay.options.expires_in_parts = pending.mode == Mode::Parts;
+
             let request = &pending.call.request;
             // Skip a cancelled request that reads more than single keys. It could be slow and would
             // delay requests that still have a client.
@@ -125,18 +130,24 @@ impl Evaluation {
         let (mut to_authorize, mut revoked) = (Vec::new(), HashSet::default());
         let mut uncached = Uncached::default();
         self.overlay.options.wants_values = false;
+
         while keys.len() < MAX_PREFETCH_KEYS
             && prefetched < limits.requests
             && let Some(next) = waiting.get(prefetched)
         {
-            let (call, known) = (&next.call, leases.len());
+            let (call, earlier_leases) = (&next.call, leases.len());
             match &next.internal {
                 Some(write) => write.collect_reads(&mut keys, &mut leases),
                 None => _ = call.request.collect_reads(&mut keys, &mut leases),
             }
+
             self.overlay.options.wants_values |= call.request.reads_values();
             if self.overlay.state.auth.enabled {
-                to_authorize.extend(leases[known..].iter().map(|id| (*id, &call.caller)));
+                to_authorize.extend(
+                    leases[earlier_leases..]
+                        .iter()
+                        .map(|id| (*id, &call.caller)),
+                );
             }
             if let Request::LeaseRevoke(id) = call.request {
                 revoked.insert(id);
@@ -146,6 +157,7 @@ impl Evaluation {
                 .extend(next.uncached_session(&mut self.overlay));
             prefetched += 1;
         }
+
         match self.overlay.prefetch_with(keys, leases, uncached).await {
             // Each request then reads what it needs, which may not be the corrupt part.
             Err(Error::Store(StoreError::Unreadable(_))) => {}

@@ -1,8 +1,8 @@
 //! Executes at most one copy of a forwarded write (ADR 10).
 //!
-//! The batch that executes a write also adds it to the record of its session. Every batch is guarded by
-//! the state that it has read, so whoever evaluates another copy either finds the write there or
-//! cannot commit.
+//! The batch that executes a write also adds it to the record of its session. Every batch is
+//! guarded by the state that it has read, so a server that evaluates another copy either finds the
+//! write there or cannot commit.
 
 use super::request::{Call, Request, Response};
 use crate::error::{Error, Result};
@@ -10,7 +10,8 @@ use crate::mvcc::overlay::Overlay;
 use crate::mvcc::txn::header;
 use crate::pb::etcdserverpb::*;
 
-/// The response to a copy of which the session's record knows nothing. That copy is not executed.
+/// The response to a copy whose session has no record, or whose number the record no longer covers.
+/// That copy is not executed.
 pub(super) const SESSION_EXPIRED: Error = Error::NotLeader;
 
 /// Identifies a forwarded write. Its fields follow those of `kvtool.peer.v1.Request` on the wire.
@@ -37,21 +38,24 @@ pub(super) async fn evaluate(
 ) -> Result<Response> {
     if let Some(id) = id {
         let record = overlay.session(id.session).await?;
-        let record = record.filter(|it| id.number >= it.oldest);
+        let record = record.filter(|record| id.number >= record.oldest);
         if let Some(revision) = record.ok_or(SESSION_EXPIRED)?.executed.get(&id.number) {
-            let response = revision.and_then(|it| usual_response(&call.request, it));
+            let response = revision.and_then(|revision| usual_response(&call.request, revision));
             return response.ok_or(Error::LeaderLost);
         }
     }
+
     let before = overlay.state.revision;
     let response = call.evaluate(overlay).await;
     let revision = overlay.state.revision;
+
     // A first copy without an effect needs no commit. A retry does, or the first copy could succeed
     // after the client has been told of a failed compare.
     if let Some(id) = id
         && (id.is_retry || revision != before || response.as_ref().is_ok_and(has_effect))
     {
-        let is_usual = (response.as_ref()).is_ok_and(|it| is_usual(it, &call.request, revision));
+        let is_usual =
+            (response.as_ref()).is_ok_and(|response| is_usual(response, &call.request, revision));
         let record = overlay.session_mut(id.session);
         record.add(id.number, is_usual.then_some(revision), id.oldest);
     }
@@ -63,11 +67,12 @@ pub(super) fn has_effect(response: &Response) -> bool {
     fn has_writes(txn: &TxnResponse) -> bool {
         txn.responses.iter().any(|op| match &op.response {
             Some(response_op::Response::ResponsePut(_)) => true,
-            Some(response_op::Response::ResponseDeleteRange(it)) => it.deleted > 0,
+            Some(response_op::Response::ResponseDeleteRange(delete)) => delete.deleted > 0,
             Some(response_op::Response::ResponseTxn(txn)) => has_writes(txn),
             _ => false,
         })
     }
+
     match response {
         Response::Delete(delete) => delete.deleted > 0,
         Response::Txn(txn) => has_writes(txn),
@@ -75,8 +80,8 @@ pub(super) fn has_effect(response: &Response) -> bool {
     }
 }
 
-/// Returns the same for the result of a retry. Other errors can arise without a commit, for example
-/// from a full queue.
+/// Returns whether the result of a retry shows that no other copy will be executed. Errors that are
+/// not listed here can arise without a commit, for example from a full queue.
 pub(super) fn is_final(result: &Result<Response>) -> bool {
     use Error::*;
     matches!(
@@ -92,8 +97,8 @@ pub(super) fn is_final(result: &Result<Response>) -> bool {
     )
 }
 
-/// Returns the response to a request whose compares hold, whose deletes each remove one key, and that
-/// returns no data. All writes of Kubernetes are of this kind.
+/// Returns the response to a request whose compares hold, whose deletes each remove one key, and
+/// that returns no data. All writes of Kubernetes are of this kind.
 fn usual_response(request: &Request, revision: i64) -> Option<Response> {
     let put = || PutResponse {
         header: Some(header(revision)),
@@ -114,6 +119,7 @@ fn usual_response(request: &Request, revision: i64) -> Option<Response> {
         });
         Some(ResponseOp { response })
     };
+
     Some(match request {
         Request::Put(_) => Response::Put(put()),
         Request::Delete(_) => Response::Delete(delete()),

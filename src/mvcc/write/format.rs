@@ -33,6 +33,7 @@ pub(crate) async fn require(job: &Job, tailer: Option<&Tailer>, format: u32) -> 
             }
             return Ok(());
         }
+
         check_servers(job, &view, format).await?;
         match store.apply(raise(job, &view, &state, format).await?).await {
             Ok(()) => tracing::info!(
@@ -61,14 +62,17 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
     let Some(raft) = job.store.member() else {
         return registry::server_older_than(view, &job.layout, format).await;
     };
+
     // No client waits for compression, and a stopped member may be about to be rolled back.
     let stopped = || {
         raft.disconnected_member()
             .filter(|_| format == COMPRESSED_FORMAT)
     };
+
     // A member whose disk lags has no connection to those that have joined since.
     let mut members = raft.members_at(view).await?.members.into_values();
-    let joined = members.find(|it| !raft.members().borrow().members.contains_key(&it.id));
+    let joined = members.find(|member| !raft.members().borrow().members.contains_key(&member.id));
+
     let older = raft.member_older_than(format).or_else(stopped).or(joined);
     Ok(older.map(|member| match member.name.is_empty() {
         true => format!("{:x}", member.id),
@@ -79,9 +83,11 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
 /// Returns the batch that raises the format from that of `view`, whose state is `before`.
 async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Batch> {
     let layout = &job.layout;
-    // The sequencer resolves unknown outcomes by its writer record, so this batch has its own writer.
+    // The sequencer resolves unknown outcomes by its writer record, so this batch has its own
+    // writer.
     let after = before.with_format(format, crate::random::random::<u64>() >> 1);
     let mut ops = vec![identity::format(layout, format)];
+
     // No other server can have an unshared store open, and no tailer would publish the new state.
     if job.store.is_shared() {
         ops.push(Op::Set(layout.state(), after.encode()));
@@ -92,6 +98,7 @@ async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Ba
             ops.push(writer_record::mark(layout, after.batch.writer, &last));
         }
     }
+
     Ok(Batch {
         id: after.batch,
         guard: Some(Guard {

@@ -161,7 +161,7 @@ pub async fn connect_forever(
     links: watch::Sender<Option<Arc<dyn Link>>>,
 ) {
     let mut pause = RETRY_PAUSE;
-    let (mut logged, mut linked_to) = (None, None);
+    let (mut logged_reason, mut linked_to) = (None, None);
     let mut activity = tailer.publisher.activity(&job);
     loop {
         let leadership = *job.leadership.borrow_and_update();
@@ -179,11 +179,13 @@ pub async fn connect_forever(
                 Err(_) => return,
             }
         };
+
         match connect(&job, leader, &*peers, &tailer).await {
             Ok(link) => {
                 tracing::debug!(leader, "forwarding writes to the leader");
-                (pause, logged, linked_to) = (RETRY_PAUSE, None, Some(leader));
+                (pause, logged_reason, linked_to) = (RETRY_PAUSE, None, Some(leader));
                 links.send_replace(Some(link.clone()));
+
                 let is_change = tokio::select! {
                     biased;
                     changed = job.leadership.changed() => changed.is_ok(),
@@ -193,6 +195,7 @@ pub async fn connect_forever(
                     true => LEADER_CHANGE_GRACE,
                     false => LOST_LEADER_GRACE,
                 };
+
                 // Suspend expiry first, because this server evaluates keep-alives itself from now
                 // on.
                 tailer.publisher.lease_clock.suspend_expiry(grace);
@@ -207,17 +210,19 @@ pub async fn connect_forever(
                 // It is normal that the leader has not opened a tenant, so that is not logged.
                 let is_usual = job.runs_everywhere && reason == NOT_REGISTERED;
                 // A new leader takes over the tenants that its predecessor had open.
-                let previous = linked_to.take_if(|it| is_usual || *it != leader);
-                if previous.is_some_and(|it| it != leader) {
+                let previous = linked_to.take_if(|linked| is_usual || *linked != leader);
+                if previous.is_some_and(|linked| linked != leader) {
                     tailer.publisher.leader_wanted.notify_one();
                 }
-                if !is_usual && logged.as_ref() != Some(&reason) {
+
+                if !is_usual && logged_reason.as_ref() != Some(&reason) {
                     tracing::info!(leader, reason, "cannot forward writes to the leader");
-                    logged = Some(reason);
+                    logged_reason = Some(reason);
                 }
                 pause = RETRY_PAUSE_MAX.min(2 * pause);
             }
         }
+
         let retry = async {
             tokio::time::sleep(pause).await;
             activity.wait().await;
@@ -233,8 +238,9 @@ pub async fn connect_forever(
     }
 }
 
-/// Asks the leader to open the tenant `name` whenever this server has had to write a renewal, has had a
-/// conflict or has lost the previous leader. `own` is the layout of the server's own instance.
+/// Asks the leader to open the tenant `name` whenever this server has had to write a renewal, has
+/// had a conflict or has lost the previous leader. `own` is the layout of the server's own
+/// instance.
 pub(crate) async fn ask_for_leader_forever(
     mut job: Job,
     own: Layout,
@@ -247,9 +253,11 @@ pub(crate) async fn ask_for_leader_forever(
         let Some(leader) = leadership.leader.filter(|_| !leadership.is_leader) else {
             continue;
         };
+
         if let Err(error) = wanted::ask(&job.store, &own, &name).await {
             tracing::debug!(%error, "could not ask the leader to open the instance");
         }
+
         // The leader may have many tenants to open, and polling for them would slow it down.
         let records = follow_record(job.store.clone(), job.layout.peer(leader));
         let registered = records.filter_map(ready).for_each(|_| {
@@ -262,7 +270,7 @@ pub(crate) async fn ask_for_leader_forever(
                 // request.
                 publisher.leader_wanted.notified().now_or_never();
             }
-            _ = job.leadership.wait_for(|it| it.leader != Some(leader)) => {}
+            _ = job.leadership.wait_for(|current| current.leader != Some(leader)) => {}
         }
     }
 }

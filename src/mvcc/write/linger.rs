@@ -36,7 +36,8 @@ pub(super) const IN_FLIGHT_MAX: usize = 16;
 /// The commit latency from which several batches are in flight. Below it, a busy cluster is usually
 /// limited by CPU time, and the smaller batches cost about 15 % of its throughput.
 const DISTANT_COMMIT: Duration = Duration::from_millis(12);
-/// The shortest time between them. More batches would cost more CPU time than they save in latency.
+/// The shortest time between batches that are in flight together. More batches would cost more CPU
+/// time than they save in latency.
 const MIN_SEND_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Predicts the size and latency of the next commit from recent ones.
@@ -95,6 +96,7 @@ impl Linger {
             true => (expected, LINGER_FRACTION),
             false => (most_of(expected), SHORT_LINGER_FRACTION),
         };
+
         let wanted = wanted.min(MAX_TARGET_REQUESTS);
         let timeout = self.commit_latency.mul_f64(fraction).min(MAX_LINGER);
         (timeout >= MIN_LINGER && wanted > 1).then_some((wanted, timeout))

@@ -10,8 +10,8 @@
 //! 5. `mvcc::publish` passes the committed batch to the cache and the watchers, and then the
 //!    clients get their responses.
 //!
-//! A forwarded write has a number in its server's `session`. It is sent again if the leader is lost, and
-//! `duplicates` executes only one of the copies.
+//! A forwarded write has a number in its server's `session`. It is sent again if the leader is
+//! lost, and `duplicates` executes only one of the copies.
 //!
 //! Most keep-alives need no write, and `renew` responds to them.
 //!

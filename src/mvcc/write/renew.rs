@@ -64,14 +64,15 @@ impl Renewer {
         if !self.publisher.renewals.contains(id) {
             return None;
         }
+
         let (reply, ttl) = oneshot::channel();
         let queued = Queued {
             caller: caller.clone(),
             lease: id,
             reply,
         };
-        // One task polls thousands of these. Once tokio's cooperative budget is spent, it would poll
-        // all the others in vain.
+        // One task polls thousands of these. Once tokio's cooperative budget is spent, it would
+        // poll all the others in vain.
         unconstrained(self.queue.send(queued)).await.ok()?;
         Some(LeaseKeepAliveResponse {
             id,
@@ -95,9 +96,12 @@ impl Renewer {
         slots: &QueueSlots,
     ) -> Taken {
         let id = match call.request {
-            Request::LeaseKeepAlive(it) if self.publisher.renewals.contains(it.id) => it.id,
+            Request::LeaseKeepAlive(renewal) if self.publisher.renewals.contains(renewal.id) => {
+                renewal.id
+            }
             _ => return queue.accept_forwarded(call, request_id, slots),
         };
+
         let (renewer, queue, slots) = (self.clone(), queue.clone(), slots.clone());
         let response = async move {
             if let Some(renewed) = renewer.renew(&call.caller, id).await {
@@ -124,6 +128,7 @@ pub(crate) async fn run(
         if queue.recv_many(&mut round, ROUND_MAX).await == 0 {
             return;
         }
+
         let leadership = *job.leadership.borrow();
         // A leader whose heartbeat is late goes on, because the view shows whether it was replaced.
         let has_other_leader = !leadership.is_leader && leadership.leader.is_some();
@@ -143,14 +148,16 @@ async fn renew_all(
         lookup::open_view(&job.store, &job.layout, Consistency::Linearizable).await?;
     let base = Base::from_view(view, publisher.clone(), job.layout.clone(), state);
     let mut overlay = Overlay::new(base, state);
-    let leases = round.iter().map(|it| it.lease);
+
+    let leases = round.iter().map(|queued| queued.lease);
     overlay.prefetch(Vec::new(), leases.collect()).await?;
     if state.auth.enabled {
-        let leases = Vec::from_iter(round.iter().map(|it| (it.lease, &it.caller)));
+        let leases = Vec::from_iter(round.iter().map(|queued| (queued.lease, &queued.caller)));
         overlay
             .prefetch_attached(&leases, &HashSet::default())
             .await?;
     }
+
     for queued in round {
         let request = Request::LeaseKeepAlive(LeaseKeepAliveRequest { id: queued.lease });
         let permitted = authorize::check(&mut overlay, &queued.caller, &request).await;

@@ -127,7 +127,9 @@ impl Call {
     /// Returns the lease of a call from [`ask_time_left`](Self::ask_time_left).
     pub(crate) fn asks_time_left(&self) -> Option<i64> {
         match (&self.request, &self.caller) {
-            (Request::LeaseGrant(it), Caller::Server) if it.ttl == ASK_TIME_LEFT => Some(it.id),
+            (Request::LeaseGrant(grant), Caller::Server) if grant.ttl == ASK_TIME_LEFT => {
+                Some(grant.id)
+            }
             _ => None,
         }
     }
@@ -175,8 +177,8 @@ impl Request {
         self.collect_point_reads(keys, leases) && leases.len() == earlier
     }
 
-    /// Like [`collect_reads`](Self::collect_reads), but returns whether the request reads nothing but
-    /// those keys and leases, and changes only keys.
+    /// Like [`collect_reads`](Self::collect_reads), but returns whether the request reads nothing
+    /// but those keys and leases, and changes only keys.
     pub(crate) fn collect_point_reads(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
         match self {
             Request::Put(put) => txn::collect_put_reads(put, keys, leases),

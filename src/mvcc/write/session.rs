@@ -74,6 +74,7 @@ impl Session {
                 tokio::time::sleep(pause_after(&error, RETRY_PAUSE)).await;
                 continue;
             }
+
             self.numbers.lock().session = Some(id);
             self.expired.notified().await;
         }
@@ -86,7 +87,7 @@ impl Numbered {
         let mut numbers = self.session.numbers.lock();
         if numbers
             .session
-            .take_if(|it| *it == self.id.session)
+            .take_if(|session| *session == self.id.session)
             .is_some()
         {
             self.session.expired.notify_one();

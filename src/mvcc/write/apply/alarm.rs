@@ -22,6 +22,7 @@ pub fn decode(record: Option<Bytes>) -> Result<Vec<AlarmMember>> {
             detail: "the alarm record has an invalid length",
         });
     }
+
     let mut alarms = Vec::with_capacity(record.len() / 12);
     while record.has_remaining() {
         let alarm = record.get_i32();
@@ -58,6 +59,7 @@ pub async fn change(overlay: &mut Overlay, request: &AlarmRequest) -> Result<Ala
         alarm: request.alarm,
     };
     let index = alarms.iter().position(|alarm| *alarm == named);
+
     let mut response = AlarmResponse::default();
     match (AlarmAction::try_from(request.action), index) {
         (Ok(AlarmAction::Get), _) => response.alarms = matching(alarms.clone(), request),

@@ -100,6 +100,7 @@ impl Handle {
             let staged = self.stage_if_large(&call).await?;
             self.enqueue(slot, call, id, staged, permit)
         });
+
         match timeout_at(deadline, queued).await {
             Ok(Ok(outcome)) => {
                 self.stats.taken.add(1);

@@ -3,7 +3,8 @@
 //!
 //! - `pending`: a queued request.
 //! - `capacity`: the limits on the number and the size of requests.
-//! - `staging`: compresses values, and writes large ones to the store, before their request is queued.
+//! - `staging`: compresses values, and writes large ones to the store, before their request is
+//!   queued.
 //! - `outgoing`, `incoming`: the requests that this server forwards, and those that it is sent.
 
 mod capacity;
@@ -149,6 +150,7 @@ impl Handle {
                 None => break Err(Error::Timeout),
             }
         };
+
         if let Err(Error::Timeout | Error::LeaderLost | Error::LeaderChanged) = outcome {
             self.stats.failed.add(1);
         }
@@ -243,6 +245,7 @@ impl Handle {
             Either::Right(Submission::Refused(error)) => return Err(error),
             Either::Right(Submission::Waiting(call)) => (*call, None),
         };
+
         // Box the slow path, or its state would enlarge the future of every request.
         Box::pin(self.submit_slowly(call, permit)).await
     }
@@ -256,6 +259,7 @@ impl Handle {
             Some(permit) => permit,
             None => self.permit(&call).await?,
         };
+
         loop {
             if let Some(mut forwarded) = self.try_forward(&call)?
                 && let Some(response) = self.await_leader(&call, &mut forwarded).await

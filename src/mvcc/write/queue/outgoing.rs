@@ -1,5 +1,5 @@
-//! Forwards requests to the leader, sends them again if it is lost, and remembers the newest state in
-//! its responses.
+//! Forwards requests to the leader, sends them again if it is lost, and remembers the newest state
+//! in its responses.
 
 use super::Handle;
 use super::capacity::waits_for_capacity;
@@ -41,7 +41,8 @@ impl Handle {
                 let needs_id = link.detects_duplicates() && !call.request.is_idempotent();
                 let numbered = needs_id.then(|| self.session.next()).flatten();
                 Ok(Some(Forwarded {
-                    outcome: link.call_with_id(call.clone(), numbered.as_ref().map(|it| it.id)),
+                    outcome: link
+                        .call_with_id(call.clone(), numbered.as_ref().map(|numbered| numbered.id)),
                     link: current,
                     numbered,
                     _slot: slot,
@@ -75,6 +76,7 @@ impl Handle {
             // The leader may be gone. Retry now instead of waiting for the connection to time out.
             _ = forwarded.link.changed(), if may_retry => ForwardOutcome::Lost,
         };
+
         let outcome = match (outcome, forwarded.numbered.take()) {
             // The retry is invisible to the client, so the request is not counted as lost.
             (ForwardOutcome::Lost, _) if call.request.is_idempotent() => return None,
@@ -93,6 +95,7 @@ impl Handle {
             }
             (outcome, _) => outcome,
         };
+
         self.stats.count_handover(&outcome);
         match outcome {
             ForwardOutcome::Lost => Some(Err(Error::LeaderLost)),
@@ -108,11 +111,12 @@ impl Handle {
         first: &mut oneshot::Receiver<ForwardOutcome>,
     ) -> Option<Result<Response>> {
         let first = async {
-            let first = Some(first).filter(|it| !it.is_terminated())?;
+            let first = Some(first).filter(|first| !first.is_terminated())?;
             let response = self.result_of(first.await.ok()?)?.ok();
             response.filter(duplicates::has_effect)
         };
         let retry = async { Some(self.retry(call, id).await).filter(duplicates::is_final) };
+
         tokio::select! {
             biased;
             Some(response) = first => Some(Ok(response)),
@@ -130,17 +134,18 @@ impl Handle {
         let mut current = self.link.clone();
         loop {
             let link = current.borrow_and_update().clone();
-            let link = link.filter(|it| it.detects_duplicates());
-            if let Some(outcome) = link.map(|it| it.call_with_id(call.clone(), id)) {
+            let link = link.filter(|link| link.detects_duplicates());
+            if let Some(outcome) = link.map(|link| link.call_with_id(call.clone(), id)) {
                 let outcome = tokio::select! {
                     biased;
                     outcome = outcome => outcome.ok(),
                     Ok(()) = current.changed() => continue,
                 };
-                if let Some(result) = outcome.and_then(|it| self.result_of(it)) {
+                if let Some(result) = outcome.and_then(|outcome| self.result_of(outcome)) {
                     return result;
                 }
             }
+
             // The caller holds the permit for the request's bytes.
             let outcome = self.execute_here(call.clone(), id, self.no_bytes()?);
             if let Outcome::Completed(result) = outcome.await? {
@@ -171,8 +176,8 @@ impl Handle {
         self.newest_seen.note(state);
     }
 
-    /// Forgets a state returned by [`newest_seen`](Self::newest_seen) that never reached this server. Responses
-    /// may be as old as `known` again.
+    /// Forgets a state returned by [`newest_seen`](Self::newest_seen) that never reached this
+    /// server. Responses may be as old as `known` again.
     pub fn forget(&self, missed: &State, known: State) {
         self.newest_seen.forget(missed, known);
     }

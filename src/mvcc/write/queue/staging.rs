@@ -52,6 +52,7 @@ impl Handle {
         let Job { store, layout, .. } = &self.job;
         let mut values = Vec::new();
         request.values(&mut values);
+
         let mut staged = Vec::new();
         for value in values.into_iter().filter(|value| value.len() > threshold) {
             let id = self.job.batch_id();

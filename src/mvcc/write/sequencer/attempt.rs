@@ -48,6 +48,7 @@ impl Attempt {
             id.sequence > before.batch.sequence && outcome.state.revision >= before.revision,
             "a batch must lead to a later state, or it would not be published"
         );
+
         let leases = &context.publisher.leases;
         leases.advance(&before, outcome.state, outcome.leases);
         let sessions = &context.publisher.sessions;
@@ -55,6 +56,7 @@ impl Attempt {
         outcome
             .ops
             .push(Op::Set(layout.state(), outcome.state.encode()));
+
         let is_leader = context.job.leadership.borrow().is_leader;
         let mut stamp = context.publisher.stamp(id.sequence, is_leader);
         if let Some(time_ms) = tally.set_back_ms {
@@ -63,13 +65,15 @@ impl Attempt {
         }
         let mark = writer_record::mark(layout, id.writer, &stamp);
         outcome.ops.push(mark);
+
         let mut from = before.revision;
         if before.is_partial() {
             // This batch ends a large transaction, most of whose changes are no longer in memory.
             from = NO_REVISION;
-            let steps = layout.writer(before.batch.writer);
-            outcome.ops.push(Op::Clear(steps));
+            let steps_writer_record = layout.writer(before.batch.writer);
+            outcome.ops.push(Op::Clear(steps_writer_record));
         }
+
         let committed = Committed {
             state: outcome.state,
             from,

@@ -55,6 +55,7 @@ impl Sequencer {
         if let Some(unpublished) = unpublished {
             unpublished.publish(&self.context);
         }
+
         let (outcome, next) = self
             .commit_pipelined(&mut in_flight, waiting, receiver)
             .await;
@@ -65,6 +66,7 @@ impl Sequencer {
             ..
         } = in_flight.take_first();
         self.committed_at = Instant::now();
+
         match outcome {
             Ok(()) => {
                 self.handle_applied(attempt, started.elapsed(), next, waiting);
@@ -80,7 +82,7 @@ impl Sequencer {
                 tracing::debug!(attempt.sequence, "the outcome of a batch is unknown");
                 self.unresolved.push(attempt);
                 let later = in_flight.batches.into_iter();
-                self.unresolved.extend(later.map(|it| it.attempt));
+                self.unresolved.extend(later.map(|sent| sent.attempt));
                 Ok(Step::RetryAfterPause)
             }
             Err(ApplyError::TooLarge) => self.handle_too_large(oversize, waiting).await,
@@ -102,7 +104,8 @@ impl Sequencer {
         }
     }
 
-    /// Turns an evaluation into a batch and its commit. `is_first` says that no other is in flight.
+    /// Turns an evaluation into a batch and its commit. `is_first` is set if no other batch is in
+    /// flight.
     pub(super) fn prepare(
         &mut self,
         evaluation: Evaluation,
@@ -118,6 +121,7 @@ impl Sequencer {
             is_first || !(publisher.leases.is_full() || publisher.sessions.is_full()),
             "the caches must keep the leases and sessions of the batches in flight"
         );
+
         let Evaluation {
             before,
             mut overlay,
@@ -132,27 +136,31 @@ impl Sequencer {
             may_be_stale,
         };
         let expanded_bytes = overlay.expanded_bytes();
-        // The evaluation of such a batch has stopped early.
+        // The evaluation of a batch that is too large has stopped early, so it must not be applied.
         let is_incomplete = overlay.is_too_large();
+
         let host = self.context.host.clone();
-        if host.as_ref().is_some_and(|it| it.compresses()) {
+        if host.as_ref().is_some_and(|host| host.compresses()) {
             overlay.enable_compression();
         }
+
         let id = self.next_id(
             &overlay
                 .new_format
-                .map_or(before, |it| before.with_format(it, 0)),
+                .map_or(before, |format| before.with_format(format, 0)),
         );
         let round_trips = overlay.count_round_trip();
         self.context.totals().batch_round_trips.note(round_trips);
         let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
+
         let (now, store) = (Instant::now(), &self.context.job.store);
         let host = host.filter(|_| store.is_on_disk() && is_first);
-        let shared = host.and_then(|it| it.pacer.lock().wait_until(now, now - self.committed_at));
-        let started = shared.unwrap_or(now);
+        let paced_until =
+            host.and_then(|host| host.pacer.lock().wait_until(now, now - self.committed_at));
+        let started = paced_until.unwrap_or(now);
         let store = store.clone();
         let commit = async move {
-            if shared.is_some() {
+            if paced_until.is_some() {
                 sleep_until(started).await;
             }
             match is_incomplete {
@@ -160,6 +168,7 @@ impl Sequencer {
                 true => Err(ApplyError::TooLarge),
             }
         };
+
         let sent = Sent {
             attempt,
             at: started,
@@ -197,6 +206,7 @@ impl Sequencer {
             attempt.responses.len() <= waiting.len(),
             "requests must stay in the queue while their batch is in flight"
         );
+
         self.linger.record_commit(latency, attempt.responses.len());
         self.context.totals().commit_times.note_time(latency);
         let should_pipeline = next.as_ref().is_some_and(|next| {
@@ -206,8 +216,10 @@ impl Sequencer {
                 // The next stamp must show the clock after it was set back.
                 && attempt.tally.set_back_ms.is_none()
         });
+
         self.evaluated = next;
-        // They are guarded by the state that this batch has replaced, or follow one that is.
+        // No unresolved attempt can be applied any more. Each is guarded by the state that this
+        // batch has replaced, or follows an attempt that is.
         self.unresolved.clear();
         let unpublished = self.mark_applied(attempt, waiting);
         match should_pipeline {
@@ -236,6 +248,7 @@ impl Sequencer {
         if batch.may_be_stale {
             return Ok(Step::Retry);
         }
+
         let error = match waiting.front().map(|pending| &pending.call.request) {
             Some(Request::Auth(Change::RoleGrantPermission(grant))) => Error::RoleTooLarge {
                 role: grant.name.clone(),

@@ -61,6 +61,7 @@ impl Contention {
             return;
         }
         self.asked = Some(Instant::now());
+
         let seen = context.publisher.state().batch.sequence.to_be_bytes();
         let Job { store, layout, .. } = context.job.clone();
         let batch = Batch {
@@ -68,7 +69,7 @@ impl Contention {
             guard: None,
             ops: vec![Op::Set(layout.meta(META_STARVED), seen.to_vec().into())],
         };
-        // A later conflict repeats a write that fails.
+        // If this write fails, a later conflict repeats it.
         crate::task::spawn(async move { store.apply(batch).await });
     }
 
@@ -102,18 +103,19 @@ impl Contention {
         }
     }
 
-    /// A server that always wins sees no conflict. So it checks whether another has asked for a
-    /// turn, as long as its commits end within `gap` of each other.
+    /// Checks whether another server has asked for a turn, because a server that always wins sees
+    /// no conflict. It checks only while its commits end within `gap` of each other.
     async fn look_for_others(&mut self, gap: Duration, context: &Context) {
         let now = Instant::now();
-        self.busy.take_if(|it| now - it.last_at >= gap);
+        self.busy.take_if(|busy| now - busy.last_at >= gap);
         let busy = self.busy.get_or_insert_with(|| Busy {
             first_batch: context.publisher.state().batch.sequence,
             first_at: now,
             last_at: now,
         });
         busy.last_at = now;
-        if let Some(looking) = self.looking.take_if(|it| it.is_finished()) {
+
+        if let Some(looking) = self.looking.take_if(|task| task.is_finished()) {
             self.owes_turn = matches!(looking.await, Ok(Ok(true)));
         } else if now - busy.first_at >= BUSY_MAX && self.looking.is_none() {
             let looking = is_starved_since(context.job.clone(), busy.first_batch);
@@ -125,7 +127,7 @@ impl Contention {
 async fn is_starved_since(job: Job, batch: u64) -> Result<bool> {
     let view = job.store.view(Consistency::Serializable).await?;
     let record = view.get(&job.layout.meta(META_STARVED)).await?;
-    Ok(record.and_then(|mut it| it.try_get_u64().ok()) >= Some(batch))
+    Ok(record.and_then(|mut record| record.try_get_u64().ok()) >= Some(batch))
 }
 
 /// Returns waiting requests to their submitters if the leader is reachable again, since forwarding
@@ -135,10 +137,11 @@ pub fn redirect_to_leader(link: &forward::Current, waiting: &mut VecDeque<Pendin
     if link.borrow().is_none() {
         return;
     }
+
     let is_local = |pending: &Pending| !pending.call.request.is_forwardable();
-    let (is_local, forwardable): (VecDeque<_>, VecDeque<_>) =
+    let (local, forwardable): (VecDeque<_>, VecDeque<_>) =
         std::mem::take(waiting).into_iter().partition(is_local);
-    *waiting = is_local;
+    *waiting = local;
     for pending in forwardable {
         pending.redirect();
     }

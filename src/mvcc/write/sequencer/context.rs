@@ -76,6 +76,7 @@ impl Context {
             }
             return Ok(self.cached(self.publisher.state()));
         }
+
         let consistency = if may_lag {
             Consistency::Serializable
         } else {
@@ -107,6 +108,7 @@ impl Context {
         options.count_loader = Some(self.count_loader.clone());
         options.response_bytes_max = options.response_bytes_max.min(self.response_bytes_max);
         options.deleted_bytes_max = self.response_bytes_max;
+
         let leadership = *self.job.leadership.borrow();
         (options.is_leader, options.term) = (leadership.is_leader, leadership.term);
         if self.tailer.is_some() && !leadership.is_leader {

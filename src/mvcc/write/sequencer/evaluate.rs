@@ -25,6 +25,7 @@ impl Sequencer {
         let Err(error) = evaluation.extend(waiting, self.batch_limits()).await else {
             return Ok(None);
         };
+
         let (overlay, index) = (&evaluation.overlay, evaluation.responses.len());
         let step = match error {
             // Time spent waiting for the store to open a view does not count against the requests.
@@ -58,6 +59,7 @@ impl Sequencer {
         let index = evaluation.responses.len();
         // A smaller batch may finish before its view expires.
         self.max_requests = (index / 2).max(1);
+
         // Unresolved attempts match responses to requests by position, so the queue must not be
         // reordered.
         if self.unresolved.is_empty() {

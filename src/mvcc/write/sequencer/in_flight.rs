@@ -1,7 +1,7 @@
 //! The batches that have been sent to the store and have no outcome yet.
 //!
-//! Each is guarded by the state that the one before it writes. That state names its batch, so it never
-//! comes to exist if that batch fails, and all later batches then fail too.
+//! Each is guarded by the state that the one before it writes. That state names its batch, so it
+//! never comes to exist if that batch fails, and all later batches then fail too.
 
 use super::attempt::Attempt;
 use super::commit::Oversize;
@@ -38,6 +38,7 @@ impl InFlight {
                 .is_none_or(|last| last.attempt.committed.state == batch.attempt.before),
             "a batch must be guarded by the state that the one before it writes"
         );
+
         if let std::task::Poll::Ready(outcome) = futures_util::poll!(&mut commit) {
             commit = ready(outcome).boxed();
         }
@@ -58,6 +59,7 @@ pub(super) fn has_room(batches: &VecDeque<Sent>, next: &Evaluation, limits: Batc
         requests += batch.attempt.responses.len();
         bytes += batch.expanded_bytes;
     }
+
     batches.len() < IN_FLIGHT_MAX
         // The next stamp must show the clock after it was set back.
         && batches.iter().all(|batch| batch.attempt.tally.set_back_ms.is_none())

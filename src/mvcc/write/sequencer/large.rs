@@ -45,6 +45,7 @@ impl Sequencer {
         let (job, tailer) = (&self.context.job, self.context.tailer.as_deref());
         self.context.publisher.last_step.record();
         let required = format::require(job, tailer, FENCED_FORMAT).await;
+
         let Some(pending) = waiting.get_mut(index) else {
             return Ok(Step::Retry);
         };
@@ -84,6 +85,7 @@ impl Sequencer {
             Err(Error::Timeout) => return Ok(Some(Step::Conflict(1))),
             Err(error) => return retry_unless_fatal(error).map(Some),
         };
+
         let revision = before.revision + 1;
         tracing::info!(revision, "writing a large transaction; other writes wait");
         let (publisher, layout) = (&self.context.publisher, &self.context.job.layout);
@@ -91,6 +93,7 @@ impl Sequencer {
         let base = Base::from_view(view, publisher.clone(), layout.clone(), before);
         *evaluation = self.context.evaluation(base, before);
         evaluation.overlay.write_in_steps(steps);
+
         let limits = BatchLimits {
             requests: 1,
             ..self.batch_limits()
@@ -103,6 +106,7 @@ impl Sequencer {
             Ok(()) => evaluation.responses.pop().and_then(Result::err),
             Err(error) => Some(error),
         };
+
         // The next attempt undoes the steps.
         let error = match error.unwrap_or(Error::Timeout) {
             error @ (Error::InstanceDeleted | Error::InstanceRestored) => return Err(error),
@@ -127,6 +131,7 @@ impl Sequencer {
                 return Ok(Step::RetryAfterPause);
             }
         }
+
         match self.undo(state).await {
             Ok(()) => {
                 let revision = state.revision + 1;
@@ -147,7 +152,7 @@ impl Sequencer {
     fn begin_steps(&mut self, state: State) -> Steps {
         let (job, publisher) = (self.context.job.clone(), self.context.publisher.clone());
         let steps = Steps::new(job, publisher, state);
-        let earlier = Some(state.batch.writer).filter(|it| self.step_writers.contains(it));
+        let earlier = Some(state.batch.writer).filter(|writer| self.step_writers.contains(writer));
         self.step_writers = [earlier.unwrap_or_default(), steps.writer()];
         steps
     }

@@ -19,8 +19,8 @@
 //! - `evaluate`: evaluates the requests, and singles out one whose reads are slow or fail. A
 //!   request that does not fit in one batch is written by `large` instead.
 //! - `commit`: commits the batch and acts on the outcome.
-//! - `pipeline`: lets `speculation` evaluate the next batch while the sequencer waits. On Raft, that
-//!   batch may join the ones `in_flight` without waiting for their outcome.
+//! - `pipeline`: lets `speculation` evaluate the next batch while the sequencer waits. On Raft,
+//!   that batch may join the ones `in_flight` without waiting for their outcome.
 
 mod attempt;
 mod base;
@@ -89,6 +89,7 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
         unpublished: None,
         step_writers: [0; 2],
     };
+
     let mut waiting = VecDeque::new();
     let mut received = Vec::new();
     loop {
@@ -96,6 +97,7 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
         if waiting.is_empty() && receiver.is_empty() {
             waiting.extend(sequencer.deferred.take_first());
         }
+
         if waiting.is_empty() {
             let is_drained = tokio::select! {
                 biased;
@@ -116,6 +118,7 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
             pending.leave_queue();
             waiting.push_back(pending);
         }
+
         sequencer.fill_batch(&mut waiting, &mut receiver).await;
         sequencer.context.stats.set_at_work(waiting.len());
         if let Err(reason) = sequencer.write_batch(&mut waiting, &mut receiver).await {
@@ -183,6 +186,7 @@ impl Sequencer {
                 Err(Error::Store(StoreError::ViewExpired)) => BaseKind::View,
                 _ => BaseKind::Newest,
             };
+
             match result {
                 Ok(Step::Done) => {
                     self.contention
@@ -197,6 +201,7 @@ impl Sequencer {
                         self.max_requests = (requests / 2).max(1);
                         self.contention.ask_for_turn(&self.context);
                     }
+
                     contention::redirect_to_leader(&self.context.link, waiting);
                     // The batch was not applied, so cancelled requests can be dropped. Every
                     // request has a deadline, so this loop terminates.
@@ -253,8 +258,11 @@ impl Sequencer {
         if evaluation.before.is_partial() {
             return self.wait_or_undo(evaluation.before).await;
         }
+
         let unpublished = self.unpublished.take();
-        let is_large = waiting.front().is_some_and(|it| it.mode == Mode::Steps);
+        let is_large = waiting
+            .front()
+            .is_some_and(|first| first.mode == Mode::Steps);
         // While a batch is unpublished, the cache does not have it, so no further requests can be
         // evaluated.
         let interrupted = match unpublished {
@@ -267,6 +275,7 @@ impl Sequencer {
         if let Some(step) = interrupted {
             return Ok(step);
         }
+
         if !self.needs_commit(&evaluation) {
             if let Some(unpublished) = unpublished {
                 unpublished.publish(&self.context);
@@ -278,6 +287,7 @@ impl Sequencer {
             respond(evaluation.responses, waiting);
             return Ok(Step::Done);
         }
+
         let may_be_stale = is_lagging && !is_large;
         self.commit(evaluation, may_be_stale, unpublished, waiting, receiver)
             .await
@@ -308,7 +318,8 @@ impl Sequencer {
 
     /// Fails the waiting requests, which could not be written before their deadlines.
     fn give_up(&mut self, waiting: &mut VecDeque<Pending>) {
-        let is_renewal = |it: &Pending| matches!(it.call.request, Request::LeaseKeepAlive(_));
+        let is_renewal =
+            |pending: &Pending| matches!(pending.call.request, Request::LeaseKeepAlive(_));
         // The keep-alive arrived in time but could not be written, so its lease must not expire
         // yet.
         if waiting.iter().any(is_renewal) {
@@ -343,15 +354,18 @@ impl Sequencer {
 
     /// Fails all remaining requests after a permanent store failure.
     async fn fail(self, reason: Error, waiting: VecDeque<Pending>, mut receiver: Receiver) {
-        // Operators delete and replace tenants routinely, and whoever has opened an instance logs that.
+        // Operators delete and replace tenants routinely, and the code that has opened the
+        // instance logs that.
         if reason != Error::InstanceDeleted {
             tracing::error!(%reason, "the store has failed");
         }
+
         let error = match reason {
             // The store is healthy, and a retry reaches whatever has replaced the instance.
             Error::InstanceDeleted | Error::InstanceRestored => reason.clone(),
             _ => Error::Store(StoreError::Fatal(reason.to_string().into())),
         };
+
         self.context.failed.send_replace(Some(reason));
         receiver.close();
         for pending in waiting.into_iter().chain(self.deferred.into_requests()) {

@@ -29,6 +29,7 @@ impl Sequencer {
         let Some((wanted, linger_time)) = target else {
             return;
         };
+
         let mut deadline = pin!(sleep(linger_time));
         let wanted = wanted.min(MAX_BATCH_REQUESTS);
         let limits = self.batch_limits();
@@ -36,6 +37,7 @@ impl Sequencer {
         let evaluation = evaluated.unwrap_or_else(|| context.cached(context.publisher.state()));
         let mut next = Speculation::resume(context, evaluation);
         let mut received = Vec::new();
+
         loop {
             next.extend(waiting, limits);
             let space = wanted.saturating_sub(waiting.len());
@@ -43,6 +45,7 @@ impl Sequencer {
             if space == 0 && !needs_read || next.evaluation.has_enough_bytes(limits) {
                 break;
             }
+
             tokio::select! {
                 biased;
                 Some(_) = receive(receiver, &mut received, space) => waiting.extend(received.drain(..)),
@@ -55,11 +58,13 @@ impl Sequencer {
                 }
             }
         }
+
         self.evaluated = next.finish();
     }
 
-    /// Publishes the batches in flight as they are applied, and sends further ones meanwhile. Stops at
-    /// a batch that has failed or is the last. Returns its outcome, and the evaluation that follows.
+    /// Publishes the batches in flight as they are applied, and sends further ones meanwhile. Stops
+    /// at a batch that has failed or is the last. Returns its outcome, and the evaluation that
+    /// follows.
     pub(super) async fn commit_pipelined(
         &mut self,
         in_flight: &mut InFlight,
@@ -100,18 +105,20 @@ impl Sequencer {
         if let Poll::Ready(outcome) = futures_util::poll!(&mut commit) {
             return Some(outcome);
         }
+
         let mut next = Speculation::after(&self.context, batches, evaluated.take());
         let due = self.send_interval().zip(batches.back());
         let due = due.map(|(interval, last)| last.at + interval);
         let limits = self.batch_limits();
         let mut received = Vec::new();
+
         let outcome = loop {
             next.extend(waiting, limits);
             let space = (next.committing + MAX_BATCH_REQUESTS).saturating_sub(waiting.len());
             let due =
                 due.filter(|_| next.is_usable() && has_room(batches, &next.evaluation, limits));
             let is_due = async {
-                if let Some(due) = due.filter(|it| *it > Instant::now()) {
+                if let Some(due) = due.filter(|due| *due > Instant::now()) {
                     sleep_until(due).await;
                 }
             };
@@ -124,6 +131,7 @@ impl Sequencer {
                 () = is_due, if due.is_some() => break None,
             }
         };
+
         *evaluated = next.finish();
         outcome
     }

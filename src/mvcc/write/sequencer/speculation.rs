@@ -1,8 +1,9 @@
-//! A speculative evaluation of the next batch, which assumes that the commits in flight will succeed.
+//! A speculative evaluation of the next batch, which assumes that the commits in flight will
+//! succeed.
 //!
-//! It takes single keys and leases from the changes being committed and from the cache. What neither
-//! has is the same before and after the commits, so it is read from the store meanwhile. The
-//! evaluation stops at the first request that needs anything else.
+//! It takes single keys and leases from the changes being committed and from the cache. What
+//! neither has is the same before and after the commits, so it is read from the store meanwhile.
+//! The evaluation stops at the first request that needs anything else.
 
 use super::Context;
 use super::in_flight::Sent;
@@ -23,11 +24,13 @@ use std::future::pending;
 pub(super) struct Speculation<'a> {
     pub(super) evaluation: Evaluation,
     context: &'a Context,
-    /// The states before the commits in flight, and the revision of the cache.
+    /// The states before the commits in flight.
     earlier: Vec<State>,
+    /// The revision of the cache.
     revision: i64,
-    /// The number of requests being committed, and their changes by key.
+    /// The number of requests being committed.
     pub(super) committing: usize,
+    /// The changes of those requests, by key.
     changes: HashMap<&'a [u8], &'a Option<Current>>,
     phase: Phase<'a>,
 }
@@ -66,14 +69,16 @@ impl<'a> Speculation<'a> {
         batches: &'a VecDeque<Sent>,
         begun: Option<Evaluation>,
     ) -> Self {
-        let attempts = || batches.iter().map(|it| &it.attempt);
-        let changes = attempts().flat_map(|it| &it.committed.changes);
+        let attempts = || batches.iter().map(|sent| &sent.attempt);
+        let changes = attempts().flat_map(|attempt| &attempt.committed.changes);
         let state = batches[batches.len() - 1].attempt.committed.state;
         Self {
-            earlier: attempts().map(|it| it.before).collect(),
+            earlier: attempts().map(|attempt| attempt.before).collect(),
             revision: batches[0].attempt.committed.from,
-            committing: attempts().map(|it| it.responses.len()).sum(),
-            changes: changes.map(|(key, it)| (key.as_ref(), it)).collect(),
+            committing: attempts().map(|attempt| attempt.responses.len()).sum(),
+            changes: changes
+                .map(|(key, change)| (key.as_ref(), change))
+                .collect(),
             ..Self::resume(context, begun.unwrap_or_else(|| context.cached(state)))
         }
     }
@@ -105,8 +110,8 @@ impl<'a> Speculation<'a> {
         }
     }
 
-    /// Appends a request's keys to `keys`. Loads them and its leases as they will be after the commit,
-    /// or adds them to `uncached`. Returns `false` if the request needs more than that.
+    /// Appends a request's keys to `keys`. Loads them and its leases as they will be after the
+    /// commit, or adds them to `uncached`. Returns `false` if the request needs more than that.
     fn load(&mut self, pending: &Pending, keys: &mut Vec<Bytes>, uncached: &mut Uncached) -> bool {
         let (first, mut leases) = (keys.len(), Vec::new());
         let overlay = &mut self.evaluation.overlay;
@@ -116,6 +121,7 @@ impl<'a> Speculation<'a> {
         {
             return false;
         }
+
         for key in &keys[first..] {
             if overlay.knows(key) || uncached.keys.contains(key) {
                 continue;
@@ -130,6 +136,7 @@ impl<'a> Speculation<'a> {
                 Err(_) => return false,
             }
         }
+
         // The cache has every lease and every session that the commits change.
         uncached.sessions.extend(pending.uncached_session(overlay));
         leases.retain(|id| !overlay.load_cached_lease(*id));
@@ -142,6 +149,7 @@ impl<'a> Speculation<'a> {
         if pending.call.request.reads_values() && keys.iter().any(|key| overlay.lacks_value(key)) {
             return Phase::Blocked;
         }
+
         overlay.add_staged(pending.staged.iter().cloned());
         overlay.compressed.clone_from(&pending.compressed);
         // All of the request's keys are loaded, so the future should complete immediately.
@@ -161,10 +169,10 @@ impl<'a> Speculation<'a> {
         let states = [&self.earlier[..], &[self.evaluation.before]].concat();
         Box::pin(async move {
             let (state, records) = uncached.read_with_state(store, layout).await.ok()?;
-            let is_complete = |it: &Records| it.sessions.len() == uncached.sessions.len();
+            let is_complete = |records: &Records| records.sessions.len() == uncached.sessions.len();
             records
                 .ok()
-                .filter(|it| states.contains(&state) && is_complete(it))
+                .filter(|records| states.contains(&state) && is_complete(records))
         })
     }
 
@@ -172,7 +180,8 @@ impl<'a> Speculation<'a> {
         matches!(self.phase, Phase::Reading(_))
     }
 
-    /// Completes the read in progress, or waits forever if there is none. This method is cancel safe.
+    /// Completes the read in progress, or waits forever if there is none. This method is cancel
+    /// safe.
     pub(super) async fn finish_read(&mut self) {
         let Phase::Reading(read) = &mut self.phase else {
             return pending().await;

@@ -23,6 +23,7 @@ pub async fn undo(steps: &mut Steps, layout: &Layout) -> Result<()> {
         // Undoing a change writes its key at least twice.
         bytes: steps.step_bytes / 2,
     };
+
     loop {
         let view = steps.view().await?;
         let page = view.scan(&start, &end, limit, Direction::Backward).await?;
@@ -49,8 +50,9 @@ async fn undo_some(
         let decode = |(key, record): &(Bytes, Bytes)| changes::decode(layout, key, record.clone());
         let found = records.iter().map(decode).collect::<Result<Vec<_>>>()?;
         let replaced = found.iter().filter_map(|(_, change)| change.replaced);
-        let replaced = Vec::from_iter(replaced.map(|it| layout.history(it.revision)));
+        let replaced = Vec::from_iter(replaced.map(|version| layout.history(version.revision)));
         let mut replaced = view.get_many(&replaced).await?.into_iter();
+
         for (at, change) in found {
             let before = match change.replaced {
                 Some(version) => {
@@ -59,6 +61,7 @@ async fn undo_some(
                 }
                 None => None,
             };
+
             let first = ops.len();
             ops.extend(restore(layout, at, &change, before));
             // A staged blob belongs to its request, which may be tried again.
@@ -69,12 +72,14 @@ async fn undo_some(
                 // Some stores read a blob to delete it.
                 bytes += value.len_bytes as usize;
             }
+
             undone.push(layout.history(at));
             bytes += ops[first..].iter().map(Op::size_bytes).sum::<usize>();
             if bytes >= steps.step_bytes {
                 return Ok((ops, undone));
             }
         }
+
         if steps.is_slow() {
             break;
         }

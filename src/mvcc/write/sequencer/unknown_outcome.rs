@@ -16,14 +16,16 @@ pub enum Resolution {
     Unknowable,
 }
 
-/// Checks the writer record to see which of the `unresolved` attempts were applied. Leaves only those
-/// that may still be.
+/// Checks the writer record to see which of the `unresolved` attempts were applied. Leaves only
+/// those that may still be.
 pub async fn resolve(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> Result<Resolution> {
     let Some(last) = writer_record::last(view, &job.layout, job.writer).await? else {
         return Ok(Resolution::Unknowable);
     };
     let state = lookup::state(view, &job.layout).await?;
-    // The guard of an applied attempt has held, so the attempt that writes that state was applied too.
+
+    // Walk back from the last applied attempt. Its guard has held, so the attempt that writes the
+    // state in that guard was applied too.
     let (mut applied, mut batch) = (
         Vec::new(),
         BatchId {
@@ -33,11 +35,12 @@ pub async fn resolve(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> R
     );
     while let Some(index) = unresolved
         .iter()
-        .position(|it| it.committed.state.batch == batch)
+        .position(|attempt| attempt.committed.state.batch == batch)
     {
         batch = unresolved[index].before.batch;
         applied.insert(0, unresolved.remove(index));
     }
+
     // Drop attempts whose guard can no longer match. A commit by this server would also rule them
     // out, but a server that keeps losing conflicts never makes one.
     let mut possible = vec![state];

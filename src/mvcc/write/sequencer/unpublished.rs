@@ -40,6 +40,7 @@ impl Unpublished {
             .totals()
             .batch_requests
             .note(attempt.responses.len() as u64);
+
         if let Some(time_ms) = attempt.tally.set_back_ms {
             context.publisher.lease_clock.set_back(time_ms);
         }
@@ -48,6 +49,7 @@ impl Unpublished {
             let version = context.job.store.newest_version();
             context.relay.send(report, version);
         }
+
         if attempt.tally.granted + attempt.tally.renewed + attempt.tally.revoked > 0 {
             let requests = waiting.iter().zip(&attempt.responses);
             for (pending, _) in requests.filter(|(_, response)| response.is_ok()) {
