@@ -102,13 +102,13 @@ impl Evaluation {
                 && pending.mode == Mode::OneBatch
                 && matches!(request, Request::Txn(_) | Request::Delete(_))
                 && !request.collect_reads(&mut Vec::new(), &mut Vec::new());
-            let response = match &pending.internal {
-                _ if is_skipped => Err(Error::Timeout),
-                Some(write) => {
-                    let applied = Box::pin(write.apply(&mut self.overlay)).await;
-                    applied.map(|()| Response::LeaseExpire(false))
-                }
-                None => duplicates::evaluate(&pending.call, pending.id, &mut self.overlay).await,
+            let response = if is_skipped {
+                Err(Error::Timeout)
+            } else if let Some(write) = &pending.internal {
+                let applied = Box::pin(write.apply(&mut self.overlay)).await;
+                applied.map(|()| Response::LeaseExpire(false))
+            } else {
+                duplicates::evaluate(&pending.call, pending.id, &mut self.overlay).await
             };
             match response {
                 Err(error) if aborts_evaluation(&error) => return Err(error),
@@ -126,8 +126,10 @@ impl Evaluation {
         limits: BatchLimits,
     ) -> Result<usize> {
         let mut prefetched = self.responses.len();
-        let (mut keys, mut leases) = (Vec::new(), Vec::new());
-        let (mut to_authorize, mut revoked) = (Vec::new(), HashSet::default());
+        let mut keys = Vec::new();
+        let mut leases = Vec::new();
+        let mut to_authorize = Vec::new();
+        let mut revoked = HashSet::default();
         let mut uncached = Uncached::default();
         self.overlay.options.wants_values = false;
 
@@ -135,7 +137,8 @@ impl Evaluation {
             && prefetched < limits.requests
             && let Some(next) = waiting.get(prefetched)
         {
-            let (call, earlier_leases) = (&next.call, leases.len());
+            let call = &next.call;
+            let earlier_leases = leases.len();
             match &next.internal {
                 Some(write) => write.collect_reads(&mut keys, &mut leases),
                 None => _ = call.request.collect_reads(&mut keys, &mut leases),

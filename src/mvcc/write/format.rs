@@ -28,7 +28,9 @@ pub(crate) async fn require(job: &Job, tailer: Option<&Tailer>, format: u32) -> 
         let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
         let record = view.get(&layout.meta(identity::META_FORMAT)).await?;
         if identity::number(record.ok_or(Error::InstanceDeleted)?)? >= format {
-            if let Some(tailer) = tailer.filter(|_| attempt > 0) {
+            if attempt > 0
+                && let Some(tailer) = tailer
+            {
                 tailer.catch_up().await?;
             }
             return Ok(());
@@ -65,8 +67,11 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
 
     // No client waits for compression, and a stopped member may be about to be rolled back.
     let stopped = || {
-        raft.disconnected_member()
-            .filter(|_| format == COMPRESSED_FORMAT)
+        if format == COMPRESSED_FORMAT {
+            raft.disconnected_member()
+        } else {
+            None
+        }
     };
 
     // A member whose disk lags has no connection to those that have joined since.
@@ -74,9 +79,12 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
     let joined = members.find(|member| !raft.members().borrow().members.contains_key(&member.id));
 
     let older = raft.member_older_than(format).or_else(stopped).or(joined);
-    Ok(older.map(|member| match member.name.is_empty() {
-        true => format!("{:x}", member.id),
-        false => member.name,
+    Ok(older.map(|member| {
+        if member.name.is_empty() {
+            format!("{:x}", member.id)
+        } else {
+            member.name
+        }
     }))
 }
 
@@ -94,7 +102,8 @@ async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Ba
         // A server resumes the clocks from the record of the last writer.
         if let Some(mut last) = writer_record::last_known(view, layout, before.batch.writer).await?
         {
-            (last.record.sequence, last.record.leads) = (after.batch.sequence, false);
+            last.record.sequence = after.batch.sequence;
+            last.record.leads = false;
             ops.push(writer_record::mark(layout, after.batch.writer, &last));
         }
     }

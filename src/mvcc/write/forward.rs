@@ -144,9 +144,10 @@ impl NewestSeen {
 
     /// Returns the newer of the recorded state and `known`.
     pub fn state(&self, known: State) -> State {
-        match self.sequence.load(Ordering::Acquire) > known.batch.sequence {
-            true => *self.newest.lock(),
-            false => known,
+        if self.sequence.load(Ordering::Acquire) > known.batch.sequence {
+            *self.newest.lock()
+        } else {
+            known
         }
     }
 }
@@ -161,12 +162,16 @@ pub async fn connect_forever(
     links: watch::Sender<Option<Arc<dyn Link>>>,
 ) {
     let mut pause = RETRY_PAUSE;
-    let (mut logged_reason, mut linked_to) = (None, None);
+    let mut logged_reason = None;
+    let mut linked_to = None;
     let mut activity = tailer.publisher.activity(&job);
     loop {
         let leadership = *job.leadership.borrow_and_update();
-        let other = leadership.leader.filter(|leader| *leader != member_id);
-        let Some(leader) = other.filter(|_| !leadership.is_leader && leadership.is_heard) else {
+        let is_follower = !leadership.is_leader && leadership.is_heard;
+        let other = leadership
+            .leader
+            .filter(|leader| is_follower && *leader != member_id);
+        let Some(leader) = other else {
             let changed = job.leadership.changed();
             let changed = match leadership.leader {
                 Some(leader) if leader == member_id && !leadership.is_leader => {
@@ -183,7 +188,9 @@ pub async fn connect_forever(
         match connect(&job, leader, &*peers, &tailer).await {
             Ok(link) => {
                 tracing::debug!(leader, "forwarding writes to the leader");
-                (pause, logged_reason, linked_to) = (RETRY_PAUSE, None, Some(leader));
+                pause = RETRY_PAUSE;
+                logged_reason = None;
+                linked_to = Some(leader);
                 links.send_replace(Some(link.clone()));
 
                 let is_change = tokio::select! {
@@ -191,9 +198,10 @@ pub async fn connect_forever(
                     changed = job.leadership.changed() => changed.is_ok(),
                     () = link.closed() => false,
                 };
-                let grace = match is_change {
-                    true => LEADER_CHANGE_GRACE,
-                    false => LOST_LEADER_GRACE,
+                let grace = if is_change {
+                    LEADER_CHANGE_GRACE
+                } else {
+                    LOST_LEADER_GRACE
                 };
 
                 // Suspend expiry first, because this server evaluates keep-alives itself from now
@@ -250,7 +258,10 @@ pub(crate) async fn ask_for_leader_forever(
     loop {
         publisher.leader_wanted.notified().await;
         let leadership = *job.leadership.borrow();
-        let Some(leader) = leadership.leader.filter(|_| !leadership.is_leader) else {
+        if leadership.is_leader {
+            continue;
+        }
+        let Some(leader) = leadership.leader else {
             continue;
         };
 

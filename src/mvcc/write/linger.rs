@@ -74,8 +74,11 @@ impl Linger {
 
     /// Returns the time between batches that are in flight together, if commits are slow enough.
     pub fn send_interval(&self) -> Option<Duration> {
+        if self.commit_latency < DISTANT_COMMIT {
+            return None;
+        }
         let spread = self.commit_latency / IN_FLIGHT_MAX as u32;
-        (self.commit_latency >= DISTANT_COMMIT).then(|| spread.max(MIN_SEND_INTERVAL))
+        Some(spread.max(MIN_SEND_INTERVAL))
     }
 
     /// Records that the linger time ran out with only `arrived` requests.
@@ -92,14 +95,18 @@ impl Linger {
     pub fn target(&self) -> Option<(usize, Duration)> {
         let expected = self.last_batch_requests + self.queued;
         let pays_off = expected >= MANY_REQUESTS && self.commit_latency >= LONG_COMMIT;
-        let (wanted, fraction) = match self.backoff == 0 && pays_off {
-            true => (expected, LINGER_FRACTION),
-            false => (most_of(expected), SHORT_LINGER_FRACTION),
+        let (wanted, fraction) = if self.backoff == 0 && pays_off {
+            (expected, LINGER_FRACTION)
+        } else {
+            (most_of(expected), SHORT_LINGER_FRACTION)
         };
 
         let wanted = wanted.min(MAX_TARGET_REQUESTS);
         let timeout = self.commit_latency.mul_f64(fraction).min(MAX_LINGER);
-        (timeout >= MIN_LINGER && wanted > 1).then_some((wanted, timeout))
+        if timeout < MIN_LINGER || wanted <= 1 {
+            return None;
+        }
+        Some((wanted, timeout))
     }
 }
 

@@ -102,7 +102,9 @@ impl Renewer {
             _ => return queue.accept_forwarded(call, request_id, slots),
         };
 
-        let (renewer, queue, slots) = (self.clone(), queue.clone(), slots.clone());
+        let renewer = self.clone();
+        let queue = queue.clone();
+        let slots = slots.clone();
         let response = async move {
             if let Some(renewed) = renewer.renew(&call.caller, id).await {
                 return Some(Ok(Response::LeaseKeepAlive(renewed)));

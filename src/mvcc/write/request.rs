@@ -113,8 +113,10 @@ impl Call {
     /// Creates a call that commits a batch without changing anything. The batch records the clocks.
     pub(crate) fn no_op() -> Self {
         // This expiry check matches no lease.
-        let (due_ms, lease) = (0, 0);
-        Self::internal(Request::LeaseExpire(Due { due_ms, lease }))
+        Self::internal(Request::LeaseExpire(Due {
+            due_ms: 0,
+            lease: 0,
+        }))
     }
 
     /// Creates a call for the leader, whose response has the lease's remaining milliseconds as its
@@ -275,11 +277,13 @@ impl Request {
                 let received_ms = overlay.clock().expiry_time_ms(since);
                 Response::LeaseKeepAlive(lease::keep_alive(overlay, keep_alive, received_ms).await?)
             }
-            Request::LeaseRevoke(id) => match lease::revoke(overlay, *id).await? {
-                true => Response::LeaseRevoke(overlay.state.revision),
-                // The lease has corrupt keys. A retry reports the corruption.
-                false => return Err(Error::Timeout),
-            },
+            Request::LeaseRevoke(id) => {
+                if !lease::revoke(overlay, *id).await? {
+                    // The lease has corrupt keys. A retry reports the corruption.
+                    return Err(Error::Timeout);
+                }
+                Response::LeaseRevoke(overlay.state.revision)
+            }
             Request::LeaseExpire(due) => {
                 let received_ms = overlay.clock().check_time_ms(since, due.due_ms);
                 Response::LeaseExpire(lease::expire_or_postpone(overlay, *due, received_ms).await?)

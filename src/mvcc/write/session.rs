@@ -41,7 +41,8 @@ impl Session {
     /// Numbers the next write. Returns `None` while the session has no record.
     pub(super) fn next(self: &Arc<Self>) -> Option<Numbered> {
         let mut numbers = self.numbers.lock();
-        let (session, number) = (numbers.session?, numbers.last + 1);
+        let session = numbers.session?;
+        let number = numbers.last + 1;
         let oldest = numbers.pending.first().copied().unwrap_or(number);
         numbers.last = number;
         numbers.pending.insert(number);
@@ -58,11 +59,10 @@ impl Session {
 
     /// Creates the record once a leader can use it, and a new one whenever it has expired.
     pub(crate) async fn keep_open(self: Arc<Self>, job: Job, mut link: forward::Current) {
-        while (link
-            .wait_for(|link| link.as_ref().is_some_and(|it| it.detects_duplicates()))
-            .await)
-            .is_ok()
-        {
+        let detects_duplicates = |link: &Option<Arc<dyn forward::Link>>| {
+            link.as_ref().is_some_and(|link| link.detects_duplicates())
+        };
+        while link.wait_for(detects_duplicates).await.is_ok() {
             // The highest IDs are reserved; see `keyspace::partial`.
             let id = (crate::random::random::<u64>() >> 1).max(1);
             let key = job.layout.writer(id);
@@ -85,11 +85,8 @@ impl Numbered {
     /// Replaces the session, because the leader has found no record for this write.
     pub(super) fn expire(self) {
         let mut numbers = self.session.numbers.lock();
-        if numbers
-            .session
-            .take_if(|session| *session == self.id.session)
-            .is_some()
-        {
+        if numbers.session == Some(self.id.session) {
+            numbers.session = None;
             self.session.expired.notify_one();
         }
     }

@@ -33,25 +33,29 @@ impl Handle {
     pub(super) fn try_forward(&self, call: &Call) -> Result<Option<Forwarded>> {
         let mut current = self.link.clone();
         let link = current.borrow_and_update().clone();
-        let Some(link) = link.filter(|_| call.request.is_forwardable()) else {
+        let Some(link) = link else {
             return Ok(None);
         };
-        match self.forwards.clone().try_acquire_owned() {
-            Ok(slot) => {
-                let needs_id = link.detects_duplicates() && !call.request.is_idempotent();
-                let numbered = needs_id.then(|| self.session.next()).flatten();
-                Ok(Some(Forwarded {
-                    outcome: link
-                        .call_with_id(call.clone(), numbered.as_ref().map(|numbered| numbered.id)),
-                    link: current,
-                    numbered,
-                    _slot: slot,
-                }))
-            }
-            // All forwarding slots are in use, so execute the keep-alive locally.
-            Err(_) if waits_for_capacity(call) => Ok(None),
-            Err(_) => Err(Error::TooManyRequests),
+        if !call.request.is_forwardable() {
+            return Ok(None);
         }
+
+        let slot = match self.forwards.clone().try_acquire_owned() {
+            Ok(slot) => slot,
+            // All forwarding slots are in use, so execute the keep-alive locally.
+            Err(_) if waits_for_capacity(call) => return Ok(None),
+            Err(_) => return Err(Error::TooManyRequests),
+        };
+
+        let needs_id = link.detects_duplicates() && !call.request.is_idempotent();
+        let numbered = if needs_id { self.session.next() } else { None };
+        let id = numbered.as_ref().map(|numbered| numbered.id);
+        Ok(Some(Forwarded {
+            outcome: link.call_with_id(call.clone(), id),
+            link: current,
+            numbered,
+            _slot: slot,
+        }))
     }
 
     /// Sends a call that only the leader can execute. Returns `None` without a response.
@@ -111,7 +115,9 @@ impl Handle {
         first: &mut oneshot::Receiver<ForwardOutcome>,
     ) -> Option<Result<Response>> {
         let first = async {
-            let first = Some(first).filter(|first| !first.is_terminated())?;
+            if first.is_terminated() {
+                return None;
+            }
             let response = self.result_of(first.await.ok()?)?.ok();
             response.filter(duplicates::has_effect)
         };

@@ -51,7 +51,11 @@ pub(super) enum Outcome {
 impl Pending {
     /// Loads the request's session from the cache. Returns its ID if the cache lacks it.
     pub(crate) fn uncached_session(&self, overlay: &mut Overlay) -> Option<u64> {
-        Some(self.id?.session).filter(|id| !overlay.load_cached_session(*id))
+        let session = self.id?.session;
+        if overlay.load_cached_session(session) {
+            return None;
+        }
+        Some(session)
     }
 
     /// Releases the request's queue slot.

@@ -41,10 +41,10 @@ impl Handle {
     /// Stages the request's large values, if the request is big enough to have any.
     pub(super) async fn stage_if_large(&self, call: &Call) -> Result<Vec<Staged>> {
         let threshold = self.staging_threshold();
-        match call.size_bytes > threshold {
-            true => self.stage(&call.request, threshold).await,
-            false => Ok(Vec::new()),
+        if call.size_bytes <= threshold {
+            return Ok(Vec::new());
         }
+        self.stage(&call.request, threshold).await
     }
 
     /// Writes each value larger than `threshold` to the store as a chunked blob.

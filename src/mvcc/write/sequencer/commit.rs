@@ -89,9 +89,10 @@ impl Sequencer {
             Err(ApplyError::NoLeader) => {
                 // An earlier attempt may still be applied, so the error must not imply that the
                 // write failed.
-                let error = match self.unresolved.is_empty() {
-                    true => Error::NoLeader,
-                    false => Error::Timeout,
+                let error = if self.unresolved.is_empty() {
+                    Error::NoLeader
+                } else {
+                    Error::Timeout
                 };
                 self.fail_waiting(waiting, &error);
                 Ok(Step::Done)
@@ -144,29 +145,32 @@ impl Sequencer {
             overlay.enable_compression();
         }
 
-        let id = self.next_id(
-            &overlay
-                .new_format
-                .map_or(before, |format| before.with_format(format, 0)),
-        );
+        let previous = match overlay.new_format {
+            Some(format) => before.with_format(format, 0),
+            None => before,
+        };
+        let id = self.next_id(&previous);
         let round_trips = overlay.count_round_trip();
         self.context.totals().batch_round_trips.note(round_trips);
         let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
 
-        let (now, store) = (Instant::now(), &self.context.job.store);
-        let host = host.filter(|_| store.is_on_disk() && is_first);
-        let paced_until =
-            host.and_then(|host| host.pacer.lock().wait_until(now, now - self.committed_at));
+        let now = Instant::now();
+        let store = self.context.job.store.clone();
+        let paced_until = match host {
+            Some(host) if store.is_on_disk() && is_first => {
+                host.pacer.lock().wait_until(now, now - self.committed_at)
+            }
+            _ => None,
+        };
         let started = paced_until.unwrap_or(now);
-        let store = store.clone();
         let commit = async move {
             if paced_until.is_some() {
                 sleep_until(started).await;
             }
-            match is_incomplete {
-                false => store.apply_with(batch, Packing::Packed).await,
-                true => Err(ApplyError::TooLarge),
+            if is_incomplete {
+                return Err(ApplyError::TooLarge);
             }
+            store.apply_with(batch, Packing::Packed).await
         };
 
         let sent = Sent {
@@ -222,9 +226,10 @@ impl Sequencer {
         // batch has replaced, or follows an attempt that is.
         self.unresolved.clear();
         let unpublished = self.mark_applied(attempt, waiting);
-        match should_pipeline {
-            true => self.unpublished = Some(unpublished),
-            false => unpublished.publish(&self.context),
+        if should_pipeline {
+            self.unpublished = Some(unpublished);
+        } else {
+            unpublished.publish(&self.context);
         }
     }
 
@@ -235,10 +240,11 @@ impl Sequencer {
         waiting: &mut VecDeque<Pending>,
     ) -> Result<Step> {
         if batch.requests > 1 {
-            self.max_requests = match batch.is_last_large {
+            self.max_requests = if batch.is_last_large {
                 // Leave out the last request. It then starts the next batch and fills it alone.
-                true => batch.requests - 1,
-                false => batch.requests / 2,
+                batch.requests - 1
+            } else {
+                batch.requests / 2
             };
             return Ok(Step::Retry);
         }

@@ -119,7 +119,8 @@ impl Contention {
             self.owes_turn = matches!(looking.await, Ok(Ok(true)));
         } else if now - busy.first_at >= BUSY_MAX && self.looking.is_none() {
             let looking = is_starved_since(context.job.clone(), busy.first_batch);
-            (self.busy, self.looking) = (None, Some(crate::task::spawn(looking)));
+            self.busy = None;
+            self.looking = Some(crate::task::spawn(looking));
         }
     }
 }
@@ -127,7 +128,8 @@ impl Contention {
 async fn is_starved_since(job: Job, batch: u64) -> Result<bool> {
     let view = job.store.view(Consistency::Serializable).await?;
     let record = view.get(&job.layout.meta(META_STARVED)).await?;
-    Ok(record.and_then(|mut record| record.try_get_u64().ok()) >= Some(batch))
+    let seen = record.and_then(|mut record| record.try_get_u64().ok());
+    Ok(seen.is_some_and(|seen| seen >= batch))
 }
 
 /// Returns waiting requests to their submitters if the leader is reachable again, since forwarding

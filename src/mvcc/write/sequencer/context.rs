@@ -71,7 +71,7 @@ impl Context {
     /// and at worst causes a conflict.
     pub async fn begin_evaluation(&self, may_lag: bool) -> Result<Evaluation> {
         if self.publisher.cache.is_enabled() {
-            if let Some(tailer) = self.tailer.as_ref().filter(|_| !may_lag) {
+            if !may_lag && let Some(tailer) = &self.tailer {
                 tailer.catch_up().await?;
             }
             return Ok(self.cached(self.publisher.state()));
@@ -110,7 +110,8 @@ impl Context {
         options.deleted_bytes_max = self.response_bytes_max;
 
         let leadership = *self.job.leadership.borrow();
-        (options.is_leader, options.term) = (leadership.is_leader, leadership.term);
+        options.is_leader = leadership.is_leader;
+        options.term = leadership.term;
         if self.tailer.is_some() && !leadership.is_leader {
             let keyspace_ms = self.publisher.clock.now_ms();
             options.lease_margin_ms = self.publisher.lease_clock.margin_ms(keyspace_ms);

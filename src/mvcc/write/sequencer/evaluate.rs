@@ -26,7 +26,8 @@ impl Sequencer {
             return Ok(None);
         };
 
-        let (overlay, index) = (&evaluation.overlay, evaluation.responses.len());
+        let overlay = &evaluation.overlay;
+        let index = evaluation.responses.len();
         let step = match error {
             // Time spent waiting for the store to open a view does not count against the requests.
             Error::Store(StoreError::ViewExpired)

@@ -54,7 +54,8 @@ impl InFlight {
 
 /// Returns whether `next` may follow `batches`. Together they keep to the size limits of one batch.
 pub(super) fn has_room(batches: &VecDeque<Sent>, next: &Evaluation, limits: BatchLimits) -> bool {
-    let (mut requests, mut bytes) = (next.responses.len(), next.overlay.expanded_bytes());
+    let mut requests = next.responses.len();
+    let mut bytes = next.overlay.expanded_bytes();
     for batch in batches {
         requests += batch.attempt.responses.len();
         bytes += batch.expanded_bytes;

@@ -42,7 +42,8 @@ impl Sequencer {
         index: usize,
         waiting: &mut VecDeque<Pending>,
     ) -> Result<Step> {
-        let (job, tailer) = (&self.context.job, self.context.tailer.as_deref());
+        let job = &self.context.job;
+        let tailer = self.context.tailer.as_deref();
         self.context.publisher.last_step.record();
         let required = format::require(job, tailer, FENCED_FORMAT).await;
 
@@ -88,7 +89,8 @@ impl Sequencer {
 
         let revision = before.revision + 1;
         tracing::info!(revision, "writing a large transaction; other writes wait");
-        let (publisher, layout) = (&self.context.publisher, &self.context.job.layout);
+        let publisher = &self.context.publisher;
+        let layout = &self.context.job.layout;
         // The transaction must see its own steps, so its base is not marked as partial.
         let base = Base::from_view(view, publisher.clone(), layout.clone(), before);
         *evaluation = self.context.evaluation(base, before);
@@ -150,8 +152,11 @@ impl Sequencer {
     }
 
     fn begin_steps(&mut self, state: State) -> Steps {
-        let (job, publisher) = (self.context.job.clone(), self.context.publisher.clone());
-        let steps = Steps::new(job, publisher, state);
+        let steps = Steps::new(
+            self.context.job.clone(),
+            self.context.publisher.clone(),
+            state,
+        );
         let earlier = Some(state.batch.writer).filter(|writer| self.step_writers.contains(writer));
         self.step_writers = [earlier.unwrap_or_default(), steps.writer()];
         steps

@@ -178,7 +178,8 @@ impl Sequencer {
         receiver: &mut Receiver,
     ) -> Result<()> {
         let mut base_kind = BaseKind::Known;
-        let (mut attempts, mut conflicts) = (0, 0);
+        let mut attempts = 0;
+        let mut conflicts = 0;
         loop {
             let started = Instant::now();
             let result = self.attempt(waiting, receiver, base_kind).await;
@@ -296,9 +297,11 @@ impl Sequencer {
     /// Returns the limits for the next batch.
     fn batch_limits(&self) -> BatchLimits {
         let store = &self.context.job.store;
-        let bytes = match self.context.job.runs_everywhere && !store.is_partitioned() {
-            true => TENANT_BATCH_BYTES,
-            false => MAX_BATCH_BYTES,
+        let shares_log = self.context.job.runs_everywhere && !store.is_partitioned();
+        let bytes = if shares_log {
+            TENANT_BATCH_BYTES
+        } else {
+            MAX_BATCH_BYTES
         };
         BatchLimits {
             requests: self.max_requests,
@@ -343,13 +346,18 @@ impl Sequencer {
 
     /// Removes the writer record after the queue has been closed and drained.
     async fn shut_down(self) {
-        if self.unresolved.is_empty() {
-            let Context { job, publisher, .. } = &self.context;
-            let state = publisher.state();
-            let is_last = state.batch.writer == job.writer;
-            let last = is_last.then(|| (state, publisher.stamp(state.batch.sequence, false)));
-            writer_record::forget(&job.store, &job.layout, job.writer, last).await;
+        if !self.unresolved.is_empty() {
+            return;
         }
+
+        let Context { job, publisher, .. } = &self.context;
+        let state = publisher.state();
+        let last = if state.batch.writer == job.writer {
+            Some((state, publisher.stamp(state.batch.sequence, false)))
+        } else {
+            None
+        };
+        writer_record::forget(&job.store, &job.layout, job.writer, last).await;
     }
 
     /// Fails all remaining requests after a permanent store failure.

@@ -2,7 +2,7 @@
 
 use super::in_flight::{InFlight, has_room};
 use super::speculation::Speculation;
-use super::{MAX_BATCH_REQUESTS, Sequencer, receive};
+use super::{Context, MAX_BATCH_REQUESTS, Sequencer, receive};
 use crate::mvcc::write::batch::Evaluation;
 use crate::mvcc::write::queue::{Pending, Receiver};
 use crate::store::ApplyError;
@@ -21,19 +21,19 @@ impl Sequencer {
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
     ) {
-        let is_settled = self.unpublished.is_none() && self.unresolved.is_empty();
-        let target = self
-            .linger
-            .target()
-            .filter(|_| is_settled && self.send_interval().is_none());
-        let Some((wanted, linger_time)) = target else {
+        let Some((wanted, linger_time)) = self.linger.target() else {
             return;
         };
+        let is_settled = self.unpublished.is_none() && self.unresolved.is_empty();
+        if !is_settled || self.send_interval().is_some() {
+            return;
+        }
 
         let mut deadline = pin!(sleep(linger_time));
         let wanted = wanted.min(MAX_BATCH_REQUESTS);
         let limits = self.batch_limits();
-        let (evaluated, context) = (self.take_evaluated(), &self.context);
+        let evaluated = self.take_evaluated();
+        let context = &self.context;
         let evaluation = evaluated.unwrap_or_else(|| context.cached(context.publisher.state()));
         let mut next = Speculation::resume(context, evaluation);
         let mut received = Vec::new();
@@ -42,7 +42,8 @@ impl Sequencer {
             next.extend(waiting, limits);
             let space = wanted.saturating_sub(waiting.len());
             let needs_read = next.is_reading() && next.evaluation.responses.len() < wanted;
-            if space == 0 && !needs_read || next.evaluation.has_enough_bytes(limits) {
+            let is_complete = space == 0 && !needs_read;
+            if is_complete || next.evaluation.has_enough_bytes(limits) {
                 break;
             }
 
@@ -101,7 +102,8 @@ impl Sequencer {
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
     ) -> Option<Outcome> {
-        let (batches, mut commit) = (&in_flight.batches, &mut in_flight.commits[0]);
+        let batches = &in_flight.batches;
+        let mut commit = &mut in_flight.commits[0];
         if let Poll::Ready(outcome) = futures_util::poll!(&mut commit) {
             return Some(outcome);
         }
@@ -115,10 +117,12 @@ impl Sequencer {
         let outcome = loop {
             next.extend(waiting, limits);
             let space = (next.committing + MAX_BATCH_REQUESTS).saturating_sub(waiting.len());
-            let due =
-                due.filter(|_| next.is_usable() && has_room(batches, &next.evaluation, limits));
+            let may_send =
+                due.is_some() && next.is_usable() && has_room(batches, &next.evaluation, limits);
             let is_due = async {
-                if let Some(due) = due.filter(|due| *due > Instant::now()) {
+                if let Some(due) = due
+                    && due > Instant::now()
+                {
                     sleep_until(due).await;
                 }
             };
@@ -128,7 +132,7 @@ impl Sequencer {
                 () = next.finish_read() => {}
                 // If the queue is closed, this branch is disabled.
                 Some(_) = receive(receiver, &mut received, space), if space > 0 => waiting.extend(received.drain(..)),
-                () = is_due, if due.is_some() => break None,
+                () = is_due, if may_send => break None,
             }
         };
 
@@ -139,7 +143,7 @@ impl Sequencer {
     /// Returns the time between two batches, if a batch need not wait for the outcome of the last.
     fn send_interval(&self) -> Option<Duration> {
         let interval = self.linger.send_interval()?;
-        let (job, publisher) = (&self.context.job, &self.context.publisher);
+        let Context { job, publisher, .. } = &self.context;
         let may_overlap = job.store.capabilities().orders_commits
             && job.has_peers()
             && job.leadership.borrow().is_leader

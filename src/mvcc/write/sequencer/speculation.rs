@@ -56,9 +56,10 @@ impl<'a> Speculation<'a> {
             evaluation,
             committing: 0,
             changes: HashMap::default(),
-            phase: match context.publisher.cache.is_enabled() {
-                true => Phase::Open,
-                false => Phase::Invalid,
+            phase: if context.publisher.cache.is_enabled() {
+                Phase::Open
+            } else {
+                Phase::Invalid
             },
         }
     }
@@ -87,7 +88,8 @@ impl<'a> Speculation<'a> {
     pub(super) fn extend(&mut self, waiting: &VecDeque<Pending>, limits: BatchLimits) {
         self.evaluation.overlay.options.batch_bytes = limits.batch_bytes;
         let evaluated = self.committing + self.evaluation.responses.len();
-        let (mut rest, mut keys) = (waiting.iter().skip(evaluated), Vec::new());
+        let mut rest = waiting.iter().skip(evaluated);
+        let mut keys = Vec::new();
         while let Phase::Open = self.phase
             && let Some(next) = rest.next()
         {
@@ -113,12 +115,14 @@ impl<'a> Speculation<'a> {
     /// Appends a request's keys to `keys`. Loads them and its leases as they will be after the
     /// commit, or adds them to `uncached`. Returns `false` if the request needs more than that.
     fn load(&mut self, pending: &Pending, keys: &mut Vec<Bytes>, uncached: &mut Uncached) -> bool {
-        let (first, mut leases) = (keys.len(), Vec::new());
+        let first = keys.len();
+        let mut leases = Vec::new();
         let overlay = &mut self.evaluation.overlay;
+        if !pending.call.request.collect_point_reads(keys, &mut leases) {
+            return false;
+        }
         // The permission to use a lease depends on its attached keys.
-        if !pending.call.request.collect_point_reads(keys, &mut leases)
-            || overlay.state.auth.enabled && !leases.is_empty()
-        {
+        if overlay.state.auth.enabled && !leases.is_empty() {
             return false;
         }
 
@@ -169,10 +173,13 @@ impl<'a> Speculation<'a> {
         let states = [&self.earlier[..], &[self.evaluation.before]].concat();
         Box::pin(async move {
             let (state, records) = uncached.read_with_state(store, layout).await.ok()?;
-            let is_complete = |records: &Records| records.sessions.len() == uncached.sessions.len();
-            records
-                .ok()
-                .filter(|records| states.contains(&state) && is_complete(records))
+            let records = records.ok()?;
+            let is_complete = records.sessions.len() == uncached.sessions.len();
+            if states.contains(&state) && is_complete {
+                Some(records)
+            } else {
+                None
+            }
         })
     }
 

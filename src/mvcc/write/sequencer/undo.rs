@@ -45,7 +45,9 @@ async fn undo_some(
     layout: &Layout,
     records: Vec<(Bytes, Bytes)>,
 ) -> Result<(Vec<Op>, Vec<Bytes>)> {
-    let (mut ops, mut undone, mut bytes) = (Vec::new(), Vec::new(), 0);
+    let mut ops = Vec::new();
+    let mut undone = Vec::new();
+    let mut bytes = 0;
     for records in records.chunks(READ_KEYS) {
         let decode = |(key, record): &(Bytes, Bytes)| changes::decode(layout, key, record.clone());
         let found = records.iter().map(decode).collect::<Result<Vec<_>>>()?;
@@ -89,7 +91,8 @@ async fn undo_some(
 
 /// Returns the ops that give the key of `change` the version `before` again.
 fn restore(layout: &Layout, at: Revision, change: &Change, before: Option<Current>) -> Vec<Op> {
-    let (key, mut ops) = (&change.key, Vec::new());
+    let key = &change.key;
+    let mut ops = Vec::new();
     if change.index_record().is_some() {
         ops.push(Op::Clear(layout.index(key, at)));
     }

@@ -26,13 +26,11 @@ pub async fn resolve(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> R
 
     // Walk back from the last applied attempt. Its guard has held, so the attempt that writes the
     // state in that guard was applied too.
-    let (mut applied, mut batch) = (
-        Vec::new(),
-        BatchId {
-            writer: job.writer,
-            sequence: last.record.sequence,
-        },
-    );
+    let mut applied = Vec::new();
+    let mut batch = BatchId {
+        writer: job.writer,
+        sequence: last.record.sequence,
+    };
     while let Some(index) = unresolved
         .iter()
         .position(|attempt| attempt.committed.state.batch == batch)
@@ -46,7 +44,9 @@ pub async fn resolve(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> R
     let mut possible = vec![state];
     unresolved.retain(|attempt| {
         let may_apply = possible.contains(&attempt.before);
-        possible.extend(may_apply.then_some(attempt.committed.state));
+        if may_apply {
+            possible.push(attempt.committed.state);
+        }
         may_apply
     });
     Ok(Resolution::Applied(applied))

@@ -63,7 +63,8 @@ impl Unpublished {
 /// Updates the leases in memory after a request has been committed.
 fn update_renewals(context: &Context, request: &Request) {
     let publisher = &context.publisher;
-    let (renewals, now_ms) = (&publisher.renewals, publisher.lease_clock.counted_ms());
+    let renewals = &publisher.renewals;
+    let now_ms = publisher.lease_clock.counted_ms();
     match request {
         Request::LeaseGrant(grant) => renewals.acknowledge(grant.id, now_ms),
         Request::LeaseKeepAlive(renewal) => {
