@@ -54,11 +54,16 @@ impl Auth {
             let text = |name: Vec<u8>| String::from_utf8_lossy(&name).into_owned();
             Ok(records.map(|(name, value)| (text(name), value)).collect())
         };
+
         let settings = records(database, bucket::AUTH)?;
-        let revision = settings.get(AUTH_REVISION).and_then(|it| it.first_chunk());
+        let revision = settings
+            .get(AUTH_REVISION)
+            .and_then(|record| record.first_chunk());
         Ok(Self {
-            enabled: settings.get(AUTH_ENABLED).is_some_and(|it| it == &[1]),
-            revision: revision.map_or(0, |it| u64::from_be_bytes(*it)),
+            enabled: settings
+                .get(AUTH_ENABLED)
+                .is_some_and(|record| record == &[1]),
+            revision: revision.map_or(0, |bytes| u64::from_be_bytes(*bytes)),
             users: named(bucket::AUTH_USERS)?,
             roles: named(bucket::AUTH_ROLES)?,
         })
@@ -131,6 +136,7 @@ impl<'a> Extension<'a> {
             ttls,
             auth: Auth::read(&base.database)?,
         };
+
         let changes = base.database.bucket(bucket::KEY)?;
         let changes = changes.ok_or(corrupt_file("the key bucket is missing"))?;
         changes.walk(|key, record, _| {
@@ -139,6 +145,7 @@ impl<'a> Extension<'a> {
             let record = Bytes::copy_from_slice(record);
             let kv = KeyValue::decode(record.clone());
             let kv = kv.map_err(|_| corrupt_file("invalid key-value record"))?;
+
             // A listing marks its revision with an empty key, and `finish` writes a newer mark.
             if is_kine && kv.key.is_empty() {
                 return Ok(());
@@ -167,6 +174,7 @@ impl<'a> Extension<'a> {
                 ..KeyValue::default()
             };
         }
+
         self.track(&kv, is_deletion);
         self.write(at, is_deletion, kv.encode_to_vec())
     }
@@ -199,6 +207,7 @@ impl<'a> Extension<'a> {
         if self.is_kine && self.last.main < revision {
             self.write(Revision::first_of(revision), false, Vec::new())?;
         }
+
         let mut names = BTreeSet::from(OTHER_BUCKETS.map(String::from));
         names.extend(self.base.buckets()?);
         let mut buckets = Vec::new();
@@ -218,6 +227,7 @@ impl<'a> Extension<'a> {
             }
             buckets.push((name, records));
         }
+
         self.leases
             .extend(self.keys.values().map(|(lease, _)| lease));
         self.leases.remove(&0);
@@ -226,6 +236,7 @@ impl<'a> Extension<'a> {
             .iter()
             .filter(|id| !self.ttls.contains_key(id))
             .count();
+
         let write = move || {
             let ttl_of = |id| *self.ttls.get(&id).unwrap_or(&UNKNOWN_LEASE_SECONDS);
             let mut out = self.out;

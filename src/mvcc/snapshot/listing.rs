@@ -56,6 +56,7 @@ impl Listing {
     pub(crate) fn finish(mut self, revision: i64, ttl_of: impl Fn(i64) -> i64) -> io::Result<File> {
         let spool = unbuffered(self.spool)?;
         let mut out = Writer::new(buffered(self.snapshot))?;
+
         out.bucket(bucket::KEY)?;
         self.places.sort_unstable();
         // The source's order within a transaction is unknown, so its hash is not comparable. An
@@ -68,6 +69,7 @@ impl Listing {
                 out.put(revision_key(main, sub, false), record)?;
             }
         }
+
         put_leases(&mut out, self.leases, ttl_of)?;
         out.bucket(bucket::META)?;
         let compacted = revision_key(revision, 0, false);

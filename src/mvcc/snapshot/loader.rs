@@ -81,18 +81,20 @@ impl<'a> KeyspaceLoader<'a> {
         self
     }
 
-    /// Keeps `live` within `bytes_max` while the keyspace is incomplete. If that has dropped the version
-    /// which the change `next` replaces, it reads that from the store.
+    /// Keeps `live` within `bytes_max` while the keyspace is incomplete. If the version that the
+    /// change `next` replaces has been dropped for that reason, reads it from the store again.
     pub async fn prepare(&mut self, next: &KeyValue, bytes_max: usize) -> Result<()> {
         if self.live.contains_key(&next.key[..]) {
             return Ok(());
         }
+
         if self.live_bytes > bytes_max {
             self.commit().await?;
             self.live.clear();
             (self.live_bytes, self.has_forgotten) = (0, true);
         }
         self.live_bytes += LIVE_KEY_BYTES + next.key.len();
+
         // A key whose deletion is not committed yet can only be created, and so is never read.
         if self.has_forgotten
             && next.version != 1
@@ -137,6 +139,7 @@ impl<'a> KeyspaceLoader<'a> {
             let bumped = self.layout.meta(identity::META_BUMPED);
             return self.set(bumped, Bytes::new()).await;
         }
+
         self.changes += 1;
         let layout = self.layout;
         let key = stored.key.clone();
@@ -146,14 +149,19 @@ impl<'a> KeyspaceLoader<'a> {
             false => Some(self.version(at, stored).await?),
         };
         self.keys += isize::from(put.is_some()) - isize::from(before.is_some());
+
         let lease = put.as_ref().map_or(0, |put| put.lease);
-        if let Some((_, old)) = before.filter(|(_, old)| *old != 0 && *old != lease) {
-            self.add(Op::Clear(layout.attachment(old, &key))).await?;
+        if let Some((_, old_lease)) =
+            before.filter(|(_, old_lease)| *old_lease != 0 && *old_lease != lease)
+        {
+            self.add(Op::Clear(layout.attachment(old_lease, &key)))
+                .await?;
         }
         if lease != 0 {
             self.set(layout.attachment(lease, &key), Bytes::new())
                 .await?;
         }
+
         self.add(match &put {
             Some(put) => Op::Set(layout.current(&key), put.encode()),
             None => Op::Clear(layout.current(&key)),
@@ -163,6 +171,7 @@ impl<'a> KeyspaceLoader<'a> {
             self.live
                 .insert(Box::from(&key[..]), (put.as_replaced(), lease));
         }
+
         let change = Change {
             key,
             put,
@@ -187,6 +196,7 @@ impl<'a> KeyspaceLoader<'a> {
             }
             Value::Blob(name)
         };
+
         if stored.create_revision < 1 || stored.create_revision > at.main || stored.version < 1 {
             return Err(corrupt_file("invalid create revision or version of a key"));
         }
@@ -257,6 +267,7 @@ impl<'a> KeyspaceLoader<'a> {
             }),
             ops,
         };
+
         for _ in 0..BATCH_ATTEMPTS_MAX {
             match self.store.apply(batch.clone()).await {
                 Ok(()) => return Ok(()),

@@ -103,6 +103,7 @@ impl<'a> Mirror<'a> {
     pub async fn open(store: &'a Store, layout: &'a Layout, source: u64) -> Result<Self> {
         let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
         check_resumable(&view, layout, source).await?;
+
         let key = layout.meta(identity::META_SOURCE);
         let source = Bytes::copy_from_slice(&source.to_be_bytes());
         let leases = lease::all(&view, layout).await?;
@@ -114,6 +115,7 @@ impl<'a> Mirror<'a> {
             state,
             leases: leases.into_iter().map(|(id, _)| id).collect(),
         };
+
         mirror.loader.set(key, source).await?;
         mirror.set_alarms(&alarms).await?;
         Ok(mirror)
@@ -186,6 +188,7 @@ impl<'a> Mirror<'a> {
             }
             None => None,
         };
+
         let expected = (r#type != EventType::Delete as i32).then_some(kv);
         match found == expected {
             true => Ok(()),
@@ -222,6 +225,7 @@ impl<'a> Mirror<'a> {
             } else {
                 return Err(corrupt_file("events are out of order"));
             }
+
             check_key(&kv.key, self.layout, key_bytes_max)?;
             if kv.lease != 0 && !self.leases.contains(&kv.lease) {
                 // Without a lease record, its keys would never expire.
@@ -251,6 +255,7 @@ impl<'a> Mirror<'a> {
             .iter()
             .filter_map(|event| Some(&event.kv.as_ref()?.key));
         let keys: Vec<_> = keys.collect::<HashSet<_>>().into_iter().collect();
+
         self.loader.live.clear();
         for keys in keys.chunks(KEYS_AT_ONCE) {
             let (view, _) =
@@ -294,15 +299,16 @@ impl<'a> Mirror<'a> {
     /// Replaces the alarms, and commits the pending operations.
     async fn set_alarms(&mut self, alarms: &[AlarmMember]) -> Result<()> {
         let is_corrupt = |id| {
-            let mut own = alarms.iter().filter(|it| it.member_id == id);
-            own.any(|it| it.alarm() == AlarmType::Corrupt)
+            let mut own = alarms.iter().filter(|alarm| alarm.member_id == id);
+            own.any(|alarm| alarm.alarm() == AlarmType::Corrupt)
         };
         let alarms = Vec::from_iter(
             alarms
                 .iter()
-                .filter(|it| !is_corrupt(it.member_id))
+                .filter(|alarm| !is_corrupt(alarm.member_id))
                 .copied(),
         );
+
         let key = self.layout.meta(alarm::META);
         self.loader.set(key, alarm::encode(&alarms)).await?;
         alarm::set_flags(&mut self.state, &alarms);
@@ -383,6 +389,7 @@ pub(crate) async fn copied_revision(store: &Store, name: &str, source: u64) -> R
     if state.is_none() || identity::is_unfinished(&view, &layout).await? {
         return Ok(None);
     }
+
     check_resumable(&view, &layout, source).await?;
     Ok(Some(lookup::decode_state(state)?.revision))
 }

@@ -66,6 +66,7 @@ impl SnapshotReader {
         ) else {
             return Err(corrupt_file("the key or meta bucket is missing"));
         };
+
         let mut compacted = 0;
         meta.walk::<Error>(|key, value, _| {
             if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
@@ -114,6 +115,7 @@ impl SnapshotReader {
         if revision > 0 && revision < self.compacted {
             return Err(Error::Compacted);
         }
+
         let (mut entries, mut inline) = (Vec::new(), Vec::new());
         let (mut newest, mut entries_max) = (self.compacted.max(1), UNSORTED_ENTRIES);
         self.changes::<Error>(|change| {
@@ -122,6 +124,7 @@ impl SnapshotReader {
             if (revision > 0 && change.at.main > revision) || !range.contains(&change.kv.key) {
                 return Ok(());
             }
+
             let position = change.position.unwrap_or_else(|| {
                 inline.extend_from_slice(change.record);
                 (inline.len() - change.record.len()) as u64
@@ -143,6 +146,7 @@ impl SnapshotReader {
             }
             Ok(())
         })?;
+
         if revision > newest {
             return Err(Error::FutureRevision);
         }

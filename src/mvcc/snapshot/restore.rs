@@ -32,8 +32,8 @@ const KEY_SHOWN_BYTES: usize = 60;
 /// at a later revision and marking all earlier ones as compacted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Bump {
-    /// The amount added to the latest revision. With `mark_compacted`, the first open then takes the
-    /// revision from the clock, as every recovery does.
+    /// The amount added to the latest revision. With `mark_compacted`, the first open then takes
+    /// the revision from the clock, as every recovery does.
     pub by: i64,
     /// Whether to mark all revisions up to the new latest one as compacted.
     pub mark_compacted: bool,
@@ -101,6 +101,7 @@ pub(crate) async fn restore_with_progress(
             return Err(corrupt_file("the key or meta bucket is missing"));
         }
     }
+
     let layout = Layout::new(store.instance_prefix(name).await?);
     if !is_empty(store, &layout).await? {
         let message = format!(
@@ -173,6 +174,7 @@ pub(crate) async fn restore_with_progress(
             );
         }
     }
+
     let newest = raise(loader.newest.max(compacted));
     let revision = newest
         .checked_add(bump.by)
@@ -184,6 +186,7 @@ pub(crate) async fn restore_with_progress(
         let by = Bytes::copy_from_slice(&bump.by.to_be_bytes());
         loader.set(layout.meta(META_PENDING_BUMP), by).await?;
     }
+
     let mut state = State {
         revision,
         compacted,
@@ -359,6 +362,7 @@ fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
         // The receiver may have been dropped.
         let _ = chunks.blocking_send(walked.map(|()| chunk).map_err(Error::from));
     });
+
     Records {
         chunks: read,
         chunk: Vec::new().into_iter(),

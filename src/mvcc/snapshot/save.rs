@@ -54,7 +54,7 @@ type Record = (Vec<u8>, Vec<u8>);
 /// The records of every bucket except `key`.
 type OtherBuckets = Vec<(&'static str, Vec<Record>)>;
 
-/// A piece of a snapshot.
+/// A part of a snapshot.
 #[derive(Debug)]
 pub(crate) struct Part {
     pub(crate) bytes: Bytes,
@@ -76,6 +76,7 @@ pub async fn save(
 ) -> Result<File> {
     let (view, _) = newest_view(store).await?;
     let (parts, mut unwritten) = mpsc::channel::<Result<Part>>(UNSENT_PARTS_MAX);
+
     let writing = async move {
         let file = tempfile::tempfile_in(temp_dir).map_err(write_error)?;
         let mut file = SpaceCheckedFile(file);
@@ -95,6 +96,7 @@ pub async fn save(
         )
         .await
     };
+
     let (file, sent): (Result<File>, _) = tokio::join!(writing, sending);
     file.and_then(|file| sent.map(|()| file))
 }
@@ -107,6 +109,7 @@ pub(crate) async fn newest_view(store: &Store) -> Result<(View, Option<String>)>
         (Err(StoreError::Unavailable(_)), Some(raft)) => raft,
         (view, _) => return Ok((view?, None)),
     };
+
     let missing = raft.missing_entries();
     let available = store.reading(Replica::Available);
     let view = available.view(Consistency::Serializable).await?;
@@ -202,6 +205,7 @@ async fn send_measured(
     } = &outlet.outline;
     let mut changes = Changes::begin(layout)?;
     changes.out.file_mut().unsent[..meta_pages.len()].copy_from_slice(meta_pages);
+
     loop {
         let copied = tokio::select! {
             copied = changes.copy(&views.view, layout, *revision, Some(&outlet)) => copied,
@@ -214,6 +218,7 @@ async fn send_measured(
             Err(_) => return Err(overtaken()),
         }
     }
+
     let mut pages = changes.finish(others)?;
     if (&pages.bytes, &pages.meta) != (bytes, meta_pages) {
         return Err(overtaken());
@@ -313,6 +318,7 @@ impl Changes {
                 Some(_) => changes::page_with_values(view, layout, &self.from, until).await?,
                 None => changes::page(view, layout, &self.from, until).await?,
             };
+
             for (at, change) in page {
                 let key = revision_key(at.main, at.sub, change.put.is_none());
                 let stored = match change.put {
@@ -328,6 +334,7 @@ impl Changes {
                         ..KeyValue::default()
                     },
                 };
+
                 self.out
                     .put(key, stored.encode_to_vec())
                     .map_err(write_error)?;
@@ -376,6 +383,7 @@ async fn other_buckets(
         (AUTH_ENABLED, vec![u8::from(state.auth.enabled)]),
         (AUTH_REVISION, state.auth.revision.to_be_bytes().to_vec()),
     ];
+
     memory.restart();
     let leases = lease::all_within(view, layout, memory).await?;
     memory.add(leases.len() * size_of::<Record>())?;
@@ -389,6 +397,7 @@ async fn other_buckets(
         };
         (id.to_be_bytes().to_vec(), stored.encode_to_vec())
     });
+
     let members = format!(r#"{{"voters":[{}],"auto_leave":false}}"#, about.member_id);
     let mut meta = vec![
         record("confState", members.as_bytes()),
@@ -400,6 +409,7 @@ async fn other_buckets(
     }
     meta.push(record("storageVersion", about.version.as_bytes()));
     meta.push(record("term", &about.term.to_be_bytes()));
+
     Ok(vec![
         (bucket::ALARM, alarms),
         (
