@@ -159,7 +159,8 @@ impl<'a> Extension<'a> {
 
     /// Adds the next change. A deletion has the version 0.
     pub(crate) fn change(&mut self, mut kv: KeyValue) -> Result<()> {
-        let (at, is_deletion) = (self.next(kv.mod_revision)?, kv.version == 0);
+        let at = self.next(kv.mod_revision)?;
+        let is_deletion = kv.version == 0;
         if self.is_kine {
             match self.keys.get(&kv.key[..]) {
                 Some((_, version)) => kv.version = version + 1,
@@ -189,10 +190,12 @@ impl<'a> Extension<'a> {
     }
 
     fn track(&mut self, kv: &KeyValue, is_deletion: bool) {
-        match !is_deletion && (self.is_kine || kv.lease != 0) {
-            true => self.keys.insert(kv.key[..].into(), (kv.lease, kv.version)),
-            false => self.keys.remove(&kv.key[..]),
-        };
+        let is_tracked = !is_deletion && (self.is_kine || kv.lease != 0);
+        if is_tracked {
+            self.keys.insert(kv.key[..].into(), (kv.lease, kv.version));
+        } else {
+            self.keys.remove(&kv.key[..]);
+        }
     }
 
     fn write(&mut self, at: Revision, is_deletion: bool, record: Vec<u8>) -> Result<()> {

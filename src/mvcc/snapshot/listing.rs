@@ -21,9 +21,16 @@ pub(crate) struct Listing {
     spool: BufWriter<SpaceCheckedFile>,
     spool_bytes: u64,
     snapshot: File,
-    /// Each key's modification revision, and its offset and length in the spool.
-    places: Vec<(i64, u64, usize)>,
+    places: Vec<Place>,
     leases: BTreeSet<i64>,
+}
+
+/// Where a key's record is in the spool. The fields are in the order by which keys are sorted.
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Place {
+    mod_revision: i64,
+    offset: u64,
+    length: usize,
 }
 
 impl Listing {
@@ -42,8 +49,11 @@ impl Listing {
     pub(crate) fn add(&mut self, kv: &KeyValue) -> io::Result<()> {
         let record = kv.encode_to_vec();
         self.spool.write_all(&record)?;
-        let place = (kv.mod_revision, self.spool_bytes, record.len());
-        self.places.push(place);
+        self.places.push(Place {
+            mod_revision: kv.mod_revision,
+            offset: self.spool_bytes,
+            length: record.len(),
+        });
         self.spool_bytes += record.len() as u64;
         if kv.lease != 0 {
             self.leases.insert(kv.lease);
@@ -61,12 +71,18 @@ impl Listing {
         self.places.sort_unstable();
         // The source's order within a transaction is unknown, so its hash is not comparable. An
         // empty record says so, as it does after a revision bump.
-        self.places.push((revision, 0, 0));
-        for changes in self.places.chunk_by(|a, b| a.0 == b.0) {
-            for (sub, &(main, offset, length)) in (0..).zip(changes) {
-                let mut record = vec![0; length];
-                spool.read_exact_at(&mut record, offset)?;
-                out.put(revision_key(main, sub, false), record)?;
+        self.places.push(Place {
+            mod_revision: revision,
+            ..Place::default()
+        });
+        for changes in self
+            .places
+            .chunk_by(|a, b| a.mod_revision == b.mod_revision)
+        {
+            for (sub, place) in (0..).zip(changes) {
+                let mut record = vec![0; place.length];
+                spool.read_exact_at(&mut record, place.offset)?;
+                out.put(revision_key(place.mod_revision, sub, false), record)?;
             }
         }
 

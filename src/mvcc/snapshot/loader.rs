@@ -26,8 +26,10 @@ const BATCH_ATTEMPTS_MAX: usize = 10;
 pub struct KeyspaceLoader<'a> {
     store: &'a Store,
     layout: &'a Layout,
-    /// The maximum bytes and operations per batch.
-    batch_limits: (usize, usize),
+    /// The maximum size of a batch.
+    batch_bytes_max: usize,
+    /// The maximum number of operations in a batch.
+    batch_ops_max: usize,
     ops: Vec<Op>,
     bytes: usize,
     /// The ID of the last batch written, and the state record that refers to it.
@@ -52,13 +54,15 @@ impl<'a> KeyspaceLoader<'a> {
     /// to the store's limit, so that the keyspace is complete between batches.
     pub fn new(store: &'a Store, layout: &'a Layout, state: Option<&State>) -> Self {
         let bytes = store.limits().batch_bytes / 2;
+        let (batch_bytes_max, batch_ops_max) = match state {
+            None => (BATCH_BYTES_MAX.min(bytes), BATCH_OPS_MAX),
+            Some(_) => (bytes, LARGE_BATCH_OPS_MAX),
+        };
         Self {
             store,
             layout,
-            batch_limits: match state {
-                None => (BATCH_BYTES_MAX.min(bytes), BATCH_OPS_MAX),
-                Some(_) => (bytes, LARGE_BATCH_OPS_MAX),
-            },
+            batch_bytes_max,
+            batch_ops_max,
             ops: Vec::new(),
             bytes: 0,
             id: BatchId {
@@ -91,7 +95,8 @@ impl<'a> KeyspaceLoader<'a> {
         if self.live_bytes > bytes_max {
             self.commit().await?;
             self.live.clear();
-            (self.live_bytes, self.has_forgotten) = (0, true);
+            self.live_bytes = 0;
+            self.has_forgotten = true;
         }
         self.live_bytes += LIVE_KEY_BYTES + next.key.len();
 
@@ -113,7 +118,8 @@ impl<'a> KeyspaceLoader<'a> {
         let keys = [self.layout.state(), self.layout.current(key)];
         let mut consistency = Consistency::Serializable;
         for _ in 0..BATCH_ATTEMPTS_MAX {
-            match async { self.store.view(consistency).await?.get_many(&keys).await }.await {
+            let read = async { self.store.view(consistency).await?.get_many(&keys).await };
+            match read.await {
                 Ok(found) if found[0] == self.state => {
                     return found[1].clone().map(Current::decode).transpose();
                 }
@@ -144,15 +150,17 @@ impl<'a> KeyspaceLoader<'a> {
         let layout = self.layout;
         let key = stored.key.clone();
         let before = self.live.remove(&key[..]);
-        let put = match is_deletion {
-            true => None,
-            false => Some(self.version(at, stored).await?),
+        let put = if is_deletion {
+            None
+        } else {
+            Some(self.version(at, stored).await?)
         };
         self.keys += isize::from(put.is_some()) - isize::from(before.is_some());
 
         let lease = put.as_ref().map_or(0, |put| put.lease);
-        if let Some((_, old_lease)) =
-            before.filter(|(_, old_lease)| *old_lease != 0 && *old_lease != lease)
+        if let Some((_, old_lease)) = before
+            && old_lease != 0
+            && old_lease != lease
         {
             self.add(Op::Clear(layout.attachment(old_lease, &key)))
                 .await?;
@@ -162,11 +170,11 @@ impl<'a> KeyspaceLoader<'a> {
                 .await?;
         }
 
-        self.add(match &put {
+        let op = match &put {
             Some(put) => Op::Set(layout.current(&key), put.encode()),
             None => Op::Clear(layout.current(&key)),
-        })
-        .await?;
+        };
+        self.add(op).await?;
         if let Some(put) = &put {
             self.live
                 .insert(Box::from(&key[..]), (put.as_replaced(), lease));
@@ -218,7 +226,7 @@ impl<'a> KeyspaceLoader<'a> {
     /// Adds a store operation, first committing the pending batch if it is full.
     pub async fn add(&mut self, op: Op) -> Result<()> {
         let size = op.size_bytes();
-        if self.bytes + size > self.batch_limits.0 || self.ops.len() >= self.batch_limits.1 {
+        if self.bytes + size > self.batch_bytes_max || self.ops.len() >= self.batch_ops_max {
             self.commit().await?;
         }
         self.bytes += size;
@@ -255,7 +263,8 @@ impl<'a> KeyspaceLoader<'a> {
     /// shows whether the batch was applied, and a delayed attempt has no effect.
     async fn commit_as(&mut self, state: &State) -> Result<()> {
         self.bytes = 0;
-        let (key, state) = (self.layout.state(), state.encode());
+        let key = self.layout.state();
+        let state = state.encode();
         let mut ops = std::mem::take(&mut self.ops);
         ops.push(Op::Set(key.clone(), state.clone()));
         let before = self.state.replace(state.clone());

@@ -54,33 +54,35 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
     let Some(prefix) = store.find_instance(name).await? else {
         return Ok(false);
     };
-    let (layout, view) = (
-        Layout::new(prefix),
-        store.view(Consistency::Linearizable).await?,
-    );
-    if identity::is_unfinished(&view, &layout).await? {
-        if store.is_shared() {
-            let before = view.get(&layout.state()).await?;
-            tokio::time::sleep(RESTORE_ACTIVITY_WINDOW).await;
-            let view = store.view(Consistency::Linearizable).await?;
-            if view.get(&layout.state()).await? != before {
-                return Err(refused(
-                    "another process is copying into this keyspace: wait for it to finish",
-                ));
-            }
-        }
-        let overrides = Overrides::load(&view, &layout).await?;
-        store.remove_instance(name).await?;
-        if overrides != Overrides::default() {
-            let new_layout = Layout::new(store.instance_prefix(name).await?);
-            overrides.save(store, &new_layout).await?;
-        }
-        // The next copy may need the disk space.
-        store.sweep().await?;
-        let _ = store.reclaim().await;
-        return Ok(false);
+    let layout = Layout::new(prefix);
+    let view = store.view(Consistency::Linearizable).await?;
+    if !identity::is_unfinished(&view, &layout).await? {
+        return Ok(view.get(&layout.state()).await?.is_some());
     }
-    Ok(view.get(&layout.state()).await?.is_some())
+
+    // On a shared store, the copy may be unfinished because another process is still writing it.
+    if store.is_shared() {
+        let before = view.get(&layout.state()).await?;
+        tokio::time::sleep(RESTORE_ACTIVITY_WINDOW).await;
+        let view = store.view(Consistency::Linearizable).await?;
+        if view.get(&layout.state()).await? != before {
+            return Err(refused(
+                "another process is copying into this keyspace: wait for it to finish",
+            ));
+        }
+    }
+
+    let overrides = Overrides::load(&view, &layout).await?;
+    store.remove_instance(name).await?;
+    if overrides != Overrides::default() {
+        let new_layout = Layout::new(store.instance_prefix(name).await?);
+        overrides.save(store, &new_layout).await?;
+    }
+
+    // The next copy may need the disk space.
+    store.sweep().await?;
+    let _ = store.reclaim().await;
+    Ok(false)
 }
 
 /// A restored keyspace that no server has opened yet.
@@ -189,11 +191,12 @@ impl<'a> Mirror<'a> {
             None => None,
         };
 
-        let expected = (r#type != EventType::Delete as i32).then_some(kv);
-        match found == expected {
-            true => Ok(()),
-            false => Err(Error::Diverged),
+        let is_deletion = r#type == EventType::Delete as i32;
+        let expected = if is_deletion { None } else { Some(kv) };
+        if found != expected {
+            return Err(Error::Diverged);
         }
+        Ok(())
     }
 
     /// Applies all events of the next revisions, in order.
@@ -363,10 +366,10 @@ impl<'a> Mirror<'a> {
     }
 
     async fn end_if_full(&mut self) -> Result<()> {
-        match self.loader.is_full() {
-            true => self.end(self.state.revision).await,
-            false => Ok(()),
+        if self.loader.is_full() {
+            self.end(self.state.revision).await?;
         }
+        Ok(())
     }
 
     /// Commits the pending operations, which include all changes through `revision`.

@@ -60,10 +60,9 @@ pub(crate) struct Entry {
 impl SnapshotReader {
     /// Fails if the database is not etcd's.
     pub(crate) fn new(database: Database) -> Result<Self> {
-        let (Some(_), Some(meta)) = (
-            database.bucket(bucket::KEY)?,
-            database.bucket(bucket::META)?,
-        ) else {
+        let keys = database.bucket(bucket::KEY)?;
+        let meta = database.bucket(bucket::META)?;
+        let (Some(_), Some(meta)) = (keys, meta) else {
             return Err(corrupt_file("the key or meta bucket is missing"));
         };
 
@@ -116,8 +115,10 @@ impl SnapshotReader {
             return Err(Error::Compacted);
         }
 
-        let (mut entries, mut inline) = (Vec::new(), Vec::new());
-        let (mut newest, mut entries_max) = (self.compacted.max(1), UNSORTED_ENTRIES);
+        let mut entries = Vec::new();
+        let mut inline = Vec::new();
+        let mut newest = self.compacted.max(1);
+        let mut entries_max = UNSORTED_ENTRIES;
         self.changes::<Error>(|change| {
             let change = change?;
             newest = newest.max(change.at.main);
@@ -131,9 +132,10 @@ impl SnapshotReader {
             });
             entries.push(Entry {
                 key: Box::from(&change.kv.key[..]),
-                version: match change.is_deletion {
-                    true => 0,
-                    false => change.kv.version.max(1),
+                version: if change.is_deletion {
+                    0
+                } else {
+                    change.kv.version.max(1)
                 },
                 lease: change.kv.lease,
                 value_bytes: change.kv.value.len() as u32,
@@ -160,7 +162,8 @@ impl SnapshotReader {
 
     /// Reads the version that an entry of `index` refers to.
     pub(crate) fn read(&self, index: &Index, entry: &Entry) -> Result<KeyValue> {
-        let (at, length) = (entry.position, entry.record_bytes as usize);
+        let at = entry.position;
+        let length = entry.record_bytes as usize;
         let record = match index.inline.get(at as usize..at as usize + length) {
             Some(record) => record.to_vec(),
             None => self.database.read_at(at, length)?,

@@ -111,69 +111,19 @@ pub(crate) async fn restore_with_progress(
         );
         return Err(StoreError::Fatal(message.into()).into());
     }
-    let (file, within) = (database.clone(), layout.clone());
-    let limits = store.limits();
-    // Use a blocking thread, because the checks read from disk.
-    let checking = crate::task::spawn_blocking(move || {
-        check_roles(&file, limits.value_bytes)?;
-        check_keys(&file, &within, limits.key_bytes)
-    });
-    let total_bytes = checking.await.unwrap_or(Err(Error::Stopped))?;
+
+    let total_bytes = check_limits(store, &layout, &database).await?;
+
     let mut loader = KeyspaceLoader::new(store, &layout, None).compressing(compresses);
     loader.commit().await?;
-    let records = |bucket| read(&database, bucket);
-
-    let mut changes = records(bucket::KEY);
-    let mut done_bytes = 0;
-    // Unit tests use a low limit, so that they reach it.
-    let live_bytes_max = if cfg!(test) {
-        400
-    } else {
-        memory_limit_bytes() / 8
-    };
-    while let Some((at, value)) = changes.next().await? {
-        done_bytes += value.len() as u64;
-        progress(done_bytes, total_bytes);
-        let (at, is_deletion) = revision(&at).ok_or(corrupt_file("invalid revision"))?;
-        let stored =
-            KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
-        loader.prepare(&stored, live_bytes_max).await?;
-        loader.change(at, stored, is_deletion).await?;
-    }
-    let mut count = 0;
-    let mut leases = records(bucket::LEASE);
-    while let Some((_, lease)) = leases.next().await? {
-        let stored =
-            StoredLease::decode(lease).map_err(|_| corrupt_file("invalid lease record"))?;
-        let left = match stored.remaining_ttl {
-            0 => stored.ttl,
-            left => left,
-        };
-        let lease = lease::undated(stored.ttl, left);
-        loader.set(layout.lease(stored.id), lease.encode()).await?;
-        count += 1;
-    }
-    let mut raised = Vec::new();
-    let mut alarms = records(bucket::ALARM);
-    while let Some((alarm, _)) = alarms.next().await? {
-        raised.push(AlarmMember::decode(alarm).map_err(|_| corrupt_file("invalid alarm record"))?);
-    }
-    loader
-        .set(layout.meta(alarm::META), alarm::encode(&raised))
-        .await?;
+    load_changes(&mut loader, &database, move |done_bytes| {
+        progress(done_bytes, total_bytes)
+    })
+    .await?;
+    let leases = load_leases(&mut loader, &layout, &database).await?;
+    let alarms = load_alarms(&mut loader, &layout, &database).await?;
     let auth = rules(&mut loader, &layout, &database).await?;
-    let mut compacted = -1;
-    let mut meta = records(bucket::META);
-    while let Some((key, value)) = meta.next().await? {
-        if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
-            compacted = compacted.max(
-                revision(&value)
-                    .ok_or(corrupt_file("invalid compaction revision"))?
-                    .0
-                    .main,
-            );
-        }
-    }
+    let mut compacted = compacted_revision(&database).await?;
 
     let newest = raise(loader.newest.max(compacted));
     let revision = newest
@@ -193,16 +143,109 @@ pub(crate) async fn restore_with_progress(
         auth,
         ..State::initial(compresses)
     };
-    alarm::set_flags(&mut state, &raised);
+    alarm::set_flags(&mut state, &alarms);
     let restored = Restored {
         revision,
         compacted,
         keys: loader.keys.unsigned_abs(),
         changes: loader.changes,
-        leases: count,
+        leases,
     };
     loader.end(&state).await?;
     Ok(restored)
+}
+
+/// Rejects a file that exceeds the store's limits. Returns the size of all its changes.
+async fn check_limits(store: &Store, layout: &Layout, database: &Arc<Database>) -> Result<u64> {
+    let database = database.clone();
+    let layout = layout.clone();
+    let limits = store.limits();
+    // Use a blocking thread, because the checks read from disk.
+    let checking = crate::task::spawn_blocking(move || {
+        check_roles(&database, limits.value_bytes)?;
+        check_keys(&database, &layout, limits.key_bytes)
+    });
+    checking.await.unwrap_or(Err(Error::Stopped))
+}
+
+/// Loads the changes of a file, and calls `progress` with the bytes read so far.
+async fn load_changes(
+    loader: &mut KeyspaceLoader<'_>,
+    database: &Arc<Database>,
+    progress: impl Fn(u64),
+) -> Result<()> {
+    let mut changes = read(database, bucket::KEY);
+    let mut done_bytes = 0;
+    // Unit tests use a low limit, so that they reach it.
+    let live_bytes_max = if cfg!(test) {
+        400
+    } else {
+        memory_limit_bytes() / 8
+    };
+
+    while let Some((at, value)) = changes.next().await? {
+        done_bytes += value.len() as u64;
+        progress(done_bytes);
+
+        let (at, is_deletion) = revision(&at).ok_or(corrupt_file("invalid revision"))?;
+        let stored =
+            KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
+        loader.prepare(&stored, live_bytes_max).await?;
+        loader.change(at, stored, is_deletion).await?;
+    }
+    Ok(())
+}
+
+/// Loads the leases of a file and returns their number.
+async fn load_leases(
+    loader: &mut KeyspaceLoader<'_>,
+    layout: &Layout,
+    database: &Arc<Database>,
+) -> Result<usize> {
+    let mut count = 0;
+    let mut leases = read(database, bucket::LEASE);
+    while let Some((_, lease)) = leases.next().await? {
+        let stored =
+            StoredLease::decode(lease).map_err(|_| corrupt_file("invalid lease record"))?;
+        let left = match stored.remaining_ttl {
+            0 => stored.ttl,
+            left => left,
+        };
+        let lease = lease::undated(stored.ttl, left);
+        loader.set(layout.lease(stored.id), lease.encode()).await?;
+        count += 1;
+    }
+    Ok(count)
+}
+
+/// Loads the active alarms of a file and returns them.
+async fn load_alarms(
+    loader: &mut KeyspaceLoader<'_>,
+    layout: &Layout,
+    database: &Arc<Database>,
+) -> Result<Vec<AlarmMember>> {
+    let mut raised = Vec::new();
+    let mut alarms = read(database, bucket::ALARM);
+    while let Some((alarm, _)) = alarms.next().await? {
+        raised.push(AlarmMember::decode(alarm).map_err(|_| corrupt_file("invalid alarm record"))?);
+    }
+    loader
+        .set(layout.meta(alarm::META), alarm::encode(&raised))
+        .await?;
+    Ok(raised)
+}
+
+/// Returns the compacted revision of a file, or -1 if there is none.
+async fn compacted_revision(database: &Arc<Database>) -> Result<i64> {
+    let mut compacted = -1;
+    let mut meta = read(database, bucket::META);
+    while let Some((key, value)) = meta.next().await? {
+        if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
+            let (at, _) = revision(&value).ok_or(corrupt_file("invalid compaction revision"))?;
+            compacted = compacted.max(at.main);
+        }
+    }
+    Ok(compacted)
 }
 
 /// Loads the users and roles of a file and returns its auth state.
@@ -261,12 +304,14 @@ pub fn check_roles(database: &Database, max: usize) -> Result<()> {
     let Some(roles) = database.bucket(bucket::AUTH_ROLES)? else {
         return Ok(());
     };
-    roles.walk(|name, role, _| match role.len() > max {
-        true => Err(Error::RoleTooLarge {
-            role: String::from_utf8_lossy(name).into_owned(),
-            max,
-        }),
-        false => Ok(()),
+    roles.walk(|name, role, _| {
+        if role.len() > max {
+            return Err(Error::RoleTooLarge {
+                role: String::from_utf8_lossy(name).into_owned(),
+                max,
+            });
+        }
+        Ok(())
     })
 }
 
@@ -345,7 +390,8 @@ fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
     let (chunks, read) = mpsc::channel(1);
     let database = database.clone();
     crate::task::spawn_blocking(move || {
-        let (mut chunk, mut bytes) = (Vec::new(), 0);
+        let mut chunk = Vec::new();
+        let mut bytes = 0;
         let walked = database.bucket(bucket).and_then(|found| match found {
             None => Ok(()),
             Some(found) => found.walk(|key, value, _| {
@@ -380,7 +426,10 @@ pub(super) fn revision(bytes: &[u8]) -> Option<(Revision, bool)> {
         [b't'] => true,
         _ => return None,
     };
-    (main >= 0).then_some((Revision { main, sub }, is_deletion))
+    if main < 0 {
+        return None;
+    }
+    Some((Revision { main, sub }, is_deletion))
 }
 
 #[cfg(test)]

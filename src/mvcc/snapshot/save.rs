@@ -86,15 +86,8 @@ pub async fn save(
         Ok(file.0)
     };
     let sending = async move {
-        send(
-            store,
-            layout,
-            view,
-            about,
-            &parts,
-            Reservation::up_to(usize::MAX),
-        )
-        .await
+        let memory = Reservation::up_to(usize::MAX);
+        send(store, layout, view, about, &parts, memory).await
     };
 
     let (file, sent): (Result<File>, _) = tokio::join!(writing, sending);
@@ -220,7 +213,7 @@ async fn send_measured(
     }
 
     let mut pages = changes.finish(others)?;
-    if (&pages.bytes, &pages.meta) != (bytes, meta_pages) {
+    if pages.bytes != *bytes || pages.meta != *meta_pages {
         return Err(overtaken());
     }
     outlet.send(&mut pages, 0).await
