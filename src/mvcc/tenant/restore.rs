@@ -38,7 +38,8 @@ pub(crate) struct Restore {
     /// Unless it is 0, the revision is [raised](revision_after), and all history is marked as
     /// compacted.
     pub(crate) bump: i64,
-    /// Whether the operator has given no bump, so that it need not be the least increase.
+    /// Whether `bump` is only the default. If the operator has given it, the revision rises by at
+    /// least that number, even if it then passes the clock.
     pub(crate) is_default_bump: bool,
     /// These replace the instance's settings, unless the instance has been written to.
     pub(crate) settings: Option<Settings>,
@@ -67,8 +68,8 @@ impl Restore {
         Ok(revision)
     }
 
-    /// Restores `database` beside the instance, and then replaces it in one step. Nothing changes if
-    /// `cancelled` completes before that step. The caller must sweep the store afterwards.
+    /// Restores `database` beside the instance, and then replaces it in one step. Nothing changes
+    /// if `cancelled` completes before that step. The caller must sweep the store afterwards.
     pub(crate) async fn run(
         &self,
         database: Arc<Database>,
@@ -95,7 +96,8 @@ impl Restore {
             Err(error) => error,
         };
 
-        // The restore has failed. Remove the copy, and the instance too if it only reserves the name.
+        // The restore has failed. Remove the copy, and also the instance if that only reserves the
+        // name.
         store.remove_instance(&copy).await?;
         let left = catalog::details(store, name, catalog::layout(store, name).await?).await?;
         if left.suspension == Some(Suspension::ByRestore) && left.entry.revision.is_none() {

@@ -245,8 +245,8 @@ pub async fn recorded(view: &View, layout: &Layout) -> Result<Option<u64>> {
     Ok(record.map(decode).transpose()?.map(|(bytes, _)| bytes))
 }
 
-/// Returns the bytes added by a put of `key`, or by a delete if `put` is `None`. A blob that is long
-/// or not in memory counts as uncompressed.
+/// Returns the bytes added by a put of `key`, or by a delete if `put` is `None`. A blob that is
+/// long or not in memory counts as uncompressed.
 pub fn change_bytes(key: &[u8], put: Option<&Current>) -> u64 {
     let blob = put.and_then(|put| {
         let blob = put.value.blob()?;

@@ -103,7 +103,8 @@ impl Sequencer {
         let extended = evaluation.extend(waiting, limits).await;
         evaluation.before = evaluation.overlay.last_step().unwrap_or(before);
         let error = match extended {
-            // The transaction has ended, possibly with an error that its changes go with.
+            // No change is left in an open transaction, so the request has ended. Its response
+            // is sent after the last step, even if it is an error.
             Ok(()) if evaluation.overlay.written() == 0 => return Ok(None),
             Ok(()) => evaluation.responses.pop().and_then(Result::err),
             Err(error) => Some(error),
