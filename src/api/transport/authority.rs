@@ -122,6 +122,7 @@ impl AuthorityRewriter {
             }
             return self.preface_seen;
         }
+
         let [a, b, c, kind, ..] = *next else {
             return false;
         };
@@ -130,9 +131,11 @@ impl AuthorityRewriter {
             self.over = true;
             return false;
         }
+
         let Some(frame) = next.get_mut(..FRAME_HEADER_BYTES + length) else {
             return false;
         };
+
         if kind == HEADERS {
             self.has_rewritten |= rewrite_frame(frame);
             self.over = !self.has_rewritten;
@@ -158,6 +161,7 @@ fn rewrite_frame(frame: &mut [u8]) -> bool {
     if header[FLAGS] & FLAG_PRIORITY != 0 {
         start += PRIORITY_BYTES;
     }
+
     let block = payload.get_mut(start..).unwrap_or_default();
     match find_authority(block) {
         Some(Found::Text(huffman, authority)) => rewrite_authority(huffman, authority),
@@ -199,6 +203,7 @@ fn find_authority(block: &mut [u8]) -> Option<Found<'_>> {
                 is_authority = block[start..end] == AUTHORITY_NAME;
                 at = end;
             }
+
             let (huffman, start, end) = text(block, at)?;
             if is_authority {
                 return Some(Found::Text(huffman, block.get_mut(start..end)?));
@@ -216,6 +221,7 @@ fn integer(block: &[u8], at: usize, prefix_bits: u32) -> Option<(usize, usize)> 
     if value < full {
         return Some((value, at));
     }
+
     // Three continuation bytes already exceed the frame size limit.
     for shift in [0, 7, 14] {
         let byte = usize::from(*block.get(at)?);
@@ -247,6 +253,7 @@ fn rewrite_authority(huffman: bool, authority: &mut [u8]) -> bool {
         }
         return is_invalid;
     }
+
     let Some((letters, bits, true)) = measure(authority) else {
         return false;
     };
@@ -260,6 +267,7 @@ fn rewrite_authority(huffman: bool, authority: &mut [u8]) -> bool {
 fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
     let (mut letters, mut end, mut is_invalid) = (0, 0, false);
     loop {
+        // Read one code, trying each length in turn. `first` is the lowest code of `length` bits.
         let (mut code, mut first, mut length) = (0, 0, 0);
         let is_letter = |(bits, count): (usize, u32)| {
             while length < bits {
@@ -273,6 +281,7 @@ fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
             first += count;
             Some(is_letter)
         };
+
         let found = CODES
             .into_iter()
             .map(is_letter)
@@ -296,6 +305,7 @@ fn write_name(text: &mut [u8], letters: usize, bits: usize) {
         // The string would have been shorter unencoded, so encoders do not produce it.
         return;
     }
+
     let mut at = 0;
     for _ in 0..letters {
         let longer = more.min(NAME.len() - 1);

@@ -89,6 +89,7 @@ impl ConnectionBudget {
             .max(streams.saturating_mul(2 * CALL_BYTES))
             .max(limits.message_bytes_max().saturating_mul(8))
             .min(usize::MAX >> 3);
+
         Arc::new(Self {
             client,
             account: Account::open(memory, calls_bytes_max),
@@ -119,11 +120,16 @@ impl ConnectionBudget {
         request: &Request<B>,
     ) -> Result<Arc<CallBudget>, Status> {
         let uri = request.uri();
-        let target = uri.path_and_query().map_or(0, |it| it.as_str().len());
-        let authority = uri.authority().map_or(0, |it| it.as_str().len());
+        let target = uri
+            .path_and_query()
+            .map_or(0, |target| target.as_str().len());
+        let authority = uri
+            .authority()
+            .map_or(0, |authority| authority.as_str().len());
         let fields = request.headers().iter();
         let fields = fields.map(|(name, value)| FIELD_BYTES + name.as_str().len() + value.len());
         let bytes = CALL_BYTES + target + authority + fields.sum::<usize>();
+
         let reserved = self.reserve(share_of(uri.path()), bytes)?;
         Ok(Arc::new(CallBudget {
             connection: self.clone(),
@@ -140,13 +146,14 @@ impl ConnectionBudget {
     fn reserve(&self, share: Share, bytes: usize) -> Result<Reserved, Status> {
         self.account
             .reserve(share, bytes)
-            .map_err(|it| self.reject(it))
+            .map_err(|refusal| self.reject(refusal))
     }
 
     fn reject(&self, refusal: Refusal) -> Status {
         if let Refusal::Server(share) = refusal {
             return self.memory().reject(share).into();
         }
+
         if !self.has_warned.swap(true, Relaxed) {
             tracing::warn!(
                 remote = self.client.map(|client| client.to_string()),
@@ -206,7 +213,7 @@ pub(super) fn is_long(path: &str) -> bool {
     let method = path.rsplit('/').next().unwrap_or_default();
     LONG_METHODS
         .iter()
-        .any(|it| it.eq_ignore_ascii_case(method))
+        .any(|long| long.eq_ignore_ascii_case(method))
 }
 
 /// The memory of one call. It stays reserved until the call's last chunk has been written.
@@ -233,7 +240,9 @@ impl CallBudget {
         let more = bytes.saturating_sub(self.request_bytes.load(Relaxed));
         if more > 0 {
             match &mut *self.request.lock() {
-                Some(held) => held.grow(more).map_err(|it| self.connection.reject(it))?,
+                Some(held) => held
+                    .grow(more)
+                    .map_err(|refusal| self.connection.reject(refusal))?,
                 none => *none = Some(self.connection.reserve(Share::Requests, more)?),
             }
             self.request_bytes.store(bytes, Relaxed);
@@ -272,6 +281,7 @@ impl CallBudget {
         if is_all {
             connection.memory().admit_response(data.len())?;
         }
+
         let charge = if data.len() <= INCLUDED_BYTES {
             Charge::Included
         } else if connection.response_bytes.load(Relaxed) < RESPONSES_BYTES {

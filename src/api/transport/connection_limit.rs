@@ -73,18 +73,20 @@ impl ConnectionLimit {
 
     /// Returns the permit for a new connection to `url`, or `None` if the caller must close it.
     pub(super) async fn admit(&self, url: impl FnOnce() -> String) -> Option<OwnedSemaphorePermit> {
-        if let Some(memory) = self.memory.as_ref().filter(|it| it.is_exhausted()) {
+        if let Some(memory) = self.memory.as_ref().filter(|memory| memory.is_exhausted()) {
             // `reject` counts the refusal and logs its reason.
             memory.reject(Share::Calls);
             self.refused.add(1);
             return None;
         }
+
         let permits = || self.permits.iter().cloned();
-        let mut permit = permits().find_map(|it| it.try_acquire_owned().ok());
+        let mut permit = permits().find_map(|semaphore| semaphore.try_acquire_owned().ok());
         if permit.is_none() && !self.is_full.load(Relaxed) {
-            let freed = select_all(permits().map(|it| Box::pin(it.acquire_owned())));
+            let freed = select_all(permits().map(|semaphore| Box::pin(semaphore.acquire_owned())));
             permit = timeout(WAIT_MAX, freed).await.ok().and_then(|it| it.0.ok());
         }
+
         self.is_full.store(permit.is_none(), Relaxed);
         if permit.is_none() {
             self.refused.add(1);

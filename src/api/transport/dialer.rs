@@ -93,10 +93,12 @@ impl Files {
         };
         let certificate = read(&self.certificate, Content::Certificates)?;
         let key = read(&self.key, Content::PrivateKey)?;
+
         let authorities = self.authorities.clone().or_else(tls::system_authorities);
         let authorities = authorities
             .ok_or("no trusted CA file is configured and no system CA bundle was found")?;
         let authorities = read(&authorities, Content::Certificates)?;
+
         Ok(Contents {
             certificate,
             key,
@@ -129,6 +131,7 @@ impl Trust {
             }
             Self::Anyone => (tls::Trust::Anyone, None),
         };
+
         Encryption::with_allowlist(trust, identity, allowlist).map_err(|error| error_chain(&error))
     }
 }
@@ -215,8 +218,8 @@ impl Dialer {
 
     /// Opens a connection to `url` for HTTP/1.1. The error describes why that failed.
     pub(crate) async fn stream(&self, url: &str) -> Result<Box<dyn Io>, String> {
-        let way = self.connector(url).await?;
-        match tokio::time::timeout(self.timeout(), way.open(HTTP1)).await {
+        let connector = self.connector(url).await?;
+        match tokio::time::timeout(self.timeout(), connector.open(HTTP1)).await {
             Ok(Ok((stream, _))) => Ok(stream),
             Ok(Err(error)) => Err(error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),
@@ -230,21 +233,23 @@ impl Dialer {
     /// Returns the reason if the URL or TLS settings are invalid, or if connecting fails or times
     /// out.
     pub async fn open(&self, url: &str) -> Result<Channel, String> {
-        let way = self.connector(url).await?;
+        let connector = self.connector(url).await?;
         // The connector handles TLS, so tonic treats the stream as plaintext.
-        let endpoint = configured(Uri::from_static(LOCAL_URL)).origin(way.target.origin.clone());
+        let endpoint =
+            configured(Uri::from_static(LOCAL_URL)).origin(connector.target.origin.clone());
         let timeout = self.timeout();
-        let connector = tower::service_fn(move |_| {
-            let way = way.clone();
+        let service = tower::service_fn(move |_| {
+            let connector = connector.clone();
             async move {
-                let (stream, meter) = way.open(HTTP2).await?;
+                let (stream, meter) = connector.open(HTTP2).await?;
                 io::Result::Ok(TokioIo::new(Watchdog::wrap(stream, meter, timeout)))
             }
         });
+
         // tonic's connect timeout does not cover the HTTP/2 handshake.
         let endpoint = endpoint.connect_timeout(timeout);
         // Without the box, Rust 1.90 cannot prove that the futures of the callers are `Send`.
-        let connecting = endpoint.connect_with_connector(connector).boxed();
+        let connecting = endpoint.connect_with_connector(service).boxed();
         match tokio::time::timeout(timeout, connecting).await {
             Ok(opened) => opened.map_err(|error| error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),
@@ -298,6 +303,7 @@ impl Target {
             .iter()
             .find_map(|(scheme, origin)| Some((url.strip_prefix(scheme)?, origin)));
         let origin = socket.map_or(url, |(_, origin)| origin);
+
         Ok(Self {
             origin: origin.parse().map_err(|error| error_chain(&error))?,
             socket: socket.map(|(path, _)| path.strip_prefix("//").unwrap_or(path).into()),
@@ -318,11 +324,11 @@ impl Target {
         if self.socket.is_some() {
             return Ok(Vec::new());
         }
-        let usual = match self.is_encrypted() {
+        let default_port = match self.is_encrypted() {
             true => HTTPS_PORT,
             false => HTTP_PORT,
         };
-        let (host, port) = (self.host(), self.origin.port_u16().unwrap_or(usual));
+        let (host, port) = (self.host(), self.origin.port_u16().unwrap_or(default_port));
         let resolved = tokio::time::timeout(RESOLVE_TIMEOUT, resolve(host, port)).await;
         let resolved = resolved.unwrap_or_else(|elapsed| Err(elapsed.into()));
         resolved.map_err(|error| format!("cannot resolve {host}: {error}"))
@@ -337,6 +343,7 @@ impl Target {
         if let Some(path) = &self.socket {
             return Ok((Box::new(UnixStream::connect(path).await?), Meter::default()));
         }
+
         let stream = connect_to_any(addresses.to_vec(), local).await?;
         // Without the option, which some kernels lack, the connection still works.
         #[cfg(target_os = "linux")]
@@ -351,7 +358,8 @@ pub(crate) async fn connect(host: &str, port: u16) -> io::Result<TcpStream> {
     connect_to_any(resolve(host, port).await?, None).await
 }
 
-/// If `local` is given, it is the source address and only addresses of its family are tried.
+/// Connects to the first of `addresses` that responds. If `local` is given, it is the source
+/// address and only addresses of its family are tried.
 async fn connect_to_any(
     mut addresses: Vec<SocketAddr>,
     local: Option<IpAddr>,
@@ -359,6 +367,7 @@ async fn connect_to_any(
     if let Some(local) = local {
         addresses.retain(|address| address.is_ipv4() == local.is_ipv4());
     }
+
     let attempts = addresses.into_iter();
     let stream = first(attempts.map(move |address| connect_to(address, local))).await?;
     stream.set_nodelay(true)?;
@@ -389,6 +398,7 @@ async fn first<T>(
             None if begun.is_empty() => return Err(failed),
             None => {}
         }
+
         match tokio::time::timeout(ATTEMPT_DELAY, begun.next()).await {
             Ok(Some(Ok(done))) => return Ok(done),
             Ok(Some(Err(error))) => failed = error,

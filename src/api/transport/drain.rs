@@ -42,6 +42,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Send + 'static> BodyDrain<B>
         if body.size_hint().lower() > bytes_max as u64 {
             return false;
         }
+
         let mut body = axum::body::Body::new(body).into_data_stream();
         let mut left = bytes_max;
         loop {

@@ -45,6 +45,7 @@ pub(super) fn decode_printable(headers: &mut HeaderMap) {
     let Some(message) = headers.get_mut(Status::GRPC_MESSAGE) else {
         return;
     };
+
     let (mut rest, mut plain) = (message.as_bytes(), Vec::new());
     while let [first, after @ ..] = rest {
         let digits = after.get(..2).filter(|_| *first == b'%');
@@ -62,6 +63,7 @@ pub(super) fn decode_printable(headers: &mut HeaderMap) {
             }
         }
     }
+
     if let Ok(plain) = HeaderValue::from_bytes(&plain) {
         *message = plain;
     }
@@ -75,10 +77,12 @@ pub(crate) struct SplitMessages;
 impl SplitMessages {
     /// Marks the response without its events. Their encoded size follows the mark, as a `u64`.
     pub(crate) const HEAD: u8 = 0;
-    /// Mark a response that has only events, and the last of those.
+    /// Marks a response that has only events.
     pub(crate) const EVENTS: u8 = 1;
+    /// Marks the last response that has only events.
     pub(crate) const LAST_EVENTS: u8 = 2;
 }
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -67,9 +67,11 @@ impl Hooks for HalfClose {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let room = buffer.remaining();
+        let capacity = buffer.remaining();
         ready!(stream.poll_read(context, buffer))?;
-        if room > 0 && buffer.remaining() == room {
+
+        // A read that could have returned bytes and returns none is the end of the input.
+        if capacity > 0 && buffer.remaining() == capacity {
             let (is_running, is_write_blocked) = (self.is_running(), self.is_write_blocked);
             let start = || (Instant::now(), Box::pin(sleep(CHECK_INTERVAL)));
             let (since, timer) = self.ended.get_or_insert_with(start);

@@ -67,6 +67,7 @@ impl<S: AsyncWrite + Unpin, H: Hooks> AsyncWrite for Hooked<S, H> {
             [only] => Pin::new(stream).poll_write(context, only),
             _ => Pin::new(stream).poll_write_vectored(context, slices),
         };
+
         let taken = match result {
             Poll::Ready(Ok(taken)) => taken,
             _ => 0,

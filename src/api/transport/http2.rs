@@ -59,6 +59,13 @@ const ROUNDS_MAX: usize = 4;
 
 /// Serves the calls of a connection until the client closes it. Once `stopping` completes, new
 /// calls are refused and in-flight calls finish.
+///
+/// The connection's task does three things each time that it is woken:
+///
+/// 1. It begins a graceful shutdown if the server has begun to stop.
+/// 2. It starts the new calls, and advances those that run inline.
+/// 3. It disconnects a client that is dead or has stopped reading. The final frames then have
+///    [`GOAWAY_TIMEOUT`] to be sent.
 pub(crate) async fn serve<S, L, A, B>(
     mut io: impl AsyncRead + AsyncWrite + Unpin,
     meter: Meter,
@@ -74,8 +81,9 @@ where
     B: Body<Data = Bytes, Error: Into<StdError>> + Send + Unpin + 'static,
 {
     let (stream, driver) = coalesce(&mut io);
-    let underway = PendingCalls::default();
-    let others = underway.clone();
+    let spawned = PendingCalls::default();
+    let all_spawned = spawned.clone();
+
     // Box the future, or the connection task would reserve space for it more than once.
     let serving = Box::pin(async move {
         let mut connection = Builder::new()
@@ -91,12 +99,14 @@ where
             .max_send_buffer_size(WAITING_BYTES_MAX)
             .handshake::<_, Chunk>(stream)
             .await?;
+
         let interval = limits.keepalive_interval;
         let mut keepalive = interval
             .zip(connection.ping_pong())
             .map(|(interval, pings)| {
                 Keepalive::new(pings, meter, interval, limits.keepalive_timeout)
             });
+
         let mut goaway_timer = None;
         let mut stopping = pin!(stopping);
         let mut is_stopping = false;
@@ -105,15 +115,17 @@ where
         let mut calls = FuturesUnordered::new();
         let suppressor = Arc::new(WakeSuppressor::default());
         let waker = Waker::from(suppressor.clone());
+
         poll_fn(move |context| {
             if !is_stopping && stopping.as_mut().poll(context).is_ready() {
                 is_stopping = true;
                 connection.graceful_shutdown();
             }
+
             let ended = suppressor.run_rounds(context.waker(), || {
                 // `FuturesUnordered` also wakes this waker each time it has polled all calls.
-                let mut beside = Context::from_waker(&waker);
-                while let Poll::Ready(next) = connection.poll_accept(&mut beside) {
+                let mut round = Context::from_waker(&waker);
+                while let Poll::Ready(next) = connection.poll_accept(&mut round) {
                     let Some(next) = next.transpose()? else {
                         return Ok(ControlFlow::Break(()));
                     };
@@ -138,31 +150,32 @@ where
                     match handler(request) {
                         Dispatch::Short(responding) => {
                             let mut call = ResponseWriter::new(responding, respond, None);
-                            if call.poll_unpin(&mut beside).is_pending() {
+                            if call.poll_unpin(&mut round).is_pending() {
                                 calls.push(call);
                             }
                         }
                         Dispatch::Long(responding) => {
-                            let underway = Some(underway.begin());
-                            tokio::spawn(ResponseWriter::new(responding, respond, underway));
+                            let spawned = Some(spawned.begin());
+                            tokio::spawn(ResponseWriter::new(responding, respond, spawned));
                         }
                     }
                 }
                 // Once the cooperative budget is spent, a polled call would only wake itself again.
                 while has_budget_remaining()
-                    && let Poll::Ready(Some(())) = calls.poll_next_unpin(&mut beside)
+                    && let Poll::Ready(Some(())) = calls.poll_next_unpin(&mut round)
                 {
                 }
                 // If the budget is spent, this schedules a wake-up after other tasks have run.
-                let _ = poll_proceed(&mut beside);
+                let _ = poll_proceed(&mut round);
                 Ok(ControlFlow::Continue(()))
             })?;
+
             if ended.is_break() {
                 return Poll::Ready(Ok(()));
             }
             let is_dead = keepalive
                 .as_mut()
-                .is_some_and(|it| it.poll(context).is_ready());
+                .is_some_and(|keepalive| keepalive.poll(context).is_ready());
             if is_dead || stalled.as_mut().poll(context).is_ready() {
                 keepalive = None;
                 connection.abrupt_shutdown(match is_dead {
@@ -179,7 +192,8 @@ where
         })
         .await
     });
-    let result = driver.drive(serving, || others.count() > 0).await;
+    let result = driver.drive(serving, || all_spawned.count() > 0).await;
+
     // A client that is still reading its last response keeps sending window updates. On a closed
     // socket these would make the kernel reset the connection and discard unsent data, so keep
     // reading for a while.
@@ -200,6 +214,7 @@ fn admit(
             status,
         ));
     }
+
     let deadline = protocol::check(request)?;
     match budget.admit(request) {
         Ok(reserved) => Ok((deadline, reserved)),
@@ -235,6 +250,7 @@ impl WakeSuppressor {
     ) -> Result<ControlFlow<()>, h2::Error> {
         self.task.register(task);
         self.is_polling.store(true, Ordering::SeqCst);
+
         for _ in 0..ROUNDS_MAX {
             // Clear the flag before the round, since a later wake-up may be for something that the
             // round has already polled.
@@ -246,6 +262,7 @@ impl WakeSuppressor {
                 break;
             }
         }
+
         self.is_polling.store(false, Ordering::SeqCst);
         if self.is_woken.load(Ordering::SeqCst) {
             self.task.wake();

@@ -130,8 +130,8 @@ impl Listener {
     /// # Errors
     ///
     /// Fails if the address cannot be resolved or bound, or a stale socket file cannot be removed.
-    pub async fn bind_place(place: &ListenAddress, tls: Option<Arc<Tls>>) -> io::Result<Self> {
-        match place {
+    pub async fn bind_place(address: &ListenAddress, tls: Option<Arc<Tls>>) -> io::Result<Self> {
+        match address {
             ListenAddress::Tcp { host, port } => Self::bind(host, *port, tls).await,
             ListenAddress::Unix(path) => {
                 if is_stale_socket(path).await {
@@ -160,6 +160,7 @@ impl Listener {
                 Socket::Unix(copy, path.clone(), None)
             }
         };
+
         let tls_mode = self.tls_mode.clone();
         Some(Self { socket, tls_mode })
     }
@@ -175,14 +176,14 @@ impl Listener {
 
     /// Returns the URL that clients use for this listener.
     pub fn url(&self) -> String {
-        let place = match &self.socket {
+        let address = match &self.socket {
             Socket::Tcp(_, address) => ListenAddress::Tcp {
                 host: address.ip().to_string(),
                 port: address.port(),
             },
             Socket::Unix(_, path, _) => ListenAddress::Unix(path.clone()),
         };
-        place.url(!matches!(self.tls_mode, TlsMode::Plain))
+        address.url(!matches!(self.tls_mode, TlsMode::Plain))
     }
 
     async fn accept(&self) -> io::Result<(Accepted, Origin)> {
@@ -216,14 +217,14 @@ impl Listener {
             };
             match accepted {
                 Ok((stream, origin)) => {
-                    let Some(place) = limit.admit(|| self.url()).await else {
+                    let Some(permit) = limit.admit(|| self.url()).await else {
                         continue;
                     };
                     let opening = crate::task::spawn(open(
                         stream,
                         origin,
                         self.tls_mode.clone(),
-                        place,
+                        permit,
                         ready.clone(),
                     ));
                     if is_for_peers {
@@ -247,7 +248,9 @@ impl Drop for Listener {
     fn drop(&mut self) {
         // Another server may have replaced the socket file.
         if let Socket::Unix(_, path, Some(inode)) = &self.socket
-            && path.symlink_metadata().is_ok_and(|it| it.ino() == *inode)
+            && path
+                .symlink_metadata()
+                .is_ok_and(|file| file.ino() == *inode)
         {
             // Ignore errors, since a stale socket file is harmless.
             let _ = std::fs::remove_file(path);
@@ -260,6 +263,7 @@ impl Drop for Listener {
 pub(crate) async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, SocketAddr)> {
     let mut addresses = resolve(host, port).await?;
     addresses.sort_by_key(SocketAddr::is_ipv6);
+
     let mut failure = io::ErrorKind::AddrNotAvailable.into();
     for mut address in addresses {
         let bound = match address.ip().is_unspecified() {
@@ -288,6 +292,7 @@ async fn listen_everywhere(address: SocketAddr) -> io::Result<TcpListener> {
         socket.bind((Ipv6Addr::UNSPECIFIED, address.port()).into())?;
         socket.listen(BACKLOG)
     };
+
     match both() {
         // IPv6 may be unavailable.
         Err(error) if error.kind() != io::ErrorKind::AddrInUse => TcpListener::bind(address).await,
@@ -356,6 +361,7 @@ fn log_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
     if error.kind() == io::ErrorKind::UnexpectedEof {
         return tracing::debug!(%error, "TLS handshake failed");
     }
+
     let address = |address: Option<SocketAddr>| address.map(|address| address.to_string());
     let shown = rejected.shown.as_ref();
     // The message and field names are etcd's.
@@ -370,11 +376,12 @@ fn log_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
     );
 }
 
+/// Performs the TLS handshake, if there is one, and passes the connection to `ready`.
 async fn open(
     stream: Accepted,
     mut origin: Origin,
     tls_mode: TlsMode,
-    place: OwnedSemaphorePermit,
+    permit: OwnedSemaphorePermit,
     ready: mpsc::Sender<Connection>,
 ) {
     let tls = match tls_mode {
@@ -392,6 +399,7 @@ async fn open(
             }
         }
     };
+
     let meter = match &stream {
         Accepted::Tcp(stream) => Meter::of(stream),
         Accepted::Unix(_) => Meter::default(),
@@ -414,11 +422,12 @@ async fn open(
             Err(_) => return tracing::debug!("TLS handshake timed out"),
         },
     };
+
     let hooks = Opened {
         meter,
         origin,
         rewriter: Some(AuthorityRewriter::default()),
-        _permit: place,
+        _permit: permit,
         _held: None,
     };
     // Sending fails during shutdown, which drops and closes the connection.
@@ -435,6 +444,7 @@ pub(crate) fn connections(
     for listener in listeners {
         crate::task::spawn(listener.accept_forever(limit.clone(), ready.clone()));
     }
+
     futures_util::stream::poll_fn(move |context| taken.poll_recv(context))
 }
 
@@ -471,13 +481,13 @@ impl Connection {
     pub(crate) async fn begins_with_http2(&mut self) -> io::Result<bool> {
         poll_fn(|context| {
             loop {
-                let Some(start) = &mut self.hooks.rewriter else {
+                let Some(rewriter) = &mut self.hooks.rewriter else {
                     return Poll::Ready(Ok(false));
                 };
-                if let Some(is_http2) = start.is_http2() {
+                if let Some(is_http2) = rewriter.is_http2() {
                     return Poll::Ready(Ok(is_http2));
                 }
-                ready!(poll_begin(Pin::new(&mut self.stream), start, context))?;
+                ready!(poll_begin(Pin::new(&mut self.stream), rewriter, context))?;
             }
         })
         .await
@@ -487,15 +497,15 @@ impl Connection {
 /// Reads more bytes into the authority rewriter.
 fn poll_begin(
     stream: Pin<&mut impl AsyncRead>,
-    start: &mut AuthorityRewriter,
+    rewriter: &mut AuthorityRewriter,
     context: &mut Context<'_>,
 ) -> Poll<io::Result<()>> {
     let mut chunk = [0; OPENING_CHUNK_BYTES];
     let mut chunk = ReadBuf::new(&mut chunk);
     ready!(stream.poll_read(context, &mut chunk))?;
     match chunk.filled() {
-        [] => start.end(),
-        bytes => start.feed(bytes),
+        [] => rewriter.end(),
+        bytes => rewriter.feed(bytes),
     }
     Poll::Ready(Ok(()))
 }
@@ -507,22 +517,23 @@ impl Hooks for Opened {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let Some(start) = &mut self.rewriter else {
+        let Some(rewriter) = &mut self.rewriter else {
             return stream.poll_read(context, buffer);
         };
+
         loop {
-            let passed = start.take(buffer.remaining());
+            let passed = rewriter.take(buffer.remaining());
             if !passed.is_empty() {
                 buffer.put_slice(&passed);
-                if start.is_over() {
+                if rewriter.is_over() {
                     self.rewriter = None;
                 }
                 return Poll::Ready(Ok(()));
             }
-            if start.is_over() {
+            if rewriter.is_over() {
                 return Poll::Ready(Ok(()));
             }
-            ready!(poll_begin(stream.as_mut(), start, context))?;
+            ready!(poll_begin(stream.as_mut(), rewriter, context))?;
         }
     }
 }

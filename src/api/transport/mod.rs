@@ -145,6 +145,7 @@ impl Transport {
                 });
             }
         }
+
         drop(stopping);
         stop.send_replace(true);
         stop.closed().await;
@@ -160,11 +161,12 @@ async fn serve_connection(
     stopping: &mut watch::Receiver<bool>,
 ) -> Result<(), StdError> {
     let origin = Arc::new(connection.origin().clone());
-    let begun = tokio::time::timeout(OPENING_TIMEOUT, connection.begins_with_http2());
+    let detecting = tokio::time::timeout(OPENING_TIMEOUT, connection.begins_with_http2());
     let is_http2 = tokio::select! {
-        is_http2 = begun => is_http2??,
+        is_http2 = detecting => is_http2??,
         _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
     };
+
     let budget = ConnectionBudget::new(limits, memory, origin.peer);
     let account = budget.account.clone();
     if is_http2 {
@@ -191,11 +193,12 @@ async fn serve_connection(
         let meter = connection.hooks.meter;
         return Ok(http2::serve(connection, meter, limits, budget, calls, stopping).await?);
     }
+
     let (connection, running) = HalfClose::wrap(StallGuard::wrap(connection, memory, origin.peer));
-    let asked = Arc::new(Notify::new());
-    let asking = asked.clone();
+    let requested = Arc::new(Notify::new());
+    let notifier = requested.clone();
     let calls = service_fn(move |request: Request<Incoming>| {
-        asking.notify_one();
+        notifier.notify_one();
         let running = half_close::begin(&running, budget::is_long(request.uri().path()));
         let (head, body) = request.into_parts();
         let (body, rest) = drain::lend(body);
@@ -221,13 +224,16 @@ async fn serve_connection(
             Ok::<_, Infallible>(response)
         }
     });
+
     let mut builder = http1::Builder::new();
     builder
         .timer(TokioTimer::new())
         .header_read_timeout(IDLE_MAX);
     let serving = builder.serve_connection(TokioIo::new(connection), calls);
     let mut serving = pin!(serving.with_upgrades());
-    let first = tokio::time::timeout(OPENING_TIMEOUT, asked.notified());
+
+    // Close a connection whose first request does not arrive in time.
+    let first = tokio::time::timeout(OPENING_TIMEOUT, requested.notified());
     let silence = async {
         if first.await.is_ok() {
             pending().await

@@ -68,10 +68,10 @@ impl HasPairs for TxnResponse {
         for op in responses {
             body.begin_field(3, &op);
             match op.response {
-                Some(Response::ResponseRange(it)) => body.nest(1, it),
-                Some(Response::ResponsePut(it)) => body.nest(2, it),
-                Some(Response::ResponseDeleteRange(it)) => body.nest(3, it),
-                Some(Response::ResponseTxn(it)) => body.nest(4, it),
+                Some(Response::ResponseRange(range)) => body.nest(1, range),
+                Some(Response::ResponsePut(put)) => body.nest(2, put),
+                Some(Response::ResponseDeleteRange(delete)) => body.nest(3, delete),
+                Some(Response::ResponseTxn(txn)) => body.nest(4, txn),
                 None => {}
             }
         }
@@ -85,6 +85,7 @@ impl PairsBody {
         if bytes > max {
             return Err(Error::AnswerTooLarge { bytes, max });
         }
+
         let mut body = Box::<Self>::default();
         body.left_bytes = PREFIX_BYTES + bytes;
         body.fields.put_u8(0);
@@ -105,7 +106,11 @@ impl PairsBody {
 
     /// Returns the approximate memory use.
     pub(crate) fn memory_bytes(&self) -> usize {
-        let pairs: usize = self.sections.iter().map(|it| it.pairs.len()).sum();
+        let pairs: usize = self
+            .sections
+            .iter()
+            .map(|section| section.pairs.len())
+            .sum();
         self.left_bytes + pairs * size_of::<KeyValue>()
     }
 
@@ -155,6 +160,7 @@ impl PairsBody {
                 None => drop(self.sections.pop_front()),
             }
         }
+
         self.left_bytes -= chunk.len();
         chunk.freeze()
     }
@@ -171,6 +177,7 @@ impl Body for PairsBody {
         if self.is_over {
             return Poll::Ready(None);
         }
+
         let chunk = self.next_chunk();
         self.is_over = chunk.is_empty();
         Poll::Ready(Some(Ok(match self.is_over {

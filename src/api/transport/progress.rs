@@ -50,6 +50,7 @@ impl Meter {
         let socket = self.0?;
         let mut length = size_of::<libc::tcp_info>() as libc::socklen_t;
         let mut queued: libc::c_int = 0;
+
         // SAFETY: `tcp_info` consists of integers, so zeros are valid. Each call writes no more
         // than the size of the variable that it is given, and neither changes the socket.
         let info = unsafe {
@@ -59,6 +60,7 @@ impl Meter {
                 && libc::ioctl(socket, libc::TIOCOUTQ, &raw mut queued) == 0;
             is_read.then_some(info)?
         };
+
         Some(Counters {
             received: info.tcpi_bytes_received,
             written: info.tcpi_bytes_acked + u64::try_from(queued).ok()?,

@@ -45,16 +45,20 @@ pub(super) fn check<B>(request: &Request<B>) -> Result<Deadline, Rejection> {
     if !is_grpc(headers) {
         return Ok(Deadline::default());
     }
+
     // gRPC-Web's content types have the same prefix, but it is a different protocol.
     let content_type = headers.get(CONTENT_TYPE);
-    let after_prefix = content_type.and_then(|it| it.as_bytes().get("application/grpc".len()));
+    let after_prefix =
+        content_type.and_then(|value| value.as_bytes().get("application/grpc".len()));
     if !matches!(after_prefix, None | Some(b'+' | b';')) {
         return Err(Rejection::content_type(headers));
     }
+
     let timeout = timeout(headers).map_err(|given| {
         let status = Status::internal(format!("malformed grpc-timeout: {given:?}"));
         Rejection(StatusCode::BAD_REQUEST, status)
     })?;
+
     if request.method() != Method::POST {
         let status = Status::internal(format!(
             "Received a HEADERS frame with :method {:?} which should be POST",
@@ -79,6 +83,7 @@ fn parse_timeout(text: &str) -> Option<Duration> {
     if count.len() > TIMEOUT_DIGITS_MAX || count.starts_with('+') {
         return None;
     }
+
     let count: u64 = count.parse().ok()?;
     match unit {
         "H" => Some(Duration::from_secs(count * 3600)),

@@ -89,13 +89,14 @@ impl http_body::Body for RangeBody {
         {
             return Poll::Ready(Some(Ok(Frame::data(chunk))));
         }
+
         let (mut range, is_first) = match std::mem::replace(&mut *self, Self::Over) {
             Self::Begin(range) => (range, true),
             Self::Rest(range) => (range, false),
             Self::Over => return Poll::Ready(None),
         };
-        let room_bytes = (PREFIX_BYTES + range.left_bytes()).min(BUFFER_BYTES);
-        let mut chunk = BytesMut::with_capacity(room_bytes);
+        let capacity = (PREFIX_BYTES + range.left_bytes()).min(BUFFER_BYTES);
+        let mut chunk = BytesMut::with_capacity(capacity);
         if is_first {
             chunk.put_u8(0);
             chunk.put_u32(range.left_bytes() as u32);
@@ -104,6 +105,7 @@ impl http_body::Body for RangeBody {
             *self = Self::Rest(range);
             return Poll::Ready(Some(Ok(Frame::data(chunk.freeze()))));
         }
+
         let trailers = match range.error() {
             Some(error) => trailers(&error.clone().into()),
             None => ok_trailers(),

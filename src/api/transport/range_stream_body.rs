@@ -38,6 +38,7 @@ pub(crate) fn response(chunks: Chunks) -> tonic::Response<BoxStream<RangeStreamR
         Some(chunks) => chunks.poll_next_unpin(context),
         None => Poll::Ready(None),
     });
+
     let messages = chunks.map_ok(|chunk| RangeStreamResponse {
         range_response: Some(decode_chunk(chunk)),
     });
@@ -69,6 +70,7 @@ fn prefix_of(chunk: &[u8]) -> Result<Bytes> {
     if bytes > max {
         return Err(Error::AnswerTooLarge { bytes, max });
     }
+
     let mut prefix = BytesMut::with_capacity(PREFIX_BYTES + field_bytes);
     prefix.put_u8(0);
     prefix.put_u32(bytes as u32);
@@ -91,6 +93,7 @@ impl http_body::Body for RangeStreamBody {
         let Some(chunks) = &mut self.chunks else {
             return Poll::Ready(None);
         };
+
         let chunk = ready!(chunks.poll_next_unpin(context));
         let frame = match chunk.map(|chunk| prefix_of(self.next.insert(chunk?))) {
             Some(Ok(prefix)) => Frame::data(prefix),

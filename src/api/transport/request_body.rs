@@ -54,10 +54,12 @@ impl RequestBody {
     fn accept(&mut self, data: Bytes) -> Result<Frame<Bytes>, Status> {
         let released = self.stream.flow_control().release_capacity(data.len());
         released.map_err(disconnected)?;
+
         // The thread may have stalled since the call checked its deadline.
         if self.deadline.has_passed() {
             return Err(Deadline::exceeded());
         }
+
         let bytes = match &mut self.messages {
             Some(messages) => messages.largest(&data),
             None => self.budget.count_unanswered(data.len()),
@@ -81,7 +83,9 @@ impl Body for RequestBody {
             Some(Err(error)) => Some(Err(disconnected(error))),
             None => {
                 let trailers = ready!(self.stream.poll_trailers(context)).map_err(disconnected);
-                trailers.map(|it| it.map(Frame::trailers)).transpose()
+                trailers
+                    .map(|headers| headers.map(Frame::trailers))
+                    .transpose()
             }
         })
     }
@@ -118,6 +122,7 @@ impl MessageSizes {
             let Some((byte, rest)) = data[skipped..].split_first() else {
                 return largest;
             };
+
             data = rest;
             self.prefix[self.prefix_bytes] = *byte;
             self.prefix_bytes = (self.prefix_bytes + 1) % PREFIX_BYTES;

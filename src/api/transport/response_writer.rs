@@ -71,6 +71,7 @@ where
             let timer = || Box::pin(sleep_until(deadline));
             ready!(self.timer.get_or_insert_with(timer).poll_unpin(context));
         }
+
         Poll::Ready(match &mut self.sending {
             Some(sending) => sending.abort(&Deadline::exceeded(), Reason::CANCEL),
             None => {
@@ -92,12 +93,14 @@ where
                 return Poll::Ready(Err(reason.into()));
             };
             (self.responding, self.underway) = (None, None);
+
             let (mut head, body) = response.into_parts();
             decode_printable(&mut head.headers);
             let (is_all, is_grpc) = (body.is_end_stream(), is_grpc(&head.headers));
             let stream = respond.send_response(Response::from_parts(head, ()), is_all)?;
             self.sending = (!is_all).then(|| BodyWriter::new(stream, body, is_grpc));
         }
+
         match &mut self.sending {
             Some(sending) => match sending.advance(budget, context) {
                 Poll::Pending => sending.poll_stalled(budget, context).map(Ok),
@@ -176,9 +179,11 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
             if unsent_bytes < STALL_BYTES_MIN {
                 return Poll::Pending;
             }
+
             let start = || (Box::pin(sleep(STALL_TIMEOUT)), progress);
             let (timer, before) = self.stall.get_or_insert_with(start);
             ready!(timer.poll_unpin(context));
+
             let connection = &budget.connection;
             if *before == progress && connection.memory().is_contended() {
                 connection.memory().record_abort(connection.client);
@@ -213,6 +218,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 }
                 self.is_first = false;
             }
+
             let frame = match self.poll_backlog(budget, context) {
                 Poll::Ready(()) => Pin::new(&mut self.body).poll_frame(context),
                 Poll::Pending => Poll::Pending,
@@ -234,6 +240,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                     return Poll::Ready(Ok(()));
                 }
             };
+
             match frame.into_data() {
                 Ok(data) if self.is_first => match budget.first_chunk(data, self.has_all_data()) {
                     Ok(chunk) => self.data = Some(chunk),

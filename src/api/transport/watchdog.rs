@@ -54,6 +54,7 @@ impl Watchdog {
             self.timer = None;
             return Ok(());
         }
+
         let start = || StallTimer::start(self.meter, self.timeout);
         match self.timer.get_or_insert_with(start).poll(context) {
             Poll::Ready(()) => Err(io::Error::new(
@@ -77,6 +78,7 @@ impl Hooks for Watchdog {
             self.check(context)?;
             return Poll::Pending;
         }
+
         self.is_ping_pending &= !self.received.has_ping(&buffer.filled()[before..], ACK);
         self.timer = None;
         Poll::Ready(Ok(()))
@@ -95,6 +97,7 @@ impl Hooks for Watchdog {
                 self.is_ping_pending |= self.sent.has_ping(written, 0);
             }
         }
+
         self.is_write_blocked = is_blocked;
         self.check(context)
     }
@@ -124,6 +127,7 @@ impl FrameScanner {
             let wanted = (HEADER_BYTES - self.header.len()).min(bytes.len() - skipped);
             self.header.extend(&bytes[skipped..skipped + wanted]);
             bytes = &bytes[skipped + wanted..];
+
             if let [high, middle, low, kind, flags, _, _, _, _] = self.header[..] {
                 is_found |= kind == PING && flags & ACK == ack;
                 self.skipped = u32::from_be_bytes([0, high, middle, low]) as usize;

@@ -90,9 +90,11 @@ impl<T: AsyncWrite + Unpin> State<T> {
                 written => self.passed += written,
             }
         }
+
         self.passed = 0;
         self.waiting.clear();
         self.waiting.shrink_to(KEPT_BYTES_MAX);
+
         self.is_flushing = true;
         let flushed = ready!(Pin::new(&mut self.io).poll_flush(context));
         self.is_flushing = false;
@@ -101,9 +103,14 @@ impl<T: AsyncWrite + Unpin> State<T> {
 }
 
 impl<T: AsyncWrite + Unpin> Driver<T> {
-    /// Runs `serving` and writes its buffered output after each poll, or one poll later if `more`
-    /// returns true. After this returns, users of the connection must flush it themselves.
-    pub(crate) async fn drive<F: Future>(self, serving: F, more: impl Fn() -> bool) -> F::Output {
+    /// Runs `serving` and writes its buffered output after each poll, or one poll later if
+    /// `has_pending_calls` returns true. After this returns, users of the connection must flush it
+    /// themselves.
+    pub(crate) async fn drive<F: Future>(
+        self,
+        serving: F,
+        has_pending_calls: impl Fn() -> bool,
+    ) -> F::Output {
         let mut serving = pin!(serving);
         let mut has_waited = false;
         poll_fn(|context| {
@@ -113,18 +120,19 @@ impl<T: AsyncWrite + Unpin> Driver<T> {
                 state.is_driven = false;
             } else if state.waiting.is_empty() && !state.is_flushing {
                 return polled;
-            } else if !has_waited && more() {
+            } else if !has_waited && has_pending_calls() {
                 // A task that wakes itself is scheduled after the tasks that are already ready.
                 has_waited = true;
                 context.waker().wake_by_ref();
                 return polled;
             }
             has_waited = false;
+
             // Write even if this task's cooperative budget is spent.
-            let passing = pin!(unconstrained(poll_fn(
+            let writing = pin!(unconstrained(poll_fn(
                 |context| state.poll_write_buffer(context)
             )));
-            if let Poll::Ready(Err(error)) = passing.poll(context) {
+            if let Poll::Ready(Err(error)) = writing.poll(context) {
                 state.failure = Some(error);
                 context.waker().wake_by_ref();
             }
@@ -166,6 +174,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for CoalescingIo<T> {
         if state.waiting.len() + bytes > WAITING_BYTES_MAX {
             return state.poll_write_through(context, slices);
         }
+
         for slice in slices {
             state.waiting.extend_from_slice(slice);
         }
