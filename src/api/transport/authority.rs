@@ -265,10 +265,14 @@ fn rewrite_authority(huffman: bool, authority: &mut [u8]) -> bool {
 /// that is invalid in a host name. The last byte is padded with ones, which read as the start of a
 /// longer code.
 fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
-    let (mut letters, mut end, mut is_invalid) = (0, 0, false);
+    let mut letters = 0;
+    let mut end = 0;
+    let mut is_invalid = false;
     loop {
         // Read one code, trying each length in turn. `first` is the lowest code of `length` bits.
-        let (mut code, mut first, mut length) = (0, 0, 0);
+        let mut code = 0;
+        let mut first = 0;
+        let mut length = 0;
         let is_letter = |(bits, count): (usize, u32)| {
             while length < bits {
                 let at = end + length;
@@ -286,13 +290,14 @@ fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
             .into_iter()
             .map(is_letter)
             .find(|found| *found != Some(false));
-        match found? {
-            Some(_) => {
-                is_invalid |= INVALID_CHAR_CODES.contains(&(length, code));
-                (letters, end) = (letters + 1, end + length);
-            }
-            None => return Some((letters, end, is_invalid)),
+        if found?.is_none() {
+            // The text has ended.
+            return Some((letters, end, is_invalid));
         }
+
+        is_invalid |= INVALID_CHAR_CODES.contains(&(length, code));
+        letters += 1;
+        end += length;
     }
 }
 

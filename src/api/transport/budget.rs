@@ -177,10 +177,12 @@ impl ConnectionBudget {
 
     /// Completes when paused streams may continue.
     pub(super) async fn drained(self: Arc<Self>) {
-        let (mut writes, mut since) = (self.stream_writes.load(Relaxed), Instant::now());
+        let mut writes = self.stream_writes.load(Relaxed);
+        let mut since = Instant::now();
         while self.is_backlogged() {
             if writes != self.stream_writes.load(Relaxed) {
-                (writes, since) = (self.stream_writes.load(Relaxed), Instant::now());
+                writes = self.stream_writes.load(Relaxed);
+                since = Instant::now();
             } else if since.elapsed() >= STALL_TIMEOUT {
                 self.stalled.notify_one();
             }
@@ -202,9 +204,10 @@ impl ConnectionBudget {
 /// Returns the share that a call counts against. Idle streams have one of their own, so that they
 /// cannot take the memory that a write needs.
 fn share_of(path: &str) -> Share {
-    match is_long(path) {
-        true => Share::Calls,
-        false => Share::Requests,
+    if is_long(path) {
+        Share::Calls
+    } else {
+        Share::Requests
     }
 }
 

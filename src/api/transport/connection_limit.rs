@@ -84,7 +84,8 @@ impl ConnectionLimit {
         let mut permit = permits().find_map(|semaphore| semaphore.try_acquire_owned().ok());
         if permit.is_none() && !self.is_full.load(Relaxed) {
             let freed = select_all(permits().map(|semaphore| Box::pin(semaphore.acquire_owned())));
-            permit = timeout(WAIT_MAX, freed).await.ok().and_then(|it| it.0.ok());
+            let freed = timeout(WAIT_MAX, freed).await.ok();
+            permit = freed.and_then(|(acquired, ..)| acquired.ok());
         }
 
         self.is_full.store(permit.is_none(), Relaxed);

@@ -186,9 +186,10 @@ impl Dialer {
     async fn connector(&self, url: &str) -> Result<Connector, String> {
         let target = Target::parse(url)?;
         Ok(Connector {
-            encryption: match target.is_encrypted() {
-                true => Some(self.trust.encryption(self.allowlist.clone()).await?),
-                false => None,
+            encryption: if target.is_encrypted() {
+                Some(self.trust.encryption(self.allowlist.clone()).await?)
+            } else {
+                None
             },
             addresses: target.resolve().await?,
             target,
@@ -324,11 +325,14 @@ impl Target {
         if self.socket.is_some() {
             return Ok(Vec::new());
         }
-        let default_port = match self.is_encrypted() {
-            true => HTTPS_PORT,
-            false => HTTP_PORT,
+        let default_port = if self.is_encrypted() {
+            HTTPS_PORT
+        } else {
+            HTTP_PORT
         };
-        let (host, port) = (self.host(), self.origin.port_u16().unwrap_or(default_port));
+        let host = self.host();
+        let port = self.origin.port_u16().unwrap_or(default_port);
+
         let resolved = tokio::time::timeout(RESOLVE_TIMEOUT, resolve(host, port)).await;
         let resolved = resolved.unwrap_or_else(|elapsed| Err(elapsed.into()));
         resolved.map_err(|error| format!("cannot resolve {host}: {error}"))
@@ -434,9 +438,12 @@ fn go_style_tls_alert(text: String) -> String {
     let Some((before, alert)) = text.split_once("received fatal alert: ") else {
         return text;
     };
-    let spaced = alert.chars().map(|letter| match letter.is_uppercase() {
-        true => format!(" {}", letter.to_lowercase()),
-        false => letter.to_string(),
+    let spaced = alert.chars().map(|letter| {
+        if letter.is_uppercase() {
+            format!(" {}", letter.to_lowercase())
+        } else {
+            letter.to_string()
+        }
     });
     format!("{before}remote error: tls:{}", spaced.collect::<String>())
 }

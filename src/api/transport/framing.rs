@@ -46,13 +46,18 @@ pub(super) fn decode_printable(headers: &mut HeaderMap) {
         return;
     };
 
-    let (mut rest, mut plain) = (message.as_bytes(), Vec::new());
+    let mut rest = message.as_bytes();
+    let mut plain = Vec::new();
     while let [first, after @ ..] = rest {
-        let digits = after.get(..2).filter(|_| *first == b'%');
-        let byte = digits.and_then(|it| u8::from_str_radix(str::from_utf8(it).ok()?, 16).ok());
+        let escaped = match first {
+            b'%' => after.get(..2).and_then(parse_hex),
+            _ => None,
+        };
+
         // HTTP/2 forbids a space at either end of a value.
         let is_inside = !plain.is_empty() && after.len() > 2;
-        match byte.filter(|it| *it != b'%' && (it.is_ascii_graphic() || *it == b' ' && is_inside)) {
+        let is_printable = |byte: u8| byte.is_ascii_graphic() || (byte == b' ' && is_inside);
+        match escaped.filter(|&byte| byte != b'%' && is_printable(byte)) {
             Some(byte) => {
                 plain.push(byte);
                 rest = &after[2..];
@@ -69,6 +74,9 @@ pub(super) fn decode_printable(headers: &mut HeaderMap) {
     }
 }
 
+fn parse_hex(digits: &[u8]) -> Option<u8> {
+    u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok()
+}
 /// A request extension with which the gateway asks for a large watch response as several messages.
 /// Each starts with one of the marks below, which no protobuf message starts with.
 #[derive(Clone, Copy)]

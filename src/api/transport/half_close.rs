@@ -72,10 +72,10 @@ impl Hooks for HalfClose {
 
         // A read that could have returned bytes and returns none is the end of the input.
         if capacity > 0 && buffer.remaining() == capacity {
-            let (is_running, is_write_blocked) = (self.is_running(), self.is_write_blocked);
+            let is_running = self.is_running();
             let start = || (Instant::now(), Box::pin(sleep(CHECK_INTERVAL)));
             let (since, timer) = self.ended.get_or_insert_with(start);
-            while is_write_blocked || (is_running && since.elapsed() < RUNS_FOR) {
+            while self.is_write_blocked || (is_running && since.elapsed() < RUNS_FOR) {
                 ready!(timer.poll_unpin(context));
                 timer.as_mut().reset(Instant::now() + CHECK_INTERVAL);
             }

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use futures_util::stream::FuturesUnordered;
 use futures_util::task::AtomicWaker;
 use futures_util::{FutureExt, StreamExt};
-use h2::server::Builder;
+use h2::server::{Builder, SendResponse};
 use h2::{Ping, PingPong, Reason, RecvStream};
 use http_body::Body;
 use std::future::poll_fn;
@@ -86,26 +86,10 @@ where
 
     // Box the future, or the connection task would reserve space for it more than once.
     let serving = Box::pin(async move {
-        let mut connection = Builder::new()
-            .initial_window_size(STREAM_WINDOW_BYTES)
-            .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-            .max_concurrent_streams(limits.max_concurrent_streams.min(budget.streams_max()))
-            .max_pending_accept_reset_streams(RESET_STREAMS_MAX)
-            // This limit counts over the connection's lifetime and includes frames of rejected
-            // requests.
-            .max_local_error_reset_streams(None)
-            .data_frame_budget(UNREAD_FRAMES_BYTES)
-            .max_header_list_size(HEAD_BYTES_MAX)
-            .max_send_buffer_size(WAITING_BYTES_MAX)
+        let mut connection = builder(limits, &budget)
             .handshake::<_, Chunk>(stream)
             .await?;
-
-        let interval = limits.keepalive_interval;
-        let mut keepalive = interval
-            .zip(connection.ping_pong())
-            .map(|(interval, pings)| {
-                Keepalive::new(pings, meter, interval, limits.keepalive_timeout)
-            });
+        let mut keepalive = Keepalive::new(connection.ping_pong(), meter, limits);
 
         let mut goaway_timer = None;
         let mut stopping = pin!(stopping);
@@ -126,62 +110,27 @@ where
                 // `FuturesUnordered` also wakes this waker each time it has polled all calls.
                 let mut round = Context::from_waker(&waker);
                 while let Poll::Ready(next) = connection.poll_accept(&mut round) {
-                    let Some(next) = next.transpose()? else {
+                    let Some((request, respond)) = next.transpose()? else {
                         return Ok(ControlFlow::Break(()));
                     };
-                    let (request, mut respond) = next;
                     if let Some(keepalive) = &mut keepalive {
                         keepalive.has_activity = true;
                     }
-                    let (deadline, budget) = match admit(&request, budget) {
-                        Ok(admitted) => admitted,
-                        Err(rejection) => {
-                            // Sending fails only if the client has gone.
-                            let _ = respond.send_response(rejection.into_http(), true);
-                            continue;
-                        }
-                    };
-                    let request = RequestBody::wrap(request, deadline, budget.clone(), limits);
-                    let respond = Responder {
-                        respond,
-                        deadline,
-                        budget,
-                    };
-                    match handler(request) {
-                        Dispatch::Short(responding) => {
-                            let mut call = ResponseWriter::new(responding, respond, None);
-                            if call.poll_unpin(&mut round).is_pending() {
-                                calls.push(call);
-                            }
-                        }
-                        Dispatch::Long(responding) => {
-                            let spawned = Some(spawned.begin());
-                            tokio::spawn(ResponseWriter::new(responding, respond, spawned));
-                        }
+                    if let Some((request, responder)) = accept(request, respond, budget, limits) {
+                        let dispatch = handler(request);
+                        start(dispatch, responder, &mut calls, &spawned, &mut round);
                     }
                 }
-                // Once the cooperative budget is spent, a polled call would only wake itself again.
-                while has_budget_remaining()
-                    && let Poll::Ready(Some(())) = calls.poll_next_unpin(&mut round)
-                {
-                }
-                // If the budget is spent, this schedules a wake-up after other tasks have run.
-                let _ = poll_proceed(&mut round);
+                advance_inline(&mut calls, &mut round);
                 Ok(ControlFlow::Continue(()))
             })?;
-
             if ended.is_break() {
                 return Poll::Ready(Ok(()));
             }
-            let is_dead = keepalive
-                .as_mut()
-                .is_some_and(|keepalive| keepalive.poll(context).is_ready());
-            if is_dead || stalled.as_mut().poll(context).is_ready() {
+
+            if let Some(reason) = reason_to_disconnect(&mut keepalive, stalled.as_mut(), context) {
                 keepalive = None;
-                connection.abrupt_shutdown(match is_dead {
-                    true => Reason::NO_ERROR,
-                    false => Reason::ENHANCE_YOUR_CALM,
-                });
+                connection.abrupt_shutdown(reason);
                 goaway_timer = Some(Box::pin(sleep(GOAWAY_TIMEOUT)));
                 context.waker().wake_by_ref();
             }
@@ -199,6 +148,49 @@ where
     // reading for a while.
     let _ = timeout(LINGER_TIMEOUT, copy(&mut io, &mut sink())).await;
     result
+}
+
+/// Returns the HTTP/2 settings of a connection.
+fn builder(limits: &Limits, budget: &ConnectionBudget) -> Builder {
+    let mut builder = Builder::new();
+    builder
+        .initial_window_size(STREAM_WINDOW_BYTES)
+        .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+        .max_concurrent_streams(limits.max_concurrent_streams.min(budget.streams_max()))
+        .max_pending_accept_reset_streams(RESET_STREAMS_MAX)
+        // This limit counts over the connection's lifetime and includes frames of rejected
+        // requests.
+        .max_local_error_reset_streams(None)
+        .data_frame_budget(UNREAD_FRAMES_BYTES)
+        .max_header_list_size(HEAD_BYTES_MAX)
+        .max_send_buffer_size(WAITING_BYTES_MAX);
+    builder
+}
+
+/// Gives a new call its deadline and its memory. If the call is not admitted, this sends the
+/// rejection and returns `None`.
+fn accept(
+    request: Request<RecvStream>,
+    mut respond: SendResponse<Chunk>,
+    budget: &Arc<ConnectionBudget>,
+    limits: &Limits,
+) -> Option<(Request<RequestBody>, Responder)> {
+    let (deadline, budget) = match admit(&request, budget) {
+        Ok(admitted) => admitted,
+        Err(rejection) => {
+            // Sending fails only if the client has gone.
+            let _ = respond.send_response(rejection.into_http(), true);
+            return None;
+        }
+    };
+
+    let request = RequestBody::wrap(request, deadline, budget.clone(), limits);
+    let responder = Responder {
+        respond,
+        deadline,
+        budget,
+    };
+    Some((request, responder))
 }
 
 /// Checks the headers of a new call, and returns its deadline and its reserved memory.
@@ -221,6 +213,66 @@ fn admit(
         Err(status) if is_grpc(request.headers()) => Err(Rejection(StatusCode::OK, status)),
         Err(status) => Err(Rejection(StatusCode::TOO_MANY_REQUESTS, status)),
     }
+}
+
+/// Starts a call. A short one is polled at once, and joins `inline` only if it has to wait. A long
+/// one gets its own task, and counts in `spawned` until its response starts.
+fn start<S, L, A, B>(
+    dispatch: Dispatch<S, L>,
+    responder: Responder,
+    inline: &mut FuturesUnordered<ResponseWriter<S, A>>,
+    spawned: &PendingCalls,
+    context: &mut Context<'_>,
+) where
+    S: Future<Output = Response<A>>,
+    A: Body<Data = Bytes, Error: Into<StdError>> + Unpin,
+    L: Future<Output = Response<B>> + Send + 'static,
+    B: Body<Data = Bytes, Error: Into<StdError>> + Send + Unpin + 'static,
+{
+    match dispatch {
+        Dispatch::Short(responding) => {
+            let mut call = ResponseWriter::new(responding, responder, None);
+            if call.poll_unpin(context).is_pending() {
+                inline.push(call);
+            }
+        }
+        Dispatch::Long(responding) => {
+            let underway = Some(spawned.begin());
+            tokio::spawn(ResponseWriter::new(responding, responder, underway));
+        }
+    }
+}
+
+/// Polls the calls that run on the connection's task, as far as Tokio's cooperative budget allows.
+fn advance_inline(
+    calls: &mut FuturesUnordered<impl Future<Output = ()>>,
+    context: &mut Context<'_>,
+) {
+    // Once the cooperative budget is spent, a polled call would only wake itself again.
+    while has_budget_remaining()
+        && let Poll::Ready(Some(())) = calls.poll_next_unpin(context)
+    {}
+
+    // If the budget is spent, this schedules a wake-up after other tasks have run.
+    let _ = poll_proceed(context);
+}
+
+/// Returns the error code with which to disconnect the client, if it has not acknowledged a ping or
+/// has stopped reading its streams.
+fn reason_to_disconnect(
+    keepalive: &mut Option<Keepalive>,
+    stalled: Pin<&mut impl Future>,
+    context: &mut Context<'_>,
+) -> Option<Reason> {
+    if let Some(keepalive) = keepalive
+        && keepalive.poll(context).is_ready()
+    {
+        return Some(Reason::NO_ERROR);
+    }
+    if stalled.poll(context).is_ready() {
+        return Some(Reason::ENHANCE_YOUR_CALM);
+    }
+    None
 }
 
 /// A pending response and where it runs.
@@ -299,16 +351,18 @@ struct Keepalive {
 }
 
 impl Keepalive {
-    fn new(pings: PingPong, meter: Meter, interval: Duration, timeout: Duration) -> Self {
-        Self {
-            pings,
+    /// Returns `None` if pings are disabled.
+    fn new(pings: Option<PingPong>, meter: Meter, limits: &Limits) -> Option<Self> {
+        let interval = limits.keepalive_interval?;
+        Some(Self {
+            pings: pings?,
             meter,
             interval,
-            timeout,
+            timeout: limits.keepalive_timeout,
             sleep: Box::pin(sleep(interval)),
             has_activity: false,
             pending: None,
-        }
+        })
     }
 
     /// Completes when the client fails to acknowledge a ping.

@@ -215,30 +215,26 @@ impl Listener {
                 accepted = self.accept() => accepted,
                 () = ready.closed() => return,
             };
-            match accepted {
-                Ok((stream, origin)) => {
-                    let Some(permit) = limit.admit(|| self.url()).await else {
-                        continue;
-                    };
-                    let opening = crate::task::spawn(open(
-                        stream,
-                        origin,
-                        self.tls_mode.clone(),
-                        permit,
-                        ready.clone(),
-                    ));
-                    if is_for_peers {
-                        handshakes.retain(|handshake| !handshake.is_finished());
-                        if handshakes.len() == PEER_HANDSHAKES_MAX {
-                            handshakes.remove(0).abort();
-                        }
-                        handshakes.push(opening.abort_handle());
-                    }
-                }
+            let (stream, origin) = match accepted {
+                Ok(accepted) => accepted,
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
                     tokio::time::sleep(ACCEPT_RETRY).await;
+                    continue;
                 }
+            };
+            let Some(permit) = limit.admit(|| self.url()).await else {
+                continue;
+            };
+
+            let tls_mode = self.tls_mode.clone();
+            let opening = crate::task::spawn(open(stream, origin, tls_mode, permit, ready.clone()));
+            if is_for_peers {
+                handshakes.retain(|handshake| !handshake.is_finished());
+                if handshakes.len() == PEER_HANDSHAKES_MAX {
+                    handshakes.remove(0).abort();
+                }
+                handshakes.push(opening.abort_handle());
             }
         }
     }
@@ -266,9 +262,10 @@ pub(crate) async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, So
 
     let mut failure = io::ErrorKind::AddrNotAvailable.into();
     for mut address in addresses {
-        let bound = match address.ip().is_unspecified() {
-            true => listen_everywhere(address).await,
-            false => TcpListener::bind(address).await,
+        let bound = if address.ip().is_unspecified() {
+            listen_everywhere(address).await
+        } else {
+            TcpListener::bind(address).await
         };
         match bound {
             Ok(listener) => {
@@ -412,7 +409,11 @@ async fn open(
             Ok(Ok((stream, shown))) => {
                 let name = shown.as_ref().and_then(CertificateNames::common_name);
                 origin.encrypted = true;
-                origin.certified = name.filter(|_| tls.names_users()).map(Into::into);
+                origin.certified = if tls.names_users() {
+                    name.map(Into::into)
+                } else {
+                    None
+                };
                 origin.shown = shown.map(Arc::new);
                 let chain = stream.get_ref().1.peer_certificates();
                 origin.set_issuer(chain.and_then(|chain| issuer_of(chain.first()?)));

@@ -47,7 +47,7 @@ use stall_guard::StallGuard;
 use std::convert::Infallible;
 use std::future::pending;
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tonic::Status;
@@ -134,7 +134,9 @@ impl Transport {
             // refused immediately.
             let mut connections = pin!(connections.take_until(stopped));
             while let Some(connection) = connections.next().await {
-                let (service, limits, memory) = (service.clone(), self.0, self.1.clone());
+                let service = service.clone();
+                let limits = self.0;
+                let memory = self.1.clone();
                 let mut stopping = stopping.clone();
                 crate::task::spawn(async move {
                     if let Err(error) =
@@ -199,30 +201,7 @@ async fn serve_connection(
     let notifier = requested.clone();
     let calls = service_fn(move |request: Request<Incoming>| {
         notifier.notify_one();
-        let running = half_close::begin(&running, budget::is_long(request.uri().path()));
-        let (head, body) = request.into_parts();
-        let (body, rest) = drain::lend(body);
-        let request = Request::from_parts(head, body);
-        let call = protocol::check(&request).map(|deadline| {
-            deadline.limit(call_service(
-                &mut service.clone(),
-                &origin,
-                &account,
-                request,
-            ))
-        });
-        async move {
-            let mut response = match call {
-                Ok(responding) => responding.await.unwrap_or_else(Status::into_http),
-                Err(rejection) => rejection.into_http(),
-            };
-            if !rest.drain(drain::HTTP1_BYTES_MAX).await {
-                let close = HeaderValue::from_static("close");
-                response.headers_mut().insert(CONNECTION, close);
-            }
-            drop(running);
-            Ok::<_, Infallible>(response)
-        }
+        respond_http1(&service, &origin, &account, &running, request)
     });
 
     let mut builder = http1::Builder::new();
@@ -248,6 +227,36 @@ async fn serve_connection(
     Ok(serving.await?)
 }
 
+/// Starts an HTTP/1.1 request, and returns the future of its response. If the rest of the request
+/// body cannot be drained, the response closes the connection.
+fn respond_http1<S: ConnectionService>(
+    service: &S,
+    origin: &Arc<Origin>,
+    account: &Arc<Account>,
+    running: &Weak<()>,
+    request: Request<Incoming>,
+) -> impl Future<Output = Result<Response<S::Body>, Infallible>> + use<S> {
+    let running = half_close::begin(running, budget::is_long(request.uri().path()));
+    let (head, body) = request.into_parts();
+    let (body, rest) = drain::lend(body);
+    let request = Request::from_parts(head, body);
+    let call = protocol::check(&request).map(|deadline| {
+        deadline.limit(call_service(&mut service.clone(), origin, account, request))
+    });
+
+    async move {
+        let mut response = match call {
+            Ok(responding) => responding.await.unwrap_or_else(Status::into_http),
+            Err(rejection) => rejection.into_http(),
+        };
+        if !rest.drain(drain::HTTP1_BYTES_MAX).await {
+            let close = HeaderValue::from_static("close");
+            response.headers_mut().insert(CONNECTION, close);
+        }
+        drop(running);
+        Ok(response)
+    }
+}
 /// Calls the service with a request that carries the properties of its connection.
 fn call_service<S: ConnectionService, B>(
     service: &mut S,

@@ -81,7 +81,8 @@ impl HasPairs for TxnResponse {
 impl PairsBody {
     /// Creates the body, unless the response is too large for gRPC.
     pub(crate) fn new(response: impl HasPairs) -> Result<Box<Self>> {
-        let (bytes, max) = (response.encoded_len(), RESPONSE_BYTES_MAX);
+        let bytes = response.encoded_len();
+        let max = RESPONSE_BYTES_MAX;
         if bytes > max {
             return Err(Error::AnswerTooLarge { bytes, max });
         }
@@ -180,10 +181,12 @@ impl Body for PairsBody {
 
         let chunk = self.next_chunk();
         self.is_over = chunk.is_empty();
-        Poll::Ready(Some(Ok(match self.is_over {
-            true => Frame::trailers(ok_trailers()),
-            false => Frame::data(chunk),
-        })))
+        let frame = if self.is_over {
+            Frame::trailers(ok_trailers())
+        } else {
+            Frame::data(chunk)
+        };
+        Poll::Ready(Some(Ok(frame)))
     }
 
     fn is_end_stream(&self) -> bool {

@@ -55,8 +55,14 @@ impl Meter {
         // than the size of the variable that it is given, and neither changes the socket.
         let info = unsafe {
             let mut info: libc::tcp_info = std::mem::zeroed();
-            let (level, name, value) = (libc::IPPROTO_TCP, libc::TCP_INFO, (&raw mut info).cast());
-            let is_read = libc::getsockopt(socket, level, name, value, &raw mut length) == 0
+            let value = (&raw mut info).cast();
+            let is_read = libc::getsockopt(
+                socket,
+                libc::IPPROTO_TCP,
+                libc::TCP_INFO,
+                value,
+                &raw mut length,
+            ) == 0
                 && libc::ioctl(socket, libc::TIOCOUTQ, &raw mut queued) == 0;
             is_read.then_some(info)?
         };

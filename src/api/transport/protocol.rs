@@ -135,7 +135,8 @@ impl Deadline {
     /// Runs `work` until the deadline. It is never polled afterwards, so a late write is not
     /// started.
     pub(crate) async fn limit<F: Future>(self, work: F) -> Result<F::Output, Status> {
-        let (mut work, mut expired) = (pin!(work), pin!(self.expired()));
+        let mut work = pin!(work);
+        let mut expired = pin!(self.expired());
         poll_fn(|context| {
             if self.has_passed() || expired.as_mut().poll(context).is_ready() {
                 return Poll::Ready(Err(Self::exceeded()));

@@ -66,7 +66,8 @@ struct RangeStreamBody {
 /// Returns the bytes that precede `chunk` in its gRPC message.
 fn prefix_of(chunk: &[u8]) -> Result<Bytes> {
     let field_bytes = key_len(RANGE_RESPONSE) + encoded_len_varint(chunk.len() as u64);
-    let (bytes, max) = (field_bytes + chunk.len(), RESPONSE_BYTES_MAX);
+    let bytes = field_bytes + chunk.len();
+    let max = RESPONSE_BYTES_MAX;
     if bytes > max {
         return Err(Error::AnswerTooLarge { bytes, max });
     }
@@ -101,7 +102,8 @@ impl http_body::Body for RangeStreamBody {
             None => Frame::trailers(ok_trailers()),
         };
         if frame.is_trailers() {
-            (self.chunks, self.next) = (None, None);
+            self.chunks = None;
+            self.next = None;
         }
         Poll::Ready(Some(Ok(frame)))
     }

@@ -37,9 +37,10 @@ impl RequestBody {
         budget: Arc<CallBudget>,
         limits: &Limits,
     ) -> Request<Self> {
-        let (messages, factor) = match is_grpc(request.headers()) {
-            true => (Some(MessageSizes::default()), 1),
-            false => (None, JSON_FACTOR),
+        let (messages, factor) = if is_grpc(request.headers()) {
+            (Some(MessageSizes::default()), 1)
+        } else {
+            (None, JSON_FACTOR)
         };
         request.map(|stream| Self {
             stream,

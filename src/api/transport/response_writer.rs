@@ -92,13 +92,17 @@ where
                 let reason = ready!(respond.poll_reset(context))?;
                 return Poll::Ready(Err(reason.into()));
             };
-            (self.responding, self.underway) = (None, None);
+            self.responding = None;
+            self.underway = None;
 
             let (mut head, body) = response.into_parts();
             decode_printable(&mut head.headers);
-            let (is_all, is_grpc) = (body.is_end_stream(), is_grpc(&head.headers));
+            let is_all = body.is_end_stream();
+            let is_grpc = is_grpc(&head.headers);
             let stream = respond.send_response(Response::from_parts(head, ()), is_all)?;
-            self.sending = (!is_all).then(|| BodyWriter::new(stream, body, is_grpc));
+            if !is_all {
+                self.sending = Some(BodyWriter::new(stream, body, is_grpc));
+            }
         }
 
         match &mut self.sending {
@@ -164,7 +168,8 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
         if !self.is_queued {
             ready!(self.queue(budget, context))?;
             self.is_queued = true;
-            if budget.backlog().0 <= WATCHED_BYTES_MIN {
+            let (unsent_bytes, _) = budget.backlog();
+            if unsent_bytes <= WATCHED_BYTES_MIN {
                 return Poll::Ready(Ok(()));
             }
         }

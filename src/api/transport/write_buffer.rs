@@ -188,10 +188,10 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for CoalescingIo<T> {
     fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let state = &mut *self.0.lock();
         state.check()?;
-        match state.is_driven {
-            true => Poll::Ready(Ok(())),
-            false => state.poll_write_buffer(context),
+        if state.is_driven {
+            return Poll::Ready(Ok(()));
         }
+        state.poll_write_buffer(context)
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
