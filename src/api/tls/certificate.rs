@@ -53,12 +53,14 @@ impl CertificateNames {
         if let Ok(address) = host.trim_matches(['[', ']']).parse::<IpAddr>() {
             return self.addresses.contains(&address.to_canonical());
         }
+
         let relative = host.strip_suffix('.').unwrap_or(host);
         if !is_host_name(relative) {
             // As in Go, any other text must be in the certificate literally.
             let is_same = |name: &String| name.eq_ignore_ascii_case(host);
             return !relative.is_empty() && self.dns_names.iter().any(is_same);
         }
+
         let parent = relative.split_once('.').map(|(_, parent)| parent);
         self.dns_names
             .iter()
@@ -78,7 +80,7 @@ pub(crate) fn issuer_of(certificate: &CertificateDer<'_>) -> Option<u64> {
 
 fn is_host_name(host: &str) -> bool {
     host.split('.').all(|label| {
-        let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
+        let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "-_".contains(letter);
         !label.is_empty() && !label.starts_with('-') && label.chars().all(is_allowed)
     })
 }
@@ -96,6 +98,7 @@ pub(super) fn certified_key(
              one with `openssl genrsa 3072` and issue a certificate for it",
         )
     })?;
+
     let own = certificates.first().ok_or(Error::NoCertificatesPresented)?;
     let public = key.public_key();
     if public.as_deref() != Some(chain::parse(own)?.key.encoded) {
@@ -125,6 +128,7 @@ impl SelfSigned<'_> {
             rcgen::ExtendedKeyUsagePurpose::ServerAuth,
             rcgen::ExtendedKeyUsagePurpose::ClientAuth,
         ];
+
         let key = rcgen::KeyPair::generate()?;
         let certificate = params.self_signed(&key)?;
         write(self.key, &key.serialize_pem())?;

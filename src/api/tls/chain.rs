@@ -73,7 +73,7 @@ impl Roots {
     pub(super) fn new(certificates: Vec<CertificateDer<'static>>) -> (Self, Option<String>) {
         let (mut roots, mut problem) = (Vec::new(), None);
         for (number, der) in (1..).zip(certificates) {
-            match Certificate::parse(&der).map(|it| it.subject.encoded.to_vec()) {
+            match Certificate::parse(&der).map(|parsed| parsed.subject.encoded.to_vec()) {
                 Ok(subject) => roots.push(Root { subject, der }),
                 Err(cause) => {
                     problem.get_or_insert(format!("certificate {number} is invalid: {cause}"));
@@ -100,16 +100,26 @@ impl Roots {
         let [leaf, intermediates @ ..] = presented else {
             return Err(Error::NoCertificatesPresented);
         };
-        if let Some(large) = intermediates.iter().find(|it| it.key.is_oversized()) {
+        if let Some(large) = intermediates
+            .iter()
+            .find(|certificate| certificate.key.is_oversized())
+        {
             return Err(rejected(large, &large.key.problem().unwrap_or_default()));
         }
+
         let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
         check_leaf_validity(leaf, now)?;
         check_form(leaf)?;
+        // A certificate that is trusted itself needs no issuer.
         if self.0.iter().any(|root| *root.der == *leaf.encoded) {
             return check_chain(&[leaf], role);
         }
-        let is_named = |root: &&Root| presented.iter().any(|it| it.issuer.encoded == root.subject);
+
+        let is_named = |root: &&Root| {
+            presented
+                .iter()
+                .any(|child| child.issuer.encoded == root.subject)
+        };
         let roots = self.0.iter().filter(is_named).map(|root| parse(&root.der));
         let mut search = Search {
             role,
@@ -119,6 +129,7 @@ impl Roots {
             intermediates,
             tried: 0,
         };
+
         let found = search.extend(&mut vec![leaf]);
         // Go tries issuers in another order, so it may give up before it finds the valid chain.
         if search.tried > ISSUERS_MAX {
@@ -146,16 +157,17 @@ impl<'a> Search<'a> {
     fn extend(&mut self, chain: &mut Vec<&'a Certificate<'a>>) -> Result<(), Error> {
         let child = chain[chain.len() - 1];
         let roots = self.roots.iter().map(|root| (root, true));
-        let issuers = roots.chain(self.intermediates.iter().map(|it| (it, false)));
+        let issuers = roots.chain(self.intermediates.iter().map(|issuer| (issuer, false)));
         let mut result = Err(CertificateError::UnknownIssuer.into());
         for (issuer, is_root) in issuers {
             if issuer.subject.encoded != child.issuer.encoded {
                 continue;
             }
             self.tried += 1;
-            if self.tried > ISSUERS_MAX || chain.iter().any(|it| is_same_subject(it, issuer)) {
+            if self.tried > ISSUERS_MAX || chain.iter().any(|link| is_same_subject(link, issuer)) {
                 continue;
             }
+
             let mut branch = self.check_issuer(chain, issuer, is_root);
             if branch.is_ok() {
                 chain.push(issuer);
@@ -182,6 +194,7 @@ impl<'a> Search<'a> {
         check_key(issuer)?;
         self.check_signature(chain[chain.len() - 1], issuer)?;
         check_form(issuer)?;
+
         let extensions = &issuer.extensions;
         // Versions before 3 cannot mark a CA, so only the operator can.
         let is_ca = extensions.is_ca.unwrap_or(is_root && !issuer.is_version_3);
@@ -205,7 +218,8 @@ impl<'a> Search<'a> {
         issuer: &Certificate<'_>,
     ) -> Result<(), Error> {
         let algorithms = self.algorithms.all.iter();
-        let named = algorithms.filter(|it| *it.signature_alg_id() == *child.signature_algorithm);
+        let named = algorithms
+            .filter(|algorithm| *algorithm.signature_alg_id() == *child.signature_algorithm);
         if named.clone().next().is_none() {
             let cause = "its signature algorithm is weak, like SHA-1, or unsupported";
             return Err(rejected(child, cause));
@@ -273,6 +287,7 @@ pub(super) fn check_chain(chain: &[&Certificate<'_>], role: Role) -> Result<(), 
             };
             return Err(rejected(certificate, cause));
         }
+
         for issuer in &chain[position + 1..] {
             let constraints = &issuer.extensions.name_constraints;
             if let Some(name) = constraints.violation(&certificate.extensions.names) {
@@ -282,6 +297,7 @@ pub(super) fn check_chain(chain: &[&Certificate<'_>], role: Role) -> Result<(), 
             }
         }
     }
+
     match policies::are_valid(chain) {
         true => Ok(()),
         false => Err(rejected(

@@ -69,6 +69,7 @@ impl Encryption {
         let config = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()?
             .dangerous();
+
         let config = match trust {
             Trust::Anyone => {
                 config.with_custom_certificate_verifier(Arc::new(AnyCertificate { provider }))
@@ -84,6 +85,7 @@ impl Encryption {
                 config.with_custom_certificate_verifier(verifier)
             }
         };
+
         let config = match identity {
             None => config.with_no_client_auth(),
             Some(Identity { certificate, key }) => {

@@ -31,7 +31,7 @@ pub(super) fn of_pem(error: &pem::Error) -> String {
 
 /// Replaces the text of a handshake error if there is a more helpful one.
 pub(super) fn explain(error: io::Error) -> io::Error {
-    let found = error.get_ref().and_then(|it| it.downcast_ref());
+    let found = error.get_ref().and_then(|inner| inner.downcast_ref());
     match found.and_then(replacement) {
         Some(message) => io::Error::new(error.kind(), message),
         None => error,

@@ -15,14 +15,17 @@ pub(crate) fn verify(chain: &[&[u8]]) -> bool {
     let Some((root, presented)) = chain.split_last() else {
         return false;
     };
+
     revoked_serials(root);
     let parsed = chain.iter().map(|der| Certificate::parse(der));
     let Ok(parsed) = parsed.collect::<Result<Vec<_>, _>>() else {
         return false;
     };
+
     CertificateNames::of(&parsed[0]).covers("a.example.test");
     // A fuzzer cannot sign, so the rules that come after the signatures are also run alone.
     let _ = check_chain(&Vec::from_iter(&parsed), Role::Client);
+
     let algorithms = Ciphers::default()
         .provider()
         .signature_verification_algorithms;
@@ -35,6 +38,7 @@ pub(crate) fn verify(chain: &[&[u8]]) -> bool {
         !is_accepted(&[]),
         "a chain is accepted without a trusted CA"
     );
+
     let is_accepted = is_accepted(&[root]);
     if is_accepted && chain[0] != *root {
         let root = &parsed[presented.len()].extensions;

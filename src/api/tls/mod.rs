@@ -207,6 +207,7 @@ impl Tls {
         if let Some(path) = &options.revoked {
             revocation::read(path)?;
         }
+
         let current = match (read_all(&options), &options.self_signed) {
             (Err(why), Some((hosts, years))) if why.is_key_pair_error(&options) => {
                 tracing::info!(%why, "generating a self-signed certificate");
@@ -237,6 +238,7 @@ impl Tls {
         if let Some(path) = &self.options.revoked {
             revocation::prefetch(path.clone()).await;
         }
+
         let config = self.newest();
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let server_name = hello.client_hello().server_name().map(str::to_owned);
@@ -249,11 +251,13 @@ impl Tls {
                 });
             }
         };
+
         let (_, session) = stream.get_ref();
         let chain = session.peer_certificates();
         let Some(certificate) = chain.and_then(|chain| chain.first()) else {
             return Ok((stream, None));
         };
+
         let shown = CertificateNames::read(certificate);
         let why = match (&shown, address) {
             (None, _) => "cannot parse the client certificate".to_owned(),
@@ -308,11 +312,11 @@ fn files(options: &Options) -> impl Iterator<Item = &PathBuf> {
 }
 
 fn file_versions(options: &Options) -> Vec<Option<FileVersion>> {
-    let written = |path: &PathBuf| {
+    let version_of = |path: &PathBuf| {
         let found = path.metadata().ok()?;
         Some((found.ino(), found.ctime(), found.ctime_nsec(), found.len()))
     };
-    files(options).map(written).collect()
+    files(options).map(version_of).collect()
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
@@ -329,10 +333,11 @@ impl Options {
         let times = |path: &Path| {
             let all = read(path)
                 .ok()
-                .and_then(|it| pem_file::certificates(&it).ok());
-            all.into_iter().flatten().filter_map(|it| expiry(&it))
+                .and_then(|file| pem_file::certificates(&file).ok());
+            all.into_iter().flatten().filter_map(|der| expiry(&der))
         };
-        let own = times(&self.certificate).min().map(|it| ("own", it));
+
+        let own = times(&self.certificate).min().map(|time| ("own", time));
         let authority = self.authorities.as_deref().and_then(|it| times(it).max());
         own.into_iter().chain(authority.map(|it| ("ca", it)))
     }
@@ -362,6 +367,7 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
     let files = file_versions(options);
     let certificates =
         |path, variant| read_pem(path, Content::Certificates, pem_file::certificates, variant);
+
     let provider = Arc::new(options.ciphers.provider());
     let builder = ServerConfig::builder_with_provider(provider.clone())
         .with_protocol_versions(&options.ciphers.versions())?;
@@ -376,6 +382,7 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
             builder.with_client_cert_verifier(Verifier::new(roots, allowlist, revoked, provider))
         }
     };
+
     let chain = certificates(&options.certificate, TlsError::Certificate)?;
     let key = read_pem(
         &options.key,
@@ -387,6 +394,7 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
         let (certificate, key) = (options.certificate.display(), options.key.display());
         rustls::Error::General(format!("{certificate} and {key}: {}", errors::of(&error)))
     })?;
+
     let mut config = builder.with_cert_resolver(pair);
     config.alpn_protocols = PROTOCOLS.iter().map(|name| name.to_vec()).collect();
     if options.authorities.is_some() {

@@ -24,6 +24,7 @@ pub(super) async fn matches_address(shown: &CertificateNames, address: IpAddr) -
     if names_none || addresses.contains(&address) {
         return true;
     }
+
     // The lookups run together, so that one that gets no response does not fail the handshake.
     let lookups = FuturesUnordered::from_iter([
         reverse_lookup_matches(address, dns_names).boxed(),
@@ -42,7 +43,12 @@ pub(super) fn refusal(shown: &CertificateNames, address: IpAddr) -> String {
             named.join(", ")
         );
     }
-    let names: Vec<_> = shown.dns_names.iter().map(|it| format!("{it:?}")).collect();
+
+    let names: Vec<_> = shown
+        .dns_names
+        .iter()
+        .map(|name| format!("{name:?}"))
+        .collect();
     format!(
         "tls: \"{address}\" does not match any of DNSNames [{}]",
         names.join(" ")

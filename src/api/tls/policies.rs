@@ -12,14 +12,19 @@ pub(super) fn are_valid(chain: &[&Certificate<'_>]) -> bool {
     let [leaf, intermediates @ .., _trusted] = chain else {
         return true;
     };
+
     // The policies that the next certificate may continue.
     let mut expected = HashSet::from([ANY_POLICY]);
-    // The number of certificates after which each rule applies.
+    // The number of certificates after which each rule applies: a policy is required, mappings are
+    // ignored, and `anyPolicy` is ignored.
     let [mut explicit, mut mapping, mut any] = [chain.len(); 3];
     for certificate in intermediates.iter().rev() {
         let extensions = &certificate.extensions;
         let is_self_issued = certificate.issuer.encoded == certificate.subject.encoded;
         let valid = continued(&expected, certificate, any > 0 || is_self_issued);
+
+        // A mapping replaces a policy of the issuer with one of the subject. Once mappings are
+        // inhibited, the issuer's policy is only removed.
         expected = valid.clone();
         for (from, _) in &extensions.policy_mappings {
             expected.remove(from);
@@ -32,6 +37,8 @@ pub(super) fn are_valid(chain: &[&Certificate<'_>]) -> bool {
                 expected.insert(*to);
             }
         }
+
+        // A certificate counts unless it is self-issued, and it may lower each number further.
         for (count, limit) in [
             (&mut explicit, extensions.require_explicit_policy),
             (&mut mapping, extensions.inhibit_policy_mapping),
@@ -41,6 +48,7 @@ pub(super) fn are_valid(chain: &[&Certificate<'_>]) -> bool {
             *count = left.min(limit.unwrap_or(left));
         }
     }
+
     let is_required = explicit <= 1 || leaf.extensions.require_explicit_policy == Some(0);
     !is_required || !continued(&expected, leaf, any > 0).is_empty()
 }

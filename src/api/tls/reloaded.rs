@@ -40,9 +40,9 @@ impl<T: Clone + Send + 'static> Reloaded<T> {
     pub(crate) async fn get(&self, load: impl FnOnce() -> T + Send + 'static) -> Option<T> {
         let state = self.state.clone();
         let mut loading = pin!(async {
-            let turn = self.turn.clone().lock_owned().await;
+            let guard = self.turn.clone().lock_owned().await;
             let task = crate::task::spawn_blocking(move || {
-                let _turn = turn;
+                let _guard = guard;
                 state.lock().loading_since = Some(Instant::now());
                 let last = Some(load());
                 *state.lock() = State {
@@ -53,6 +53,7 @@ impl<T: Clone + Send + 'static> Reloaded<T> {
             // A panic has been logged.
             let _ = task.await;
         });
+
         let waited = self.state.lock().loading_since.map(|since| since.elapsed());
         let limit = LOAD_TIMEOUT.saturating_sub(waited.unwrap_or_default());
         let is_late = tokio::time::timeout(limit, &mut loading).await.is_err();

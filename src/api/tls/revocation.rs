@@ -30,6 +30,7 @@ pub(super) fn read(path: &Path) -> Result<HashSet<Vec<u8>>, TlsError> {
         let lists: Vec<_> = lists.collect::<Option<_>>()?;
         (!lists.is_empty()).then(|| lists.concat())
     };
+
     let serials = revoked_serials(&file).or_else(from_pem);
     Ok(serials.ok_or(TlsError::Revoked)?.into_iter().collect())
 }

@@ -72,6 +72,7 @@ impl Ciphers {
             }
             self.suites.push(name);
         }
+
         let has_older = all().any(|suite| suite.tls13().is_none() && self.has(&suite));
         if self.without_tls13 && !has_older {
             return Err(NoCipher(
@@ -88,6 +89,7 @@ impl Ciphers {
     pub(super) fn provider(&self) -> CryptoProvider {
         let mut provider = aws_lc_rs::default_provider();
         provider.cipher_suites.retain(|suite| self.has(suite));
+
         // Prefer the post-quantum key exchange, as etcd does. A client also offers its X25519 half
         // separately, so a server without it needs no extra round trip.
         let is_classic = |name| name != NamedGroup::X25519MLKEM768;

@@ -90,7 +90,7 @@ impl Allowlist {
     fn admits(&self, shown: &CertificateNames) -> bool {
         let name = shown.common_name();
         let (mut names, mut hosts) = (self.names.iter(), self.hosts.iter());
-        let is_named = self.names.is_empty() || names.any(|it| Some(it.as_str()) == name);
+        let is_named = self.names.is_empty() || names.any(|allowed| Some(allowed.as_str()) == name);
         is_named && (self.hosts.is_empty() || hosts.any(|host| shown.covers(host)))
     }
 }
@@ -116,7 +116,10 @@ impl Verifier {
         provider: Arc<CryptoProvider>,
     ) -> Arc<Self> {
         Arc::new(Self {
-            subjects: roots.subjects().map(|it| it.to_vec().into()).collect(),
+            subjects: roots
+                .subjects()
+                .map(|subject| subject.to_vec().into())
+                .collect(),
             roots,
             allowlist,
             revoked,
@@ -135,9 +138,11 @@ impl Verifier {
         let presented = [leaf].into_iter().chain(intermediates);
         let presented = presented.map(|der| chain::parse(der));
         let presented = presented.collect::<Result<Vec<_>, _>>()?;
+
         let algorithms = &self.provider.signature_verification_algorithms;
         self.roots.verify(&presented, role, now, algorithms)?;
         self.check_revocation(&presented)?;
+
         let shown = CertificateNames::of(&presented[0]);
         match self.allowlist.admits(&shown) {
             true => Ok(shown),
@@ -149,13 +154,17 @@ impl Verifier {
         let Some(path) = &self.revoked else {
             return Ok(());
         };
+
         let serials = revocation::read(path).map_err(|error| {
             let path = path.display();
             refusal(format!(
                 "{error}; no certificate is accepted until {path} is repaired"
             ))
         })?;
-        match presented.iter().any(|it| serials.contains(it.serial)) {
+        match presented
+            .iter()
+            .any(|certificate| serials.contains(certificate.serial))
+        {
             true => Err(CertificateError::Revoked.into()),
             false => Ok(()),
         }
@@ -193,6 +202,7 @@ impl ServerCertVerifier for Verifier {
         if names.covers(&name.to_str()) {
             return Ok(ServerCertVerified::assertion());
         }
+
         let addresses = names.addresses.iter().map(ToString::to_string);
         let presented = addresses.chain(names.dns_names).collect();
         let expected = name.to_owned();

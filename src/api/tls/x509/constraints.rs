@@ -36,6 +36,7 @@ impl<'a> NameConstraints<'a> {
         let (permitted, excluded) = (permitted.unwrap_or_default(), excluded.unwrap_or_default());
         require(value.is_empty() && fields.is_empty())?;
         require(!permitted.is_empty() || !excluded.is_empty())?;
+
         let mut has_unknown_form = false;
         Some(Self {
             permitted: Subtrees::read(permitted, &mut has_unknown_form)?,
@@ -52,10 +53,12 @@ impl<'a> NameConstraints<'a> {
         if constraints == 0 {
             return None;
         }
+
         let count = names.dns_names.len() + names.uris.len() + names.emails.len();
         if constraints.saturating_mul(count + names.addresses.len()) > COMPARISONS_MAX {
             return Some("so many names".to_owned());
         }
+
         let allows_dns_name =
             |name: &str| allows_domain(&permitted.dns_names, &excluded.dns_names, name);
         let allows_uri = |uri: &str| {
@@ -63,10 +66,14 @@ impl<'a> NameConstraints<'a> {
             let is_address = host.starts_with('[') || host.parse::<IpAddr>().is_ok();
             !is_address && allows_domain(&permitted.uri_hosts, &excluded.uri_hosts, host)
         };
-        let name = (names.dns_names.iter().find(|it| !allows_dns_name(it)))
-            .or_else(|| names.uris.iter().find(|it| !allows_uri(it)))
-            .or_else(|| names.emails.iter().find(|it| !self.allows_email(it)));
-        let address = names.addresses.iter().find(|it| !self.allows_address(**it));
+
+        let name = (names.dns_names.iter().find(|name| !allows_dns_name(name)))
+            .or_else(|| names.uris.iter().find(|uri| !allows_uri(uri)))
+            .or_else(|| names.emails.iter().find(|email| !self.allows_email(email)));
+        let address = names
+            .addresses
+            .iter()
+            .find(|address| !self.allows_address(**address));
         (name.map(|name| format!("the name {name:?}")))
             .or_else(|| address.map(|address| format!("the address {address}")))
     }
@@ -75,13 +82,19 @@ impl<'a> NameConstraints<'a> {
         let Some((local, domain)) = mailbox(email) else {
             return false;
         };
+
         let matches = |constraint: &str, covers: fn(&str, &str) -> bool| match mailbox(constraint) {
             Some(whole) => whole.0 == local && whole.1.eq_ignore_ascii_case(domain),
             None => covers(constraint, domain),
         };
         let (permitted, excluded) = (&self.permitted.emails, &self.excluded.emails);
-        (permitted.is_empty() || permitted.iter().any(|it| matches(it, contains)))
-            && !excluded.iter().any(|it| matches(it, overlaps))
+        (permitted.is_empty()
+            || permitted
+                .iter()
+                .any(|constraint| matches(constraint, contains)))
+            && !excluded
+                .iter()
+                .any(|constraint| matches(constraint, overlaps))
     }
 
     fn allows_address(&self, address: IpAddr) -> bool {
@@ -90,26 +103,31 @@ impl<'a> NameConstraints<'a> {
         if address != address.to_canonical() {
             return permitted.is_empty() && excluded.is_empty();
         }
-        // Go searches networks in the order of their written addresses, and so misses one that is
-        // written with host bits above the address, unless it comes first.
+
+        // Go searches the permitted networks in the order of their written addresses. A network can
+        // be written with host bits set, such as 10.0.0.9/24. Go misses it for a lower address, such
+        // as 10.0.0.1, unless it is the first network of its family.
         let is_found = |network: &Network| {
-            let is_earlier = |it: &Network| it.is_for(address) && it.written < network.written;
+            let is_earlier =
+                |other: &Network| other.is_for(address) && other.written < network.written;
             network.written <= address || !permitted.iter().any(is_earlier)
         };
-        let permits = |it: &Network| it.contains(address) && is_found(it);
+        let permits = |network: &Network| network.contains(address) && is_found(network);
         (permitted.is_empty() || permitted.iter().any(permits))
-            && !excluded.iter().any(|it| it.contains(address))
+            && !excluded.iter().any(|network| network.contains(address))
     }
 }
 
 impl<'a> Subtrees<'a> {
     fn read(list: Der<'a>, has_unknown_form: &mut bool) -> Option<Self> {
-        let is_pattern = |it: &&str| it.is_empty() || is_domain(it.strip_prefix('.').unwrap_or(it));
-        let is_email = |it: &&str| match it.contains('@') {
-            true => mailbox(it).is_some(),
-            false => is_pattern(it),
+        let is_pattern =
+            |text: &&str| text.is_empty() || is_domain(text.strip_prefix('.').unwrap_or(text));
+        let is_email = |text: &&str| match text.contains('@') {
+            true => mailbox(text).is_some(),
+            false => is_pattern(text),
         };
-        let is_host = |it: &&str| is_pattern(it) && it.parse::<IpAddr>().is_err();
+        let is_host = |text: &&str| is_pattern(text) && text.parse::<IpAddr>().is_err();
+
         let mut subtrees = Self::default();
         for (tag, base) in list.all(|list| list.read(SEQUENCE)?.any())? {
             match tag {
@@ -130,8 +148,11 @@ impl<'a> Subtrees<'a> {
 
 fn allows_domain(permitted: &[&str], excluded: &[&str], name: &str) -> bool {
     is_domain(name)
-        && (permitted.is_empty() || permitted.iter().any(|it| contains(it, name)))
-        && !excluded.iter().any(|it| overlaps(it, name))
+        && (permitted.is_empty()
+            || permitted
+                .iter()
+                .any(|constraint| contains(constraint, name)))
+        && !excluded.iter().any(|constraint| overlaps(constraint, name))
 }
 
 /// Returns whether `name` is in the domain `constraint`. A leading dot leaves out the domain itself,

@@ -19,10 +19,13 @@ pub(in crate::api::tls) fn revoked_serials(list: &[u8]) -> Option<Vec<Vec<u8>>> 
     ))?;
     require(fields.algorithm()? == envelope.algorithm)?;
     Name::read(&mut fields)?;
+
+    // These are the time of this update and, optionally, that of the next.
     fields.time()?;
     if fields.is_at(UTC_TIME) || fields.is_at(GENERALIZED_TIME) {
         fields.time()?;
     }
+
     let entries = fields.optional(SEQUENCE, Der::read)?.unwrap_or_default();
     if let Some(mut field) = fields.optional(constructed(0), Der::read)? {
         for mut extension in Extension::read_list(&mut field)? {
@@ -54,6 +57,8 @@ fn absolute(integer: &[u8]) -> Vec<u8> {
     if integer[0] & 0x80 == 0 {
         return integer.to_vec();
     }
+
+    // In two's complement, a number is negated by inverting its bits and adding one.
     let mut negated = vec![0];
     negated.extend(integer.iter().map(|byte| !byte));
     for byte in negated.iter_mut().rev() {
@@ -62,6 +67,8 @@ fn absolute(integer: &[u8]) -> Vec<u8> {
             break;
         }
     }
+
+    // DER allows a leading zero only before a byte whose highest bit is set.
     while let [0, 0..=0x7f, ..] = negated[..] {
         negated.remove(0);
     }

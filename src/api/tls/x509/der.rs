@@ -49,6 +49,7 @@ impl<'a> Der<'a> {
         let (&[tag, first], rest) = self.0.split_first_chunk()?;
         // X.509 has no tags of several bytes.
         require(tag & 0x1f != 0x1f)?;
+
         let (length, rest) = match first {
             0..=0x7f => (usize::from(first), rest),
             0x81..=0x84 => {
@@ -59,6 +60,7 @@ impl<'a> Der<'a> {
             }
             _ => return None,
         };
+
         let (content, rest) = rest.split_at_checked(length)?;
         self.0 = rest;
         Some((tag, content))
@@ -150,9 +152,11 @@ impl<'a> Der<'a> {
         };
         let text = self.read(tag)?.0.strip_suffix(b"Z")?;
         require(text.len() == digits && text.iter().all(u8::is_ascii_digit))?;
+
         let pair = |digits: &[u8]| (digits[0] - b'0') * 10 + (digits[1] - b'0');
         let pairs = Vec::from_iter(text.chunks(2).map(pair));
         let (century, &[year, month, day, hour, minute, second]) = pairs.split_last_chunk()?;
+
         // A year of two digits is between 1950 and 2049.
         let century = *century.first().unwrap_or(if year < 50 { &20 } else { &19 });
         let year = i32::from(century) * 100 + i32::from(year);
@@ -177,7 +181,7 @@ fn oid_parts(oid: &[u8]) -> impl Iterator<Item = &[u8]> {
 
 /// Writes an object identifier that [`Der::oid`] has read as numbers with dots between them.
 pub(super) fn oid_text(oid: &[u8]) -> String {
-    let number = |part: &[u8]| (part.iter()).fold(0, |sum, it| sum << 7 | u32::from(it & 0x7f));
+    let number = |part: &[u8]| (part.iter()).fold(0, |sum, byte| sum << 7 | u32::from(byte & 0x7f));
     let mut numbers = oid_parts(oid).map(number);
     // The first part holds two numbers.
     let both = numbers.next().unwrap_or_default();

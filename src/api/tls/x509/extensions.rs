@@ -68,6 +68,7 @@ impl<'a> Extensions<'a> {
             if !seen.insert(extension.oid) {
                 return Err(Malformed::RepeatedExtension);
             }
+
             let is_understood = parsed.add(extension);
             let is_understood = is_understood.ok_or(Malformed::Part(name(extension.oid)))?;
             if extension.is_critical && !is_understood {

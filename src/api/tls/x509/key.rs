@@ -46,6 +46,7 @@ impl<'a> Key<'a> {
         let (0, key) = fields.bits()? else {
             return None;
         };
+
         let kind = match parameters.oid()? {
             RSA => require(parameters.0 == NULL).and_then(|()| rsa(key))?,
             ECDSA => ecdsa(parameters.oid()?, key)?,

@@ -57,7 +57,8 @@ pub(super) fn address(bytes: &[u8]) -> Option<IpAddr> {
 
 /// Returns whether `name` consists of labels of printable characters.
 pub(super) fn is_domain(name: &str) -> bool {
-    let is_label = |label: &str| !label.is_empty() && label.bytes().all(|it| it.is_ascii_graphic());
+    let is_label =
+        |label: &str| !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_graphic());
     name.split('.').all(is_label)
 }
 
@@ -71,12 +72,14 @@ pub(super) fn mailbox(address: &str) -> Option<(&str, &str)> {
 /// Returns the host of a URI without its port, which is empty if the URI has no host. Returns
 /// `None` if the URI is malformed.
 pub(super) fn uri_host(uri: &str) -> Option<&str> {
-    require(!uri.contains(|it: char| it.is_ascii_control()))?;
+    require(!uri.contains(|letter: char| letter.is_ascii_control()))?;
     let (uri, fragment) = uri.split_once('#').unwrap_or((uri, ""));
     let (uri, _query) = uri.split_once('?').unwrap_or((uri, ""));
     require(has_valid_escapes(fragment))?;
-    let is_scheme =
-        |text: &str| text.starts_with(|it: char| it.is_ascii_alphabetic()) && has_only(text, "+-.");
+
+    let is_scheme = |text: &str| {
+        text.starts_with(|letter: char| letter.is_ascii_alphabetic()) && has_only(text, "+-.")
+    };
     let rest = match uri.split_once(':') {
         // Nothing in a URI such as `urn:a:b` is interpreted.
         Some((scheme, rest)) if is_scheme(scheme) && !rest.starts_with('/') => return Some(""),
@@ -85,17 +88,22 @@ pub(super) fn uri_host(uri: &str) -> Option<&str> {
         _ => uri,
     };
     require(has_valid_escapes(rest))?;
+
     let Some(rest) = rest.strip_prefix("//") else {
         return Some("");
     };
     let (authority, _path) = rest.split_once('/').unwrap_or((rest, ""));
     let (user, authority) = authority.rsplit_once('@').unwrap_or(("", authority));
     require(has_only(user, "-._~!$&'()*+,;=:%@"))?;
+
     let (host, port) = match authority.rsplit_once(':') {
         Some(parts) if !authority.ends_with(']') => parts,
         _ => (authority, ""),
     };
-    let is_host = match host.strip_prefix('[').and_then(|it| it.strip_suffix(']')) {
+    let is_host = match host
+        .strip_prefix('[')
+        .and_then(|rest| rest.strip_suffix(']'))
+    {
         Some(address) => address.parse::<Ipv6Addr>().is_ok() && !address.contains('.'),
         None => has_only(host, "-._~!$&'()*+,;=") && (authority.is_empty() || is_domain(authority)),
     };
@@ -104,7 +112,7 @@ pub(super) fn uri_host(uri: &str) -> Option<&str> {
 
 /// Returns whether `text` has only letters, digits and characters of `others`.
 fn has_only(text: &str, others: &str) -> bool {
-    (text.chars()).all(|it| it.is_ascii_alphanumeric() || others.contains(it))
+    (text.chars()).all(|letter| letter.is_ascii_alphanumeric() || others.contains(letter))
 }
 
 fn has_valid_escapes(text: &str) -> bool {
