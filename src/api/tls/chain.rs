@@ -52,10 +52,10 @@ pub(super) fn verify_signature<'a>(
     let key = SubjectPublicKeyInfoDer::from(signer.key.encoded);
     let key = RawPublicKeyEntity::try_from(&key).map_err(|_| CertificateError::BadEncoding)?;
     let mut algorithms = algorithms.into_iter();
-    match algorithms.any(|algorithm| key.verify_signature(*algorithm, message, signature).is_ok()) {
-        true => Ok(()),
-        false => Err(CertificateError::BadSignature.into()),
+    if algorithms.any(|algorithm| key.verify_signature(*algorithm, message, signature).is_ok()) {
+        return Ok(());
     }
+    Err(CertificateError::BadSignature.into())
 }
 
 /// The trusted certificates.
@@ -71,7 +71,8 @@ struct Root {
 impl Roots {
     /// Returns the certificates that can be parsed, and the error of the first that cannot.
     pub(super) fn new(certificates: Vec<CertificateDer<'static>>) -> (Self, Option<String>) {
-        let (mut roots, mut problem) = (Vec::new(), None);
+        let mut roots = Vec::new();
+        let mut problem = None;
         for (number, der) in (1..).zip(certificates) {
             match Certificate::parse(&der).map(|parsed| parsed.subject.encoded.to_vec()) {
                 Ok(subject) => roots.push(Root { subject, der }),
@@ -171,9 +172,10 @@ impl<'a> Search<'a> {
             let mut branch = self.check_issuer(chain, issuer, is_root);
             if branch.is_ok() {
                 chain.push(issuer);
-                branch = match is_root {
-                    true => check_chain(chain, self.role),
-                    false => self.extend(chain),
+                branch = if is_root {
+                    check_chain(chain, self.role)
+                } else {
+                    self.extend(chain)
                 };
                 chain.pop();
             }
@@ -248,7 +250,10 @@ fn is_same_subject(one: &Certificate<'_>, other: &Certificate<'_>) -> bool {
 
 /// Returns rustls's own errors, for which it sends the alert `certificate_expired`.
 fn check_leaf_validity(leaf: &Certificate<'_>, now: i64) -> Result<(), Error> {
-    let (time, not_before, not_after) = (unix(now), unix(leaf.not_before), unix(leaf.not_after));
+    let time = unix(now);
+    let not_before = unix(leaf.not_before);
+    let not_after = unix(leaf.not_after);
+
     if now < leaf.not_before {
         return Err(CertificateError::NotValidYetContext { time, not_before }.into());
     }
@@ -264,8 +269,10 @@ fn unix(seconds: i64) -> UnixTime {
 
 /// Rejects an unsupported key, which would otherwise look like a wrong signature.
 fn check_key(certificate: &Certificate<'_>) -> Result<(), Error> {
-    let problem = certificate.key.problem();
-    problem.map_or(Ok(()), |cause| Err(rejected(certificate, &cause)))
+    match certificate.key.problem() {
+        Some(cause) => Err(rejected(certificate, &cause)),
+        None => Ok(()),
+    }
 }
 
 /// Applies the rules for every certificate that do not depend on the others.
@@ -298,11 +305,9 @@ pub(super) fn check_chain(chain: &[&Certificate<'_>], role: Role) -> Result<(), 
         }
     }
 
-    match policies::are_valid(chain) {
-        true => Ok(()),
-        false => Err(rejected(
-            chain[0],
-            "its chain does not meet its own policy constraints",
-        )),
+    if !policies::are_valid(chain) {
+        let cause = "its chain does not meet its own policy constraints";
+        return Err(rejected(chain[0], cause));
     }
+    Ok(())
 }

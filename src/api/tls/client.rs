@@ -78,7 +78,9 @@ impl Encryption {
                 let authorities = certificates(&pem).map_err(TlsError::Authority)?;
                 // A system bundle may contain certificates that cannot be parsed.
                 let (roots, problem) = Roots::new(authorities);
-                if let Some(problem) = problem.filter(|_| roots.subjects().next().is_none()) {
+                if let Some(problem) = problem
+                    && roots.subjects().next().is_none()
+                {
                     return Err(invalid_authority(problem));
                 }
                 let verifier = Verifier::new(roots, allowlist, None, provider);

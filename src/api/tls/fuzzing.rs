@@ -31,8 +31,11 @@ pub(crate) fn verify(chain: &[&[u8]]) -> bool {
         .signature_verification_algorithms;
     let is_accepted = |trusted: &[&[u8]]| {
         let (roots, _) = Roots::new(trusted.iter().map(|der| der.to_vec().into()).collect());
-        let (presented, now) = (&parsed[..presented.len()], UnixTime::since_unix_epoch(NOW));
-        (roots.verify(presented, Role::Client, now, &algorithms)).is_ok()
+        let presented = &parsed[..presented.len()];
+        let now = UnixTime::since_unix_epoch(NOW);
+        roots
+            .verify(presented, Role::Client, now, &algorithms)
+            .is_ok()
     };
     assert!(
         !is_accepted(&[]),

@@ -338,8 +338,11 @@ impl Options {
         };
 
         let own = times(&self.certificate).min().map(|time| ("own", time));
-        let authority = self.authorities.as_deref().and_then(|it| times(it).max());
-        own.into_iter().chain(authority.map(|it| ("ca", it)))
+        let authority = self
+            .authorities
+            .as_deref()
+            .and_then(|path| times(path).max());
+        own.into_iter().chain(authority.map(|time| ("ca", time)))
     }
 }
 
@@ -378,8 +381,13 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
             if let Some(problem) = problem {
                 return Err(invalid_authority(format!("{}: {problem}", path.display())));
             }
-            let (allowlist, revoked) = (options.allowlist(), options.revoked.clone());
-            builder.with_client_cert_verifier(Verifier::new(roots, allowlist, revoked, provider))
+            let verifier = Verifier::new(
+                roots,
+                options.allowlist(),
+                options.revoked.clone(),
+                provider,
+            );
+            builder.with_client_cert_verifier(verifier)
         }
     };
 
@@ -391,7 +399,8 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
         TlsError::Key,
     )?;
     let pair = certified_key(chain, key).map_err(|error| {
-        let (certificate, key) = (options.certificate.display(), options.key.display());
+        let certificate = options.certificate.display();
+        let key = options.key.display();
         rustls::Error::General(format!("{certificate} and {key}: {}", errors::of(&error)))
     })?;
 

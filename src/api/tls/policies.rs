@@ -29,12 +29,14 @@ pub(super) fn are_valid(chain: &[&Certificate<'_>]) -> bool {
         for (from, _) in &extensions.policy_mappings {
             expected.remove(from);
         }
-        for (from, to) in extensions.policy_mappings.iter().filter(|_| mapping > 0) {
-            if [from, to].contains(&&ANY_POLICY) {
-                return false;
-            }
-            if valid.contains(from) || valid.contains(ANY_POLICY) {
-                expected.insert(*to);
+        if mapping > 0 {
+            for (from, to) in &extensions.policy_mappings {
+                if [from, to].contains(&&ANY_POLICY) {
+                    return false;
+                }
+                if valid.contains(from) || valid.contains(ANY_POLICY) {
+                    expected.insert(*to);
+                }
             }
         }
 
@@ -62,7 +64,9 @@ fn continued<'a>(
     let mut valid = HashSet::new();
     for &policy in &certificate.extensions.policies {
         if policy == ANY_POLICY {
-            valid.extend(expected.iter().filter(|_| allows_any));
+            if allows_any {
+                valid.extend(expected);
+            }
         } else if expected.contains(policy) || expected.contains(ANY_POLICY) {
             valid.insert(policy);
         }

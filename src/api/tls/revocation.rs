@@ -28,7 +28,10 @@ pub(super) fn read(path: &Path) -> Result<HashSet<Vec<u8>>, TlsError> {
         let lists = CertificateRevocationListDer::pem_slice_iter(&text);
         let lists = lists.map(|list| revoked_serials(&list.ok()?));
         let lists: Vec<_> = lists.collect::<Option<_>>()?;
-        (!lists.is_empty()).then(|| lists.concat())
+        if lists.is_empty() {
+            return None;
+        }
+        Some(lists.concat())
     };
 
     let serials = revoked_serials(&file).or_else(from_pem);

@@ -57,12 +57,18 @@ impl Ciphers {
     ///
     /// Fails if a name is unknown, or if TLS 1.3 is disabled and the list has no TLS 1.2 suite.
     pub fn only(mut self, names: &str) -> Result<Self, NoCipher> {
-        for name in names.split(',').filter(|_| !names.is_empty()) {
+        let listed = if names.is_empty() {
+            Vec::new()
+        } else {
+            names.split(',').collect()
+        };
+        for name in listed {
             let known: Vec<_> = all().map(|suite| name_of(&suite)).collect();
             // etcd still accepts Go's former names for these suites.
-            let name = match name.ends_with("_CHACHA20_POLY1305") {
-                true => format!("{name}_SHA256"),
-                false => name.to_owned(),
+            let name = if name.ends_with("_CHACHA20_POLY1305") {
+                format!("{name}_SHA256")
+            } else {
+                name.to_owned()
             };
             if !known.contains(&name) {
                 return Err(NoCipher(format!(
@@ -73,8 +79,7 @@ impl Ciphers {
             self.suites.push(name);
         }
 
-        let has_older = all().any(|suite| suite.tls13().is_none() && self.has(&suite));
-        if self.without_tls13 && !has_older {
+        if self.without_tls13 && !self.has_tls12_suite() {
             return Err(NoCipher(
                 "TLS 1.3 is disabled and none of the cipher suites is for TLS 1.2".to_owned(),
             ));
@@ -84,6 +89,10 @@ impl Ciphers {
 
     fn has(&self, suite: &SupportedCipherSuite) -> bool {
         suite.tls13().is_some() || self.suites.is_empty() || self.suites.contains(&name_of(suite))
+    }
+
+    fn has_tls12_suite(&self) -> bool {
+        all().any(|suite| suite.tls13().is_none() && self.has(&suite))
     }
 
     pub(super) fn provider(&self) -> CryptoProvider {
@@ -100,12 +109,11 @@ impl Ciphers {
     }
 
     pub(super) fn versions(&self) -> Vec<&'static SupportedProtocolVersion> {
-        let older = all().any(|suite| suite.tls13().is_none() && self.has(&suite));
         let mut versions = Vec::new();
         if !self.without_tls13 {
             versions.push(&TLS13);
         }
-        if !self.without_tls12 && older {
+        if !self.without_tls12 && self.has_tls12_suite() {
             versions.push(&TLS12);
         }
         versions

@@ -89,9 +89,10 @@ pub(crate) struct Allowlist {
 impl Allowlist {
     fn admits(&self, shown: &CertificateNames) -> bool {
         let name = shown.common_name();
-        let (mut names, mut hosts) = (self.names.iter(), self.hosts.iter());
-        let is_named = self.names.is_empty() || names.any(|allowed| Some(allowed.as_str()) == name);
-        is_named && (self.hosts.is_empty() || hosts.any(|host| shown.covers(host)))
+        let is_allowed_name = |allowed: &String| Some(allowed.as_str()) == name;
+        let has_name = self.names.is_empty() || self.names.iter().any(is_allowed_name);
+        let has_host = self.hosts.is_empty() || self.hosts.iter().any(|host| shown.covers(host));
+        has_name && has_host
     }
 }
 
@@ -144,10 +145,10 @@ impl Verifier {
         self.check_revocation(&presented)?;
 
         let shown = CertificateNames::of(&presented[0]);
-        match self.allowlist.admits(&shown) {
-            true => Ok(shown),
-            false => Err(CertificateError::NotValidForName.into()),
+        if !self.allowlist.admits(&shown) {
+            return Err(CertificateError::NotValidForName.into());
         }
+        Ok(shown)
     }
 
     fn check_revocation(&self, presented: &[Certificate<'_>]) -> Result<(), Error> {
@@ -161,13 +162,13 @@ impl Verifier {
                 "{error}; no certificate is accepted until {path} is repaired"
             ))
         })?;
-        match presented
+        if presented
             .iter()
             .any(|certificate| serials.contains(certificate.serial))
         {
-            true => Err(CertificateError::Revoked.into()),
-            false => Ok(()),
+            return Err(CertificateError::Revoked.into());
         }
+        Ok(())
     }
 }
 

@@ -31,9 +31,12 @@ struct Subtrees<'a> {
 impl<'a> NameConstraints<'a> {
     pub(super) fn read(mut value: Der<'a>) -> Option<Self> {
         let mut fields = value.read(SEQUENCE)?;
-        let permitted = fields.optional(constructed(0), Der::read)?;
-        let excluded = fields.optional(constructed(1), Der::read)?;
-        let (permitted, excluded) = (permitted.unwrap_or_default(), excluded.unwrap_or_default());
+        let permitted = fields
+            .optional(constructed(0), Der::read)?
+            .unwrap_or_default();
+        let excluded = fields
+            .optional(constructed(1), Der::read)?
+            .unwrap_or_default();
         require(value.is_empty() && fields.is_empty())?;
         require(!permitted.is_empty() || !excluded.is_empty())?;
 
@@ -48,7 +51,8 @@ impl<'a> NameConstraints<'a> {
     /// Returns one of `names` that the constraints do not allow, if there is one. A name that
     /// cannot be compared is not allowed, whichever forms are constrained.
     pub(in crate::api::tls) fn violation(&self, names: &AltNames<'_>) -> Option<String> {
-        let (permitted, excluded) = (&self.permitted, &self.excluded);
+        let permitted = &self.permitted;
+        let excluded = &self.excluded;
         let constraints = permitted.len() + excluded.len();
         if constraints == 0 {
             return None;
@@ -67,15 +71,21 @@ impl<'a> NameConstraints<'a> {
             !is_address && allows_domain(&permitted.uri_hosts, &excluded.uri_hosts, host)
         };
 
-        let name = (names.dns_names.iter().find(|name| !allows_dns_name(name)))
+        let name = names
+            .dns_names
+            .iter()
+            .find(|name| !allows_dns_name(name))
             .or_else(|| names.uris.iter().find(|uri| !allows_uri(uri)))
             .or_else(|| names.emails.iter().find(|email| !self.allows_email(email)));
+        if let Some(name) = name {
+            return Some(format!("the name {name:?}"));
+        }
+
         let address = names
             .addresses
             .iter()
-            .find(|address| !self.allows_address(**address));
-        (name.map(|name| format!("the name {name:?}")))
-            .or_else(|| address.map(|address| format!("the address {address}")))
+            .find(|address| !self.allows_address(**address))?;
+        Some(format!("the address {address}"))
     }
 
     fn allows_email(&self, email: &str) -> bool {
@@ -84,21 +94,23 @@ impl<'a> NameConstraints<'a> {
         };
 
         let matches = |constraint: &str, covers: fn(&str, &str) -> bool| match mailbox(constraint) {
-            Some(whole) => whole.0 == local && whole.1.eq_ignore_ascii_case(domain),
+            Some((its_local, its_domain)) => {
+                its_local == local && its_domain.eq_ignore_ascii_case(domain)
+            }
             None => covers(constraint, domain),
         };
-        let (permitted, excluded) = (&self.permitted.emails, &self.excluded.emails);
-        (permitted.is_empty()
-            || permitted
-                .iter()
-                .any(|constraint| matches(constraint, contains)))
-            && !excluded
-                .iter()
-                .any(|constraint| matches(constraint, overlaps))
+        let permitted = &self.permitted.emails;
+        let excluded = &self.excluded.emails;
+        let permits = |constraint: &&str| matches(constraint, contains);
+        let excludes = |constraint: &&str| matches(constraint, overlaps);
+        let is_permitted = permitted.is_empty() || permitted.iter().any(permits);
+        is_permitted && !excluded.iter().any(excludes)
     }
 
     fn allows_address(&self, address: IpAddr) -> bool {
-        let (permitted, excluded) = (&self.permitted.networks, &self.excluded.networks);
+        let permitted = &self.permitted.networks;
+        let excluded = &self.excluded.networks;
+
         // An IPv4 address in IPv6 form would escape the constraints on IPv4.
         if address != address.to_canonical() {
             return permitted.is_empty() && excluded.is_empty();
@@ -113,8 +125,8 @@ impl<'a> NameConstraints<'a> {
             network.written <= address || !permitted.iter().any(is_earlier)
         };
         let permits = |network: &Network| network.contains(address) && is_found(network);
-        (permitted.is_empty() || permitted.iter().any(permits))
-            && !excluded.iter().any(|network| network.contains(address))
+        let is_permitted = permitted.is_empty() || permitted.iter().any(permits);
+        is_permitted && !excluded.iter().any(|network| network.contains(address))
     }
 }
 
@@ -122,9 +134,12 @@ impl<'a> Subtrees<'a> {
     fn read(list: Der<'a>, has_unknown_form: &mut bool) -> Option<Self> {
         let is_pattern =
             |text: &&str| text.is_empty() || is_domain(text.strip_prefix('.').unwrap_or(text));
-        let is_email = |text: &&str| match text.contains('@') {
-            true => mailbox(text).is_some(),
-            false => is_pattern(text),
+        let is_email = |text: &&str| {
+            if text.contains('@') {
+                mailbox(text).is_some()
+            } else {
+                is_pattern(text)
+            }
         };
         let is_host = |text: &&str| is_pattern(text) && text.parse::<IpAddr>().is_err();
 
@@ -147,12 +162,13 @@ impl<'a> Subtrees<'a> {
 }
 
 fn allows_domain(permitted: &[&str], excluded: &[&str], name: &str) -> bool {
-    is_domain(name)
-        && (permitted.is_empty()
-            || permitted
-                .iter()
-                .any(|constraint| contains(constraint, name)))
-        && !excluded.iter().any(|constraint| overlaps(constraint, name))
+    if !is_domain(name) {
+        return false;
+    }
+
+    let permits = |constraint: &&str| contains(constraint, name);
+    let is_permitted = permitted.is_empty() || permitted.iter().any(permits);
+    is_permitted && !excluded.iter().any(|constraint| overlaps(constraint, name))
 }
 
 /// Returns whether `name` is in the domain `constraint`. A leading dot leaves out the domain itself,
@@ -163,14 +179,14 @@ fn contains(constraint: &str, name: &str) -> bool {
         return false;
     };
     let is_at_label = before.is_empty() || before.ends_with('.') || end.starts_with('.');
-    constraint.is_empty() || is_at_label && end.eq_ignore_ascii_case(constraint)
+    constraint.is_empty() || (is_at_label && end.eq_ignore_ascii_case(constraint))
 }
 
 /// Like [`contains`], but also true for a wildcard that may stand for the domain.
 fn overlaps(constraint: &str, name: &str) -> bool {
     let parents = name.split_once('.').zip(constraint.split_once('.'));
     let is_sibling = parents.is_some_and(|((_, one), (_, other))| one.eq_ignore_ascii_case(other));
-    contains(constraint, name) || name.starts_with('*') && is_sibling
+    contains(constraint, name) || (name.starts_with('*') && is_sibling)
 }
 
 /// A range of IP addresses.
@@ -186,7 +202,8 @@ impl Network {
     fn parse(bytes: &[u8]) -> Option<Self> {
         require(matches!(bytes.len(), 8 | 32))?;
         let (written, mask) = bytes.split_at(bytes.len() / 2);
-        let (written, mask) = (address(written)?, high_bits(address(mask)?));
+        let written = address(written)?;
+        let mask = high_bits(address(mask)?);
         require(mask.leading_ones() == mask.count_ones() && written == written.to_canonical())?;
         Some(Self { written, mask })
     }

@@ -85,10 +85,10 @@ impl<'a> Der<'a> {
         tag: u8,
         read: impl FnOnce(&mut Self, u8) -> Option<T>,
     ) -> Option<Option<T>> {
-        match self.is_at(tag) {
-            true => read(self, tag).map(Some),
-            false => Some(None),
+        if !self.is_at(tag) {
+            return Some(None);
         }
+        read(self, tag).map(Some)
     }
 
     /// Calls `read` until no element is left.
@@ -140,15 +140,16 @@ impl<'a> Der<'a> {
 
     /// Reads an object identifier whose parts fit in 31 bits, which is Go's limit.
     pub(super) fn oid(&mut self) -> Option<&'a [u8]> {
-        let fits = |part: &[u8]| part.len() < 5 || part.len() == 5 && part[0] < 0x88;
+        let fits = |part: &[u8]| part.len() < 5 || (part.len() == 5 && part[0] < 0x88);
         self.large_oid().filter(|oid| oid_parts(oid).all(fits))
     }
 
     /// Reads a time in one of the two forms of RFC 5280, as seconds since 1970.
     pub(super) fn time(&mut self) -> Option<i64> {
-        let (tag, digits) = match self.is_at(UTC_TIME) {
-            true => (UTC_TIME, 12),
-            false => (GENERALIZED_TIME, 14),
+        let (tag, digits) = if self.is_at(UTC_TIME) {
+            (UTC_TIME, 12)
+        } else {
+            (GENERALIZED_TIME, 14)
         };
         let text = self.read(tag)?.0.strip_suffix(b"Z")?;
         require(text.len() == digits && text.iter().all(u8::is_ascii_digit))?;

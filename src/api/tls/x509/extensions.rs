@@ -63,7 +63,8 @@ pub(in crate::api::tls) struct Extensions<'a> {
 
 impl<'a> Extensions<'a> {
     pub(super) fn parse(list: &[Extension<'a>]) -> Result<Self, Malformed> {
-        let (mut parsed, mut seen) = (Self::default(), HashSet::new());
+        let mut parsed = Self::default();
+        let mut seen = HashSet::new();
         for extension in list {
             if !seen.insert(extension.oid) {
                 return Err(Malformed::RepeatedExtension);

@@ -80,7 +80,8 @@ impl<'a> Key<'a> {
 
 fn rsa(key: &[u8]) -> Option<Kind> {
     let mut fields = Der(key).read(SEQUENCE)?;
-    let (modulus, exponent) = (fields.integer(INTEGER)?, fields.number(INTEGER)?);
+    let modulus = fields.integer(INTEGER)?;
+    let exponent = fields.number(INTEGER)?;
     require(modulus[0] & 0x80 == 0 && modulus != [0] && exponent > 0)?;
     let bits = 8 * modulus.strip_prefix(&[0]).unwrap_or(modulus).len();
     Some(Kind::Rsa { bits, exponent })
