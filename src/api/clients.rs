@@ -43,6 +43,7 @@ impl ClientTable {
         while user.len() > NAME_BYTES_MAX {
             user.pop();
         }
+
         let (client, mut rows) = ((address, user), self.rows.lock());
         if rows.len() >= CLIENTS_MAX && !rows.contains_key(&client) {
             let idle = rows
@@ -53,6 +54,7 @@ impl ClientTable {
             };
             rows.remove(&oldest);
         }
+
         let now = Instant::now();
         let row = rows.entry(client).or_insert_with(|| (Arc::default(), now));
         row.1 = now;
@@ -69,13 +71,14 @@ impl ClientTable {
             sent_bytes: usage.sent_bytes.load(Relaxed),
             nanoseconds: usage.nanoseconds.load(Relaxed),
         };
+
         let rows = self.rows.lock();
         let rows = rows.iter().map(|((address, user), (usage, _))| {
-            let address = address.map_or("unix".to_owned(), |it| it.to_string());
+            let address = address.map_or("unix".to_owned(), |address| address.to_string());
             describe(address, user, usage)
         });
         let all = rows.chain([describe("others".to_owned(), "", &self.others)]);
-        all.filter(|it| it.requests + it.received_bytes > 0)
+        all.filter(|client| client.requests + client.received_bytes > 0)
             .collect()
     }
 }

@@ -31,6 +31,7 @@ pub(super) async fn names_of(address: IpAddr) -> Vec<String> {
     if !names.is_empty() {
         return names;
     }
+
     let config = read(RESOLVER_CONFIG).await;
     let found = ask(&config, &reverse_name(address), TYPE::PTR).await;
     found.unwrap_or_default()
@@ -110,7 +111,11 @@ fn reverse_name(address: IpAddr) -> String {
         ),
         IpAddr::V6(address) => {
             let digits = format!("{:032x}", address.to_bits());
-            let labels: String = digits.chars().rev().flat_map(|it| [it, '.']).collect();
+            let labels: String = digits
+                .chars()
+                .rev()
+                .flat_map(|digit| [digit, '.'])
+                .collect();
             labels + "ip6.arpa"
         }
     }
@@ -124,13 +129,15 @@ async fn query(server: SocketAddr, name: &str, kind: TYPE) -> io::Result<Vec<Str
     let question = Question::new(asked, kind.into(), CLASS::IN.into(), false);
     request.questions.push(question);
     let encoded = request.build_bytes_vec().map_err(io::Error::other)?;
+
     let mut received = over_udp(server, &encoded).await?;
     let is_truncated = simple_dns::header_buffer::has_flags(&received, PacketFlag::TRUNCATION);
     if is_truncated.map_err(io::Error::other)? {
         received = over_tcp(server, &encoded).await?;
     }
+
     let response = Packet::parse(&received).map_err(io::Error::other)?;
-    let is_asked = |it: &Question<'_>| it.qname.to_string().eq_ignore_ascii_case(name);
+    let is_asked = |question: &Question<'_>| question.qname.to_string().eq_ignore_ascii_case(name);
     let is_answer = response.id() == request.id()
         && response.has_flags(PacketFlag::RESPONSE)
         && response.questions.first().is_some_and(is_asked);
@@ -139,11 +146,15 @@ async fn query(server: SocketAddr, name: &str, kind: TYPE) -> io::Result<Vec<Str
             "the name server did not answer the question",
         ));
     }
-    let names = response.answers.iter().filter_map(|it| match &it.rdata {
-        RData::PTR(name) => Some(name.0.to_string()),
-        RData::SRV(service) => Some(format!("{}:{}", service.target, service.port)),
-        _ => None,
-    });
+
+    let names = response
+        .answers
+        .iter()
+        .filter_map(|record| match &record.rdata {
+            RData::PTR(name) => Some(name.0.to_string()),
+            RData::SRV(service) => Some(format!("{}:{}", service.target, service.port)),
+            _ => None,
+        });
     Ok(names.collect())
 }
 

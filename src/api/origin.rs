@@ -128,18 +128,19 @@ impl Sender {
     /// Lets `add` update the sender's totals in `table`.
     pub(crate) fn count(&self, table: &ClientTable, add: impl Fn(&Usage)) {
         let origin = &*self.origin;
-        let of = |user: &str| table.usage_of(origin.peer.map(|peer| peer.ip()), user);
-        let counted = self.with_login(|it| add(it.usage.get_or_init(|| of(&it.user))));
+        let usage_of = |user: &str| table.usage_of(origin.peer.map(|peer| peer.ip()), user);
+        let counted =
+            self.with_login(|login| add(login.usage.get_or_init(|| usage_of(&login.user))));
         if counted.is_none() {
             let usage = &origin.seat.0.usage;
-            add(usage.get_or_init(|| of(origin.common_name().unwrap_or_default())));
+            add(usage.get_or_init(|| usage_of(origin.common_name().unwrap_or_default())));
         }
     }
 
     fn with_login<T>(&self, read: impl FnOnce(&Login) -> T) -> Option<T> {
         let token = token_text(self.token.as_ref()?);
         let logins = self.origin.seat.0.logins.lock();
-        logins.iter().find(|it| *it.token == *token).map(read)
+        logins.iter().find(|login| *login.token == *token).map(read)
     }
 }
 

@@ -4,7 +4,10 @@ use super::text::Page;
 use crate::pb::kvtool::admin::v1::FoundationDbStatus;
 
 pub(super) fn write(page: &mut Page, status: &FoundationDbStatus) {
-    let is_throttling = status.limited_by.as_ref().map(|it| it != "workload");
+    let is_throttling = status
+        .limited_by
+        .as_ref()
+        .map(|reason| reason != "workload");
     for (name, help, value) in [
         (
             "kvtool_fdb_available",
@@ -14,7 +17,7 @@ pub(super) fn write(page: &mut Page, status: &FoundationDbStatus) {
         (
             "kvtool_fdb_fault_tolerance",
             "Number of zones that can fail without a loss of data or availability.",
-            status.fault_tolerance.map(|it| it as f64),
+            status.fault_tolerance.map(|zones| zones as f64),
         ),
         (
             "kvtool_fdb_throttling",
@@ -29,7 +32,7 @@ pub(super) fn write(page: &mut Page, status: &FoundationDbStatus) {
         (
             "kvtool_fdb_free_bytes",
             "Least space that a log or storage server can still use.",
-            status.free_bytes.map(|it| it as f64),
+            status.free_bytes.map(|bytes| bytes as f64),
         ),
     ] {
         if let Some(value) = value {

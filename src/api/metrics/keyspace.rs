@@ -44,6 +44,7 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
         "Whether this server is a learner (1) or not (0).",
         u8::from(instance.is_learner()),
     );
+
     let state = instance.state();
     let name = "kvtool_alarm";
     page.family(name, "gauge", "Whether an alarm is raised.");
@@ -61,11 +62,13 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
         "Number of times that this member has replaced its corrupt state with the leader's.",
         instance.store().member().map_or(0, Raft::repairs),
     );
+
     page.counter(
         "etcd_server_leader_changes_seen_total",
         "Number of leader changes seen.",
         stats.leader_changes.get(),
     );
+
     let progress = instance.progress();
     page.gauge(
         "etcd_server_proposals_committed_total",
@@ -115,6 +118,7 @@ fn operations(page: &mut Page, now: &Observation, stats: &Stats) {
     ] {
         page.counter(name, help, counter.get());
     }
+
     page.gauge(
         "etcd_debugging_mvcc_current_revision",
         "Current revision.",
@@ -186,6 +190,7 @@ fn watchers(page: &mut Page, counts: &WatcherCounts, stats: &Stats) {
     ] {
         page.gauge(name, help, number);
     }
+
     page.counter(
         "etcd_debugging_mvcc_events_total",
         "Number of events sent, counted once per watcher.",
@@ -201,6 +206,7 @@ fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
             bytes,
         );
     }
+
     if let Some(usage) = now.usage {
         page.gauge(
             "etcd_mvcc_db_total_size_in_bytes",
@@ -213,6 +219,7 @@ fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
             usage.live_bytes,
         );
     }
+
     if let Some(quota) = now.quota_bytes {
         page.gauge(
             "etcd_server_quota_backend_bytes",
@@ -220,6 +227,7 @@ fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
             quota,
         );
     }
+
     if let Some(times) = &now.disk_times {
         page.times(
             "etcd_disk_wal_fsync_duration_seconds",
@@ -247,6 +255,7 @@ fn batches(page: &mut Page, now: &Observation, stats: &Stats) {
         "Bytes of writes that have not completed.",
         now.pending_bytes,
     );
+
     page.histogram(
         "kvtool_batch_requests",
         "Number of writes per batch committed by this server.",
@@ -262,6 +271,7 @@ fn batches(page: &mut Page, now: &Observation, stats: &Stats) {
         "Latency of batch commits in the store.",
         &stats.commit_times.get(),
     );
+
     page.counter(
         "kvtool_batch_conflicts_total",
         "Number of batches that conflicted with a commit by another server.",
@@ -299,6 +309,7 @@ fn cache(page: &mut Page, coverage: &Coverage) {
     ] {
         page.gauge(name, help, number);
     }
+
     for (name, help, number) in [
         (
             "kvtool_cache_hits_total",
@@ -327,6 +338,7 @@ fn others(page: &mut Page, stats: &Stats) {
         "Latency of the check for writes by other servers that precedes a read.",
         &latencies,
     );
+
     let name = "kvtool_forwarded_requests_total";
     page.family(
         name,

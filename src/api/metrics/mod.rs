@@ -167,12 +167,14 @@ impl Metrics {
         let mut page = Page::default();
         self.write_server(&mut page, &instance.downgrade_or_default().await);
         keyspace::write(&mut page, instance).await;
+
         if let Store::Fdb(store) = instance.store() {
             foundationdb::write(&mut page, &store.status().await);
         }
         if let Some(cache) = &self.disk_cache {
             disk_cache::write(&mut page, cache);
         }
+
         resources::write(&mut page, instance.resources());
         standby::write(&mut page, instance.standby_status().await.ok());
         peers::write(&mut page, instance.member_id(), &self.traffic);
@@ -181,6 +183,7 @@ impl Metrics {
             peers::write_management(&mut page, raft);
         }
         tenants::write(&mut page, tenants);
+
         self.write_certificates(&mut page).await;
         self.write_calls(&mut page);
         if let Some(shard) = &self.shard {
@@ -225,6 +228,7 @@ impl Metrics {
             "Number of connections that were closed because of a connection limit.",
             self.refused_connections.get(),
         );
+
         page.info(
             "kvtool_build_info",
             "kvtool version, in the version label.",
@@ -243,6 +247,7 @@ impl Metrics {
             "cluster_version",
             self.version.cluster_during(downgrade).minor_release(),
         );
+
         page.counter(
             "etcd_server_health_success",
             "Number of successful /health checks.",
@@ -270,6 +275,7 @@ impl Metrics {
             "Bytes sent to gRPC clients.",
             sent,
         );
+
         let name = "etcd_server_client_requests_total";
         page.family(
             name,
@@ -282,6 +288,7 @@ impl Metrics {
                 page.sample(name, &labels, count);
             }
         }
+
         let labels = |method: &Method, kind| {
             [
                 ("grpc_method", method.name),
@@ -289,6 +296,7 @@ impl Metrics {
                 ("grpc_type", kind),
             ]
         };
+
         let name = "grpc_server_started_total";
         page.family(name, "counter", "Number of RPCs started.");
         for calls in &calls {
@@ -298,16 +306,19 @@ impl Metrics {
                 calls.started,
             );
         }
+
         let name = "grpc_server_msg_received_total";
         page.family(name, "counter", "Number of gRPC messages received.");
         for (method, received, _) in self.calls.messages() {
             page.sample(name, &labels(method, method.kind), received);
         }
+
         let name = "grpc_server_msg_sent_total";
         page.family(name, "counter", "Number of gRPC messages sent.");
         for (method, _, sent) in self.calls.messages() {
             page.sample(name, &labels(method, method.kind), sent);
         }
+
         let name = "grpc_server_handled_total";
         page.family(name, "counter", "Number of RPCs completed, by status code.");
         for calls in &calls {
@@ -325,6 +336,7 @@ impl Metrics {
                 }
             }
         }
+
         let name = "grpc_server_handling_seconds";
         page.family(name, "histogram", "Latency of completed RPCs.");
         for calls in calls.iter().filter(|calls| calls.times.count > 0) {

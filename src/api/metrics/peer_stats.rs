@@ -28,7 +28,7 @@ impl Traffic {
     /// Returns the statistics of all peers.
     pub fn get(&self) -> Vec<(u64, Arc<PeerStats>)> {
         let others = self.0.lock();
-        let others = others.iter().map(|(id, exchange)| (*id, exchange.clone()));
+        let others = others.iter().map(|(id, stats)| (*id, stats.clone()));
         others.collect()
     }
 }
@@ -70,8 +70,8 @@ impl PeerStats {
 
     /// Records that a stream opened or closed.
     pub fn set_connected(&self, is_connected: bool) {
-        let was = self.is_connected.swap(is_connected, Ordering::Relaxed);
-        if was && !is_connected {
+        let was_connected = self.is_connected.swap(is_connected, Ordering::Relaxed);
+        if was_connected && !is_connected {
             self.disconnections.add(1);
         }
     }

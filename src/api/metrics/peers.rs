@@ -20,19 +20,19 @@ const COUNTED: [Counted; 3] = [
         "etcd_network_peer_sent_bytes_total",
         "To",
         "Bytes sent to a peer.",
-        |exchange| &exchange.sent_bytes,
+        |stats| &stats.sent_bytes,
     ),
     (
         "etcd_network_peer_received_bytes_total",
         "From",
         "Bytes received from a peer.",
-        |exchange| &exchange.received_bytes,
+        |stats| &stats.received_bytes,
     ),
     (
         "etcd_network_peer_sent_failures_total",
         "To",
         "Number of messages to a peer that were dropped before being sent.",
-        |exchange| &exchange.lost_messages,
+        |stats| &stats.lost_messages,
     ),
 ];
 
@@ -42,33 +42,38 @@ pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
     if others.is_empty() {
         return;
     }
+
     let others: Vec<(String, Arc<PeerStats>)> = others
         .into_iter()
-        .map(|(id, exchange)| (format!("{id:x}"), exchange))
+        .map(|(id, stats)| (format!("{id:x}"), stats))
         .collect();
     let own = format!("{own:x}");
+
     let name = "etcd_network_active_peers";
     page.family(name, "gauge", "Whether a stream to a peer is open.");
-    for (id, exchange) in &others {
+    for (id, stats) in &others {
         let labels = [("Local", &*own), ("Remote", id)];
-        page.sample(name, &labels, u8::from(exchange.is_connected()));
+        page.sample(name, &labels, u8::from(stats.is_connected()));
     }
+
     let name = "etcd_network_disconnected_peers_total";
     page.family(name, "counter", "Number of disconnections from a peer.");
-    for (id, exchange) in &others {
+    for (id, stats) in &others {
         let labels = [("Local", &*own), ("Remote", id)];
-        page.sample(name, &labels, exchange.disconnections.get());
+        page.sample(name, &labels, stats.disconnections.get());
     }
+
     for (name, label, help, counter) in COUNTED {
         page.family(name, "counter", help);
-        for (id, exchange) in &others {
-            page.sample(name, &[(label, id)], counter(exchange).get());
+        for (id, stats) in &others {
+            page.sample(name, &[(label, id)], counter(stats).get());
         }
     }
+
     let name = "etcd_network_peer_round_trip_time_seconds";
     page.family(name, "histogram", "Round-trip time to a peer.");
-    for (id, exchange) in &others {
-        page.times_of(name, &[("To", id)], &exchange.round_trips.get());
+    for (id, stats) in &others {
+        page.times_of(name, &[("To", id)], &stats.round_trips.get());
     }
 }
 
@@ -91,6 +96,7 @@ pub(super) fn write_management(page: &mut Page, raft: &Raft) {
     let Some(management) = raft.management() else {
         return;
     };
+
     page.gauge(
         "kvtool_cluster_size_desired",
         "Number of voting members that --cluster-size asks for.",
@@ -101,6 +107,7 @@ pub(super) fn write_management(page: &mut Page, raft: &Raft) {
         "Number of voting members.",
         raft.members().borrow().voters().count(),
     );
+
     page.counter(
         "kvtool_archive_restores_total",
         "Number of times that this server has started a cluster from --restore-from.",

@@ -16,6 +16,7 @@ pub fn write(page: &mut Page, started: SystemTime) {
     );
     let seconds = cpu.tv_sec as f64 + cpu.tv_nsec as f64 / 1e9;
     page.sample("process_cpu_seconds_total", &[], seconds);
+
     if let Ok(started) = started.duration_since(UNIX_EPOCH) {
         page.gauge(
             "process_start_time_seconds",
@@ -23,6 +24,7 @@ pub fn write(page: &mut Page, started: SystemTime) {
             started.as_secs_f64(),
         );
     }
+
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     if let Some(bytes) = memory_bytes(&status, "VmRSS:") {
         page.gauge(
@@ -38,6 +40,7 @@ pub fn write(page: &mut Page, started: SystemTime) {
             bytes,
         );
     }
+
     if let Ok(open) = fs::read_dir("/proc/self/fd") {
         // Exclude the descriptor used to read the directory.
         let count = open.count().saturating_sub(1);

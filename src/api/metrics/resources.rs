@@ -16,6 +16,7 @@ pub(super) fn write(page: &mut Page, resources: &Resources) {
     for share in Share::ALL {
         page.sample(name, &[("share", share.name())], memory.used_bytes(share));
     }
+
     page.counter(
         "kvtool_memory_rejected_total",
         "Number of requests that were rejected because a share was used up.",
@@ -26,6 +27,7 @@ pub(super) fn write(page: &mut Page, resources: &Resources) {
         "Number of unread responses that were aborted to free memory.",
         memory.aborted.get(),
     );
+
     let log = resources.audit_log.as_ref();
     let (written, dropped) = log.map(|log| log.counts()).unwrap_or_default();
     page.counter(

@@ -82,8 +82,9 @@ impl ShardCalls {
             return;
         };
         self.times[method].note_time(started.elapsed());
+
         let status = response.headers().get("grpc-status");
-        let code = match status.and_then(|it| it.to_str().ok()?.parse::<usize>().ok()) {
+        let code = match status.and_then(|code| code.to_str().ok()?.parse::<usize>().ok()) {
             Some(code @ 1..) => CODES.get(code).copied().unwrap_or("Unknown").to_owned(),
             _ if response.status().as_u16() >= 400 => response.status().as_str().to_owned(),
             _ => return,
@@ -107,6 +108,7 @@ impl ShardCalls {
         for (index, times) in self.times.iter().enumerate() {
             page.times_of(name, &labels(index), &times.get());
         }
+
         let name = "kvtool_shard_request_errors_total";
         let help = "Requests of the sharded service that failed, by gRPC code or HTTP status.";
         page.family(name, "counter", help);

@@ -35,6 +35,7 @@ pub(super) fn write(page: &mut Page, status: Option<StandbyStatus>) {
         "Number of errors that `kvtool status` shows for the standby or its former source.",
         status.errors.len(),
     );
+
     let name = "kvtool_standby_stopped";
     let help = "Whether the standby copies nothing from a source that responds, for this reason.";
     page.family(name, "gauge", help);

@@ -16,6 +16,7 @@ pub fn write(page: &mut Page, mut instances: Vec<Instance>) {
     if instances.is_empty() {
         return;
     }
+
     instances.sort_by(|one, other| one.name().cmp(other.name()));
     page.gauge(
         "kvtool_instances_open",
@@ -28,6 +29,7 @@ pub fn write(page: &mut Page, mut instances: Vec<Instance>) {
          too many.",
         instances.len().saturating_sub(REPORTED_MAX),
     );
+
     instances.truncate(REPORTED_MAX);
     for (name, help, count) in COUNTERS {
         page.family(name, "counter", help);
