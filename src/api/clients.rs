@@ -44,21 +44,23 @@ impl ClientTable {
             user.pop();
         }
 
-        let (client, mut rows) = ((address, user), self.rows.lock());
+        let client = (address, user);
+        let mut rows = self.rows.lock();
         if rows.len() >= CLIENTS_MAX && !rows.contains_key(&client) {
             let idle = rows
                 .iter()
-                .filter(|(_, row)| Arc::strong_count(&row.0) == 1);
-            let Some(oldest) = idle.min_by_key(|(_, row)| row.1).map(|it| it.0.clone()) else {
+                .filter(|(_, (usage, _))| Arc::strong_count(usage) == 1);
+            let oldest = idle.min_by_key(|(_, (_, last_used))| *last_used);
+            let Some(oldest) = oldest.map(|(client, _)| client.clone()) else {
                 return self.others.clone();
             };
             rows.remove(&oldest);
         }
 
         let now = Instant::now();
-        let row = rows.entry(client).or_insert_with(|| (Arc::default(), now));
-        row.1 = now;
-        row.0.clone()
+        let (usage, last_used) = rows.entry(client).or_insert_with(|| (Arc::default(), now));
+        *last_used = now;
+        usage.clone()
     }
 
     /// Returns the totals of all clients that have sent anything.

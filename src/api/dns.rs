@@ -41,12 +41,16 @@ pub(super) async fn names_of(address: IpAddr) -> Vec<String> {
 /// domains are appended in turn. Fails if no name server responds.
 pub(crate) async fn services(name: &str) -> io::Result<Vec<String>> {
     let config = read(RESOLVER_CONFIG).await;
-    let searched =
-        lines(&config).filter_map(|mut words| (words.next()? == "search").then_some(words));
-    let searched = Vec::from_iter(searched.last().into_iter().flatten());
-    let searched = searched.iter().filter(|_| !name.ends_with('.'));
-    let names = searched.map(|domain| format!("{name}.{domain}"));
-    for name in [name.to_owned()].into_iter().chain(Vec::from_iter(names)) {
+    let mut names = vec![name.to_owned()];
+    if !name.ends_with('.') {
+        // Only the last `search` line counts.
+        let searches =
+            lines(&config).filter_map(|mut words| (words.next()? == "search").then_some(words));
+        let domains = searches.last().into_iter().flatten();
+        names.extend(domains.map(|domain| format!("{name}.{domain}")));
+    }
+
+    for name in names {
         let targets = ask(&config, name.trim_end_matches('.'), TYPE::SRV).await?;
         if !targets.is_empty() {
             return Ok(targets);

@@ -67,10 +67,10 @@ impl Origin {
             String::from_utf8_lossy(&name).into_owned()
         });
         let selected = self.seat.0.selected.get_or_init(|| named.clone());
-        match named.is_none() || named == *selected {
-            true => Ok(()),
-            false => Err(Error::InstanceNotSelectable),
+        if named.is_some() && named != *selected {
+            return Err(Error::InstanceNotSelectable);
         }
+        Ok(())
     }
 
     /// Returns the instance that the connection's first request has named.

@@ -23,11 +23,10 @@ impl EtcdVersion {
     /// Returns the storage version to write to a snapshot file. It is capped at 3.6, since the
     /// format has not changed since then.
     pub fn storage(self) -> Self {
-        let (major, minor, patch) = (3, 6, 0);
         self.min(Self {
-            major,
-            minor,
-            patch,
+            major: 3,
+            minor: 6,
+            patch: 0,
         })
     }
 
@@ -73,8 +72,10 @@ impl FromStr for EtcdVersion {
     fn from_str(text: &str) -> Result<Self, InvalidVersion> {
         let mut parts = text.split('.').map(|part| {
             // `parse` alone would accept a sign.
-            let digits = part.bytes().all(|byte| byte.is_ascii_digit());
-            part.parse::<u32>().ok().filter(|_| digits)
+            if !part.bytes().all(|byte| byte.is_ascii_digit()) {
+                return None;
+            }
+            part.parse::<u32>().ok()
         });
         match (parts.next(), parts.next(), parts.next(), parts.next()) {
             (Some(Some(major)), Some(Some(minor)), Some(Some(patch)), None) => Ok(Self {

@@ -61,11 +61,9 @@ type Expiry = (tls::Side, &'static str, i64);
 fn read_expiries(certificates: &[tls::Options]) -> Vec<Expiry> {
     let mut all = Vec::new();
     for options in certificates {
-        all.extend(
-            options
-                .expiries()
-                .map(|(kind, at)| (options.side, kind, at)),
-        );
+        for (kind, expiry) in options.expiries() {
+            all.push((options.side, kind, expiry));
+        }
     }
     all
 }
@@ -194,26 +192,29 @@ impl Metrics {
     }
 
     async fn write_certificates(&self, page: &mut Page) {
+        if self.certificates.is_empty() {
+            return;
+        }
+
         let name = "kvtool_certificate_expiry_timestamp_seconds";
-        if !self.certificates.is_empty() {
-            page.family(
+        page.family(
+            name,
+            "gauge",
+            "When a certificate expires, in seconds since 1970.",
+        );
+
+        let certificates = self.certificates.clone();
+        let expiries = self
+            .expiries
+            .get(move || read_expiries(&certificates))
+            .await;
+        for (side, certificate, expiry) in expiries.unwrap_or_default() {
+            let port = side.to_string();
+            page.sample(
                 name,
-                "gauge",
-                "When a certificate expires, in seconds since 1970.",
+                &[("port", &port), ("certificate", certificate)],
+                expiry,
             );
-            let certificates = self.certificates.clone();
-            let expiries = self
-                .expiries
-                .get(move || read_expiries(&certificates))
-                .await;
-            for (side, certificate, expiry) in expiries.unwrap_or_default() {
-                let port = side.to_string();
-                page.sample(
-                    name,
-                    &[("port", &port), ("certificate", certificate)],
-                    expiry,
-                );
-            }
         }
     }
 
@@ -340,9 +341,10 @@ impl Metrics {
         let name = "grpc_server_handling_seconds";
         page.family(name, "histogram", "Latency of completed RPCs.");
         for calls in calls.iter().filter(|calls| calls.times.count > 0) {
-            let kind = match self.is_named_etcd {
-                true => calls.method.duration_kind(),
-                false => calls.method.kind,
+            let kind = if self.is_named_etcd {
+                calls.method.duration_kind()
+            } else {
+                calls.method.kind
             };
             let labels = labels(&calls.method, kind);
             page.times_of(name, &labels, &calls.times);
