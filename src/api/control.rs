@@ -70,17 +70,18 @@ impl Control {
 
     fn describe_with(&self, entry: Entry, open: &HashMap<String, Instance>) -> v1::Instance {
         let open = open.get(&entry.name);
-        let now = |open: &Instance| open.state().revision;
+        let current_revision = |open: &Instance| open.state().revision;
         // This estimate only grows until the instance is measured again.
         let summed = open.and_then(Instance::size_estimate);
         let allowance = entry.overrides.over(self.default_of(&entry.name));
+
         v1::Instance {
             allowance: Some(v1::Allowance {
                 size_bytes: allowance.size_bytes,
                 requests_per_second: allowance.requests_per_second,
                 write_bytes_per_second: allowance.write_bytes_per_second,
             }),
-            revision: open.map(now).or(entry.revision),
+            revision: open.map(current_revision).or(entry.revision),
             size_bytes: summed.filter(|_| !entry.is_size_told).or(entry.size_bytes),
             keys: open.and_then(Instance::keys).map(|keys| keys as u64),
             open: open.is_some(),

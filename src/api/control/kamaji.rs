@@ -33,14 +33,15 @@ pub(crate) struct ControlPlane<'a> {
 /// Returns the schema whose prefix holds a range, and whether the range is the whole prefix.
 fn schema_of<'a>(key: &'a [u8], end: &[u8]) -> Option<(&'a str, bool)> {
     let rest = key.strip_prefix(b"/")?;
-    let schema = &rest[..rest.iter().position(|it| *it == b'/')?];
+    let schema = &rest[..rest.iter().position(|byte| *byte == b'/')?];
     let prefix = &key[..schema.len() + 2];
-    let is_last = end == [b"/", schema, b"0"].concat();
-    let is_within = end.is_empty() || is_last || end.starts_with(prefix);
+
+    let ends_after_prefix = end == [b"/", schema, b"0"].concat();
+    let is_within = end.is_empty() || ends_after_prefix || end.starts_with(prefix);
     let schema = str::from_utf8(schema)
         .ok()
         .filter(|it| is_within && !it.is_empty())?;
-    Some((schema, is_last && key == prefix))
+    Some((schema, ends_after_prefix && key == prefix))
 }
 
 impl ControlPlanes {
@@ -69,20 +70,23 @@ impl ControlPlanes {
         if self.tenants.access().operators.contains(&user) {
             return Ok(());
         }
+
         let own = &self.control.own;
         let roles = own
             .user(AuthUserGetRequest { name: user.clone() })
             .await?
             .roles;
         // A second role would lock the user's first control plane out.
-        if roles.iter().any(|it| *it != role) {
+        if roles.iter().any(|granted| *granted != role) {
             let problem =
                 "the user already has a control plane: give each its own dataStoreUsername";
             tracing::warn!(user, "{problem}");
             return Err(Status::failed_precondition(format!("kvtool: {problem}")));
         }
+
         own.role(AuthRoleGetRequest { role: role.clone() }).await?;
         self.control.check_tenant(&role)?;
+
         // After a change of --instance-from, the user's keys can be in an instance of its own name.
         if user != role
             && self.exists(&user).await?
@@ -95,6 +99,7 @@ impl ControlPlanes {
             tracing::warn!(user, schema = role, "{problem}");
             return Err(Status::failed_precondition(format!("kvtool: {problem}")));
         }
+
         Ok(self.create(&role).await?)
     }
 
@@ -185,6 +190,7 @@ impl ControlPlane<'_> {
         let Some((instance, _held)) = self.open().await? else {
             return Ok(response);
         };
+
         let name = &self.schema;
         if self.is_whole && !request.prev_kv && !self.planes.has_role(name).await? {
             let (first, last) = (Bytes::from_static(&[0]), Bytes::from_static(&[0]));
@@ -201,6 +207,7 @@ impl ControlPlane<'_> {
                 "the instance of a deleted control plane stays, because it has keys outside its prefix"
             );
         }
+
         Ok(instance.delete_range(request).await?)
     }
 }

@@ -52,7 +52,7 @@ impl selection_server::Selection for Selection {
                 .await
                 .map_err(Error::from)?;
             let names = all.into_iter().map(|(name, _)| name);
-            response.others = names.filter(|it| *it != response.instance).collect();
+            response.others = names.filter(|name| *name != response.instance).collect();
             response.revision = self.0.state().revision;
         }
         Ok(Response::new(response))
@@ -69,6 +69,7 @@ impl From<TenantSettings> for Settings {
 }
 
 impl Control {
+    /// Describes a tenant. Its counters are 0 unless it is among the `open` instances.
     fn tenant(&self, details: Details, open: &HashMap<String, Instance>) -> Tenant {
         let Details {
             entry,
@@ -83,6 +84,7 @@ impl Control {
             requests_per_second: entry.overrides.requests_per_second,
             write_bytes_per_second: entry.overrides.write_bytes_per_second,
         };
+
         Tenant {
             settings: Some(TenantSettings {
                 overrides: Some(overrides),
@@ -91,13 +93,17 @@ impl Control {
             is_own: entry.name == self.own.name(),
             version,
             alarms,
-            requests: stats.map_or(0, |it| it.asked.get()),
-            written_bytes: stats.map_or(0, |it| it.write_bytes.get()),
-            refusals: stats.map_or(0, |it| it.refused_rate.get() + it.refused_space.get()),
+            requests: stats.map_or(0, |stats| stats.asked.get()),
+            written_bytes: stats.map_or(0, |stats| stats.write_bytes.get()),
+            refusals: stats.map_or(0, |stats| {
+                stats.refused_rate.get() + stats.refused_space.get()
+            }),
             instance: Some(self.describe_with(entry, open)),
         }
     }
 
+    /// Checks that `name` can be a tenant's. The server's own instance is not a tenant, and neither
+    /// is a new copy that is being built to replace an instance.
     pub(super) fn check_tenant(&self, name: &str) -> Result<(), Status> {
         check_name(name).map_err(|error| Status::invalid_argument(error.to_string()))?;
         match name == self.own.name() || original_of(name).is_some() {
@@ -112,13 +118,16 @@ impl Control {
         mut messages: Streaming<RestoreTenantRequest>,
         total_bytes: u64,
     ) -> Result<Database, Status> {
-        let failed = |it| Status::failed_precondition(format!("cannot receive the snapshot: {it}"));
+        let failed =
+            |error| Status::failed_precondition(format!("cannot receive the snapshot: {error}"));
         let file = tempfile::tempfile_in(&self.own.options().scratch).map_err(failed)?;
+
         // A full disk would stop the other tenants, so there must be space for the snapshot and for
         // a keyspace of about the same size.
         let copies = 1 + u64::from(self.own.store().is_on_disk());
         let disk = fstatvfs(&file).map_err(|error| failed(error.into()))?;
         check_room(&disk, total_bytes.saturating_mul(copies)).map_err(failed)?;
+
         let (mut file, mut bytes) = (tokio::fs::File::from_std(file), 0);
         while bytes <= total_bytes
             && let Some(message) = messages.message().await?
@@ -130,13 +139,14 @@ impl Control {
             let message = format!("received {bytes} bytes of a snapshot that has {total_bytes}");
             return Err(Status::invalid_argument(message));
         }
+
         file.flush().await.map_err(failed)?;
         Ok(Database::open(file.into_std().await, bytes).map_err(Error::from)?)
     }
 }
 
 /// Describes an open instance from memory, without reading the store.
-fn unread(instance: &Instance) -> Details {
+fn details_from_memory(instance: &Instance) -> Details {
     let entry = Entry {
         name: instance.name().to_owned(),
         overrides: Default::default(),
@@ -169,16 +179,20 @@ impl tenants_server::Tenants for Control {
             tenancy = read
                 .map_err(Error::from)?
                 .1
-                .map(|it| String::from_utf8_lossy(&it).into_owned());
+                .map(|value| String::from_utf8_lossy(&value).into_owned());
         }
         let mut all = match only_open {
-            true => Vec::from_iter(self.open().await.values().map(unread)),
+            true => Vec::from_iter(self.open().await.values().map(details_from_memory)),
             false => catalog::list_details(store).await?,
         };
+
         all.sort_by(|a, b| a.entry.name.cmp(&b.entry.name));
         let open = self.open().await;
         Ok(Response::new(ListTenantsResponse {
-            tenants: all.into_iter().map(|it| self.tenant(it, &open)).collect(),
+            tenants: all
+                .into_iter()
+                .map(|details| self.tenant(details, &open))
+                .collect(),
             cluster_id: self.own.cluster_id(),
             tenancy,
         }))
@@ -190,6 +204,7 @@ impl tenants_server::Tenants for Control {
     ) -> Result<Response<Tenant>, Status> {
         let SuspendTenantRequest { name, is_suspended } = request.into_inner();
         self.check_tenant(&name)?;
+
         let store = self.own.store();
         let layout = catalog::layout(store, &name).await?;
         Suspension::save(
@@ -198,10 +213,17 @@ impl tenants_server::Tenants for Control {
             &layout,
         )
         .await?;
+
         let details = catalog::details(store, &name, layout).await?;
         Ok(Response::new(self.tenant(details, &self.open().await)))
     }
 
+    /// Replaces or creates a tenant from an uploaded snapshot, in three steps:
+    ///
+    /// 1. The first message describes the restore. It is checked before the snapshot is received,
+    ///    so that a refusal does not wait for the upload.
+    /// 2. The whole snapshot is written to a file. An incomplete upload changes nothing.
+    /// 3. The snapshot is restored beside the instance, and then replaces it in one step.
     async fn restore_tenant(
         &self,
         request: Request<Streaming<RestoreTenantRequest>>,
@@ -209,6 +231,7 @@ impl tenants_server::Tenants for Control {
         let mut messages = request.into_inner();
         let first = messages.message().await?.unwrap_or_default();
         self.check_tenant(&first.name)?;
+
         let restore = Restore {
             store: self.own.store().clone(),
             name: first.name,
@@ -219,6 +242,7 @@ impl tenants_server::Tenants for Control {
             compresses: self.own.state().compresses(),
         };
         restore.check().await?;
+
         let database = Arc::new(self.receive(messages, first.total_bytes).await?);
         let (control, (mut reply, replied)) = (self.clone(), oneshot::channel());
         // A separate task cleans up or finishes the replacement if the client cancels.

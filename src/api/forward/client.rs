@@ -63,6 +63,7 @@ impl Peers for Links {
                 ForwardPorts::Clients(dialer) => (dialer, peer.client_urls),
                 ForwardPorts::Peers(dialer) => (dialer, peer.peer_urls),
             };
+
             let mut reason = "server has no advertised URL".to_owned();
             for url in urls {
                 match dial(dialer, &url, peer.token).await {
@@ -90,7 +91,7 @@ pub(super) struct Accepted {
 pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Accepted, String> {
     let stream = dialer.stream(url).await?;
     match timeout(dialer.timeout(), upgrade(stream, token)).await {
-        Ok(changed_over) => changed_over.map_err(|error| error_chain(&*error)),
+        Ok(upgraded) => upgraded.map_err(|error| error_chain(&*error)),
         Err(_) => Err("server did not respond in time".to_owned()),
     }
 }
@@ -99,6 +100,7 @@ pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Acce
 async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Accepted, StdError> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     crate::task::spawn(connection.with_upgrades());
+
     let request = hyper::Request::get(PATH)
         .header(HOST, "localhost")
         .header(CONNECTION, "upgrade")
@@ -107,6 +109,7 @@ async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Accepted, StdError>
         .header(peer_version::HEADER, VERSION)
         .body(String::new())?;
     let response = sender.send_request(request).await?;
+
     match response.status() {
         StatusCode::SWITCHING_PROTOCOLS => {
             peer_version::check(response.headers())?;
@@ -156,16 +159,17 @@ struct Outbox {
 
 impl LeaderConnection {
     fn over(accepted: Accepted, tailer: Arc<Tailer>) -> Self {
-        let line = Arc::new(ConnectionState {
+        let connection = Arc::new(ConnectionState {
             detects_duplicates: accepted.detects_duplicates,
             outbox: Mutex::default(),
             called: Notify::new(),
             closed: watch::Sender::new(false),
         });
+
         let (incoming, outgoing) = split(TokioIo::new(accepted.stream));
-        crate::task::spawn(send(line.clone(), outgoing, tailer.has_readers()));
-        crate::task::spawn(receive(line.clone(), incoming, tailer));
-        Self(line)
+        crate::task::spawn(send(connection.clone(), outgoing, tailer.has_readers()));
+        crate::task::spawn(receive(connection.clone(), incoming, tailer));
+        Self(connection)
     }
 }
 
@@ -238,13 +242,13 @@ impl Outbox {
     /// Removes and returns the reply channel of request `number`.
     fn take_reply(&mut self, number: u64) -> Option<oneshot::Sender<ForwardOutcome>> {
         let index = number.checked_sub(self.completed + 1)?;
-        let waits = self.waiting.get_mut(usize::try_from(index).ok()?)?.take();
-        self.in_flight -= usize::from(waits.is_some());
+        let reply = self.waiting.get_mut(usize::try_from(index).ok()?)?.take();
+        self.in_flight -= usize::from(reply.is_some());
         while let Some(None) = self.waiting.front() {
             self.waiting.pop_front();
             self.completed += 1;
         }
-        waits
+        reply
     }
 
     /// Stops accepting requests and refuses those that have not been sent.
@@ -265,47 +269,54 @@ fn refuse(reply: oneshot::Sender<ForwardOutcome>) {
 
 /// Sends queued requests, and whether this server has readers, until the connection is closed.
 async fn send(
-    line: Arc<ConnectionState>,
+    connection: Arc<ConnectionState>,
     stream: impl AsyncWrite + Unpin,
     mut has_readers: watch::Receiver<bool>,
 ) {
-    let mut closed = line.closed.subscribe();
+    let mut closed = connection.closed.subscribe();
     let mut writer = FrameWriter::new(stream);
     has_readers.mark_changed();
     loop {
         tokio::select! {
             biased;
             _ = closed.wait_for(|closed| *closed) => break,
-            () = line.called.notified() => {}
+            () = connection.called.notified() => {}
             Ok(()) = has_readers.changed() => {
                 let summaries = !*has_readers.borrow_and_update();
                 let request = Request {
                     request: Some(request::Request::Summaries(summaries)),
                     ..Request::default()
                 };
-                line.outbox.lock().push(&request, None);
+                connection.outbox.lock().push(&request, None);
             }
         }
-        line.outbox.lock().take(&mut writer.bytes);
+
+        connection.outbox.lock().take(&mut writer.bytes);
         if writer.send().await.is_err() {
             break;
         }
     }
-    line.outbox.lock().close();
+
+    connection.outbox.lock().close();
     // The leader responds to what it has received and then closes its side.
     let _ = writer.end().await;
 }
 
 /// Delivers responses until the leader closes the connection. Requests that are still waiting then
 /// have an unknown outcome.
-async fn receive(line: Arc<ConnectionState>, stream: impl AsyncRead + Unpin, tailer: Arc<Tailer>) {
+async fn receive(
+    connection: Arc<ConnectionState>,
+    stream: impl AsyncRead + Unpin,
+    tailer: Arc<Tailer>,
+) {
     let mut inbox = FrameReader::new(stream);
     while let Ok(Ok(true)) = timeout(SILENCE_MAX, inbox.read()).await
-        && line.process(&mut inbox, &tailer).is_ok()
+        && connection.process(&mut inbox, &tailer).is_ok()
     {}
-    line.closed.send_replace(true);
+
+    connection.closed.send_replace(true);
     tailer.end_relay();
-    let mut outbox = line.outbox.lock();
+    let mut outbox = connection.outbox.lock();
     outbox.close();
     for reply in outbox.waiting.drain(..).flatten() {
         let _ = reply.send(ForwardOutcome::Lost);
@@ -326,12 +337,13 @@ impl ConnectionState {
             for batch in responses.batches {
                 tailer.receive_relayed(batch);
             }
+
             // Responses are unusable without the leader's state, which shows that they are at least
             // as recent as this server.
             let state = State::decode(responses.state)?;
             for response in responses.answers {
-                let waits = self.outbox.lock().take_reply(response.number);
-                if let Some(reply) = waits {
+                let waiting = self.outbox.lock().take_reply(response.number);
+                if let Some(reply) = waiting {
                     // The client may have cancelled.
                     let _ = reply.send(wire::outcome(response.answer, state));
                 }

@@ -54,10 +54,12 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             Err(_) if self.held.len() < LENGTH_BYTES_MAX => return Ok(None),
             _ => return Err(io::ErrorKind::InvalidData.into()),
         };
+
         self.missing_bytes = length.saturating_sub(rest.len());
         if self.missing_bytes > 0 {
             return Ok(None);
         }
+
         let start = self.held.len() - rest.len();
         self.held.advance(start);
         Ok(Some(self.held.split_to(length).freeze()))

@@ -60,8 +60,8 @@ impl ForwardReceiver {
 
     /// Starts accepting writes for `instance`.
     pub fn begin(&self, instance: &Instance) {
-        let opening = instance.open_id();
-        self.instances.write().insert(opening, instance.clone());
+        let open_id = instance.open_id();
+        self.instances.write().insert(open_id, instance.clone());
     }
 
     /// Starts accepting writes for the server's own instance.
@@ -103,8 +103,8 @@ impl ForwardReceiver {
 /// Returns the route that accepts forwarding connections.
 pub fn routes(receiver: &ForwardReceiver, stopping: &Stopping) -> Router {
     let (receiver, stopping) = (receiver.clone(), stopping.clone());
-    let take = move |request| ready(receiver.accept(request, &stopping));
-    Router::new().route(PATH, get(take))
+    let accept = move |request| ready(receiver.accept(request, &stopping));
+    Router::new().route(PATH, get(accept))
 }
 
 impl ForwardReceiver {
@@ -118,6 +118,7 @@ impl ForwardReceiver {
             tracing::warn!("rejected a forwarding connection: {reason}");
             return (StatusCode::UPGRADE_REQUIRED, reason + "\n").into_response();
         }
+
         instance.note_follower();
         let serving = ForwardConnection {
             stopping: stopping.clone(),
@@ -137,10 +138,11 @@ impl ForwardReceiver {
                 tracing::debug!(error, "forwarding connection failed");
             }
         });
-        let go_on = [(CONNECTION, "upgrade"), (UPGRADE, PROTOCOL)];
+
+        let upgrade = [(CONNECTION, "upgrade"), (UPGRADE, PROTOCOL)];
         let version = [(peer_version::HEADER, VERSION)];
         let sessions = [(SESSIONS, "yes")];
-        (StatusCode::SWITCHING_PROTOCOLS, version, sessions, go_on).into_response()
+        (StatusCode::SWITCHING_PROTOCOLS, version, sessions, upgrade).into_response()
     }
 
     /// Returns the instance that a request's token names, if this server is its leader.
@@ -161,6 +163,7 @@ pub(super) fn check_version(headers: &HeaderMap, instance: &Instance) -> Result<
     if headers.get(UPGRADE).is_none_or(|name| name != PROTOCOL) {
         return Err(format!("this server supports only the protocol {PROTOCOL}"));
     }
+
     let version = peer_version::check(headers)?;
     match instance.state().fenced_format() {
         Some(format) if version < format => Err(format!(
@@ -180,14 +183,14 @@ struct Running {
     /// Requests that must wait for something else first.
     later: FuturesUnordered<BoxFuture<'static, Option<Answer>>>,
     /// The sequencer queue permits shared by these requests.
-    places: QueueSlots,
+    slots: QueueSlots,
 }
 
 impl Running {
     fn begin(&mut self, instance: &Instance, request: v1::Request, id: Option<RequestId>) {
         let number = request.number;
         let taken = match wire::requested(request) {
-            Some(call) => instance.take_with_id(call, id, &self.places),
+            Some(call) => instance.take_with_id(call, id, &self.slots),
             None => Taken::Later(ready(None).boxed()),
         };
         match taken {
@@ -258,15 +261,16 @@ impl ForwardConnection {
         heartbeats.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut running = Running::default();
         let mut is_open = true;
+
         while is_open || running.len() > 0 {
-            let (mut ready, mut batches, mut is_due) = (None, Vec::new(), false);
+            let (mut ready, mut batches, mut is_heartbeat_due) = (None, Vec::new(), false);
             // If the other server has no readers, relay batches together with the next responses.
             let is_awaited = !self.is_summary_enough || running.len() == 0;
             tokio::select! {
                 read = inbox.read(), if is_open && running.len() < RUNNING_REQUESTS => {
                     is_open = read?;
                     while let Some(encoded) = inbox.next_encoded()? {
-                        let id = Some(RequestId::decode(&encoded[..])?).filter(|it| it.session != 0);
+                        let id = Some(RequestId::decode(&encoded[..])?).filter(|id| id.session != 0);
                         let request = v1::Request::decode(encoded)?;
                         match request.request {
                             Some(request::Request::Summaries(enough)) => self.is_summary_enough = enough,
@@ -276,16 +280,17 @@ impl ForwardConnection {
                     continue;
                 }
                 Some(response) = running.next() => ready = Some(response),
-                Some(batch) = next(&mut self.relayed), if is_awaited => batches.push(batch),
+                Some(batch) = next_batch(&mut self.relayed), if is_awaited => batches.push(batch),
                 () = self.stopping.wait(), if !self.is_closing => {}
                 _ = heartbeats.tick() => {
-                    is_due = true;
+                    is_heartbeat_due = true;
                     running.collect_completed();
                 }
             }
+
             let rest = std::iter::from_fn(|| running.next().now_or_never().flatten());
             let responses = fill(&mut ready.into_iter().chain(rest).flatten());
-            self.encode_message(responses, batches, is_due, &mut writer.bytes)?;
+            self.encode_message(responses, batches, is_heartbeat_due, &mut writer.bytes)?;
             writer.send().await?;
         }
         writer.end().await
@@ -297,7 +302,7 @@ impl ForwardConnection {
         &mut self,
         responses: Vec<Answer>,
         mut batches: Vec<Arc<Report>>,
-        is_due: bool,
+        is_heartbeat_due: bool,
         bytes: &mut Vec<u8>,
     ) -> io::Result<()> {
         let is_refusal =
@@ -307,14 +312,16 @@ impl ForwardConnection {
         let is_closing = self.stopping.is_stopping()
             || self.instance.is_closed()
             || responses.iter().any(is_refusal);
-        let must_send = is_due || is_closing && !self.is_closing;
+        let must_send = is_heartbeat_due || is_closing && !self.is_closing;
         self.is_closing |= is_closing;
-        while let Some(Some(batch)) = next(&mut self.relayed).now_or_never() {
+
+        while let Some(Some(batch)) = next_batch(&mut self.relayed).now_or_never() {
             batches.push(batch);
         }
         if responses.is_empty() && batches.is_empty() && !must_send {
             return Ok(());
         }
+
         let encoded = |batch: &Arc<Report>| batch.encoded(self.is_summary_enough);
         // Read the state last, so that it is at least as recent as the responses and batches.
         let responses = Answers {
@@ -346,7 +353,7 @@ fn fill(responses: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
 }
 
 /// Returns the next batch to relay. The other server detects any skipped batches.
-async fn next(relayed: &mut Option<broadcast::Receiver<Arc<Report>>>) -> Option<Arc<Report>> {
+async fn next_batch(relayed: &mut Option<broadcast::Receiver<Arc<Report>>>) -> Option<Arc<Report>> {
     loop {
         match relayed.as_mut()?.recv().await {
             Ok(batch) => return Some(batch),

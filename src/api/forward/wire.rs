@@ -26,6 +26,7 @@ pub fn request(number: u64, call: Call) -> Option<v1::Request> {
         }),
         Request::LeaseExpire(_) => return None,
     };
+
     let who = match call.caller {
         Caller::Server => Some(Who::Server(true)),
         Caller::Nobody => None,
@@ -36,6 +37,7 @@ pub fn request(number: u64, call: Call) -> Option<v1::Request> {
             auth_revision: revision,
         })),
     };
+
     Some(v1::Request {
         number,
         request: Some(request),
@@ -53,6 +55,7 @@ pub fn requested(message: v1::Request) -> Option<Call> {
         },
         Some(Who::Server(false)) | None => Caller::Nobody,
     };
+
     let request = match message.request? {
         request::Request::Put(put) => Request::Put(put),
         request::Request::DeleteRange(delete) => Request::Delete(delete),

@@ -157,6 +157,7 @@ impl CertificateTenancy {
                 }
             }
         };
+
         tokio::select! {
             _ = stop => {}
             () = closing_idle => {}
@@ -167,16 +168,16 @@ impl CertificateTenancy {
         self.close().await;
     }
 
-    /// Opens the instances that had an alarm when the server started, so that the metrics show it, and
-    /// so that it can end.
+    /// Opens the instances that had an alarm when the server started, so that the metrics show the
+    /// alarm and it can be cleared.
     async fn open_alarmed(&self) -> Infallible {
         let all = catalog::list_details(&self.0.store)
             .await
             .unwrap_or_default();
         for name in all
             .iter()
-            .filter(|it| !it.alarms.is_empty())
-            .map(|it| &it.entry.name)
+            .filter(|details| !details.alarms.is_empty())
+            .map(|details| &details.entry.name)
         {
             let is_tenant = name != self.0.operators.name() && replace::original_of(name).is_none();
             if is_tenant && self.0.slots.available_permits() > 0 {
@@ -196,6 +197,7 @@ impl CertificateTenancy {
             if checked == Some(seen) {
                 continue;
             }
+
             // The rules are read last, so they are at least as new as each grant in use.
             let used = self.0.grants.lock().clone();
             if let Ok(valid) = own.grants().await {
@@ -214,6 +216,7 @@ impl CertificateTenancy {
         let mut names = pin!(wanted::follow(self.0.store.clone(), own.layout()));
         let mut leadership = own.leadership();
         leadership.mark_changed();
+
         let open = |name: &str| {
             if self.0.slots.available_permits() > 0 {
                 let (tenants, name) = (self.clone(), name.to_owned());
@@ -221,15 +224,17 @@ impl CertificateTenancy {
                 crate::task::spawn(async move { drop(tenants.open(&name, true).await) });
             }
         };
+
         loop {
-            let last = tokio::select! {
+            let asked_for = tokio::select! {
                 name = names.next() => name,
                 Ok(()) = leadership.changed() => None,
             };
             if !leadership.borrow().is_leader {
                 continue;
             }
-            if let Some(name) = last {
+
+            if let Some(name) = asked_for {
                 open(&name);
             }
             if let Err(error) = wanted::take(&self.0.store, own.layout(), open).await {
@@ -246,9 +251,11 @@ impl CertificateTenancy {
             let changing = self.0.lock_of(name).lock_owned().await;
             let mut open = self.0.open.lock();
             let entry = open.get_mut(name);
-            let Some(entry) = entry.filter(|it| it.instance.open_id() == instance.open_id()) else {
+            let Some(entry) = entry.filter(|entry| entry.instance.open_id() == instance.open_id())
+            else {
                 return;
             };
+
             if !is_suspended {
                 entry.is_suspended = false;
             } else if !entry.is_suspended
@@ -266,6 +273,7 @@ impl CertificateTenancy {
         for lock in locks {
             drop(lock.lock().await);
         }
+
         let open = std::mem::take(&mut *self.0.open.lock());
         // Each close waits for a while if the store is unreachable.
         join_all(open.values().map(|entry| self.close_one(&entry.instance))).await;
@@ -304,6 +312,7 @@ impl CertificateTenancy {
             () = instance.closing() => return,
             () = self.apply_suspensions(&instance) => return,
         };
+
         let name = instance.name();
         tracing::warn!(name, %reason, "closing failed instance");
         let _changing = self.0.lock_of(name).lock_owned().await;
@@ -325,6 +334,7 @@ impl CertificateTenancy {
         if let Some(taken) = self.0.take(name, is_operator) {
             return taken;
         }
+
         let changing = self.0.lock_of(name).lock_owned().await;
         let (tenants, name) = (self.clone(), name.to_owned());
         // Run in a separate task because the client may cancel. A half-closed instance would keep
@@ -344,11 +354,15 @@ impl CertificateTenancy {
             return taken;
         }
         self.close_over(name).await;
+
         let (store, options) = (self.0.store.clone(), self.0.options.clone());
         // An operator's typing error must not create an instance.
         let may_create = self.0.access.creates && !is_operator;
+
+        // This yields the permits to hold during the open, the stored instance or `None` if it must
+        // be created, and whether it is suspended.
         let checking = async {
-            let turn = self.0.opening.acquire().await;
+            let permit = self.0.opening.acquire().await;
             let (mut layout, mut creating) = (catalog::layout(&store, name).await, None);
             if may_create && matches!(layout, Err(Error::InstanceNotFound)) {
                 creating = Some(self.0.creating.acquire().await);
@@ -357,27 +371,31 @@ impl CertificateTenancy {
             }
             let layout = match layout {
                 Err(Error::InstanceNotFound) if may_create => {
-                    // All instances are missing if the database has been cleared for a restore.
+                    // All instances are missing if the database has been cleared for a restore. So a
+                    // new one is created only if the operators' instance is still there.
                     let own = &self.0.operators;
                     let found = store.find_instance(own.name()).await?;
                     return match found.as_ref() == Some(own.layout().prefix()) {
-                        true => Ok((turn, creating, None, false)),
+                        true => Ok((permit, creating, None, false)),
                         false => Err(Error::Stopped),
                     };
                 }
                 layout => layout?,
             };
+
             let view = store.view(Consistency::Linearizable).await?;
             let (found, suspension) = tokio::try_join!(
                 Found::in_view(&view, &layout),
                 Suspension::load(&view, &layout)
             )?;
-            Ok((turn, None, Some(found), suspension.is_some()))
+            Ok((permit, None, Some(found), suspension.is_some()))
         };
-        let (_turn, _creating, found, is_suspended) = self.0.unless_closing(checking).await?;
+
+        let (_permit, _creating, found, is_suspended) = self.0.unless_closing(checking).await?;
         if is_suspended && !is_operator {
             return Err(Error::InstanceSuspended);
         }
+
         let slot = self.free_slot().await?;
         let resources = self.0.resources.clone();
         let opening = match found {
@@ -385,6 +403,7 @@ impl CertificateTenancy {
             None => Instance::open_with(store, name, options, resources).boxed(),
         };
         let instance = self.0.unless_closing(opening).await?;
+
         self.0.receiver.begin(&instance);
         crate::task::spawn(self.clone().close_when_over(instance.clone()));
         let entry = Open {
@@ -407,6 +426,7 @@ impl CertificateTenancy {
         {
             return Ok(slot);
         }
+
         let refusal = || match self.0.slots.available_permits() {
             0 => Error::TooManyInstances,
             _ => self.0.resources.memory.reject(Share::Calls),
@@ -441,6 +461,7 @@ impl Shared {
         if self.open.lock().contains_key(name) || replace::original_of(name).is_some() {
             return None;
         }
+
         let opened = Instance::open_leaderless(
             &self.store,
             name,
@@ -454,7 +475,13 @@ impl Shared {
     /// Returns the name in a connection's certificate, and whether it is an operator's.
     fn identify<'a>(&self, origin: &'a Origin) -> Option<(&'a str, bool)> {
         let name = self.rule.name(origin.shown.as_deref()?)?;
-        Some((name, self.access.operators.iter().any(|it| it == name)))
+        Some((
+            name,
+            self.access
+                .operators
+                .iter()
+                .any(|operator| operator == name),
+        ))
     }
 
     /// Returns the instance of a user that Kamaji has added, which has the name of its only role.
@@ -473,7 +500,7 @@ impl Shared {
     fn compare_issuer(&self, name: &str, issuer: Option<u64>) {
         let mut issuers = self.issuers.lock();
         if let Some(first) = issuers.get_mut(name) {
-            if first.take_if(|it| Some(*it) != issuer).is_some() {
+            if first.take_if(|first| Some(*first) != issuer).is_some() {
                 tracing::warn!(
                     name,
                     "two CAs have issued this name, and their clients use the same keys"
@@ -489,6 +516,7 @@ impl Shared {
         let mut open = self.open.lock();
         let entry = open.get_mut(name);
         let entry = entry.filter(|entry| !entry.instance.is_over())?;
+
         if entry.is_suspended && !is_operator {
             return Some(Err(Error::InstanceSuspended));
         }
@@ -516,7 +544,11 @@ impl Shared {
                 names.push(name.clone());
             }
         }
-        Vec::from_iter(names.iter().filter_map(|it| self.try_remove(&mut open, it)))
+        Vec::from_iter(
+            names
+                .iter()
+                .filter_map(|name| self.try_remove(&mut open, name)),
+        )
     }
 
     /// Removes and returns the least recently used idle instance.
@@ -526,7 +558,7 @@ impl Shared {
         let mut idle = Vec::from_iter(idle.map(|(name, entry)| (entry.used, name.clone())));
         idle.sort_unstable();
         idle.iter()
-            .find_map(|(_, it)| self.try_remove(&mut open, it))
+            .find_map(|(_, name)| self.try_remove(&mut open, name))
     }
 
     /// Logs why an instance cannot be opened, since clients do not always receive the reason.
@@ -555,6 +587,7 @@ impl Tenancy for CertificateTenancy {
         async move {
             let (name, is_operator) = self.0.identify(origin).ok_or(Error::NoInstance)?;
             self.0.compare_issuer(name, origin.issuer());
+
             let own = &self.0.operators;
             if is_operator && let Some(copy) = self.0.open_leaderless(origin.selected()).await {
                 // The connection stays unbound, so that it gets the real instance once there is a leader.
@@ -563,6 +596,7 @@ impl Tenancy for CertificateTenancy {
             if own.is_leaderless() {
                 return Err(own.leaderless_error());
             }
+
             let schema = match self.0.access.is_kamaji && !is_operator {
                 true => Some(self.0.schema_of(name).await?),
                 false => None,
@@ -574,6 +608,7 @@ impl Tenancy for CertificateTenancy {
                 Some(selected) if selected != name => return Err(Error::InstanceNotSelectable),
                 _ => name,
             };
+
             // The operators' instance is already open, and two opens on one store would not see
             // each other's writes.
             let (instance, held) = match name == own.name() {
@@ -583,7 +618,9 @@ impl Tenancy for CertificateTenancy {
                 }
                 _ => return Err(Error::InstanceInUse),
             };
-            // This follows the open, so that a revocation cannot close the instance too early.
+
+            // The grant is recorded only after the open. A revocation in between would otherwise
+            // find no instance to close, and the connection would keep its access.
             self.0.grants.lock().extend(grant);
             Ok(match is_operator {
                 true => origin.seat.take(instance.for_operators(), held),

@@ -54,12 +54,14 @@ impl ConnectionLimiter {
         let Some(name) = self.tenancy.tenant(connection.origin()) else {
             return Some(connection);
         };
+
         if !self.by_name.contains_key(name) {
             // Remove tenants without connections so that the map stays bounded.
             self.by_name.retain(|_, share| share.count() > 0);
         }
         let share = self.by_name.entry(name.to_owned()).or_default();
         let count = share.count();
+
         let within_memory = self.memory.pool_bytes() / CONNECTION_BYTES;
         let each_max = (self.connections_max.min(within_memory) / SHARES).max(1);
         let all_max = self.connections_max - (self.connections_max / RESERVED_SHARES).max(1);
@@ -70,6 +72,7 @@ impl ConnectionLimiter {
             share.is_logged &= count > each_max / 2;
             return Some(connection.holding([share.held.clone(), self.all.clone()]));
         }
+
         if !std::mem::replace(&mut share.is_logged, true) {
             tracing::warn!(
                 name,
