@@ -71,8 +71,14 @@ impl Control {
     fn describe_with(&self, entry: Entry, open: &HashMap<String, Instance>) -> v1::Instance {
         let open = open.get(&entry.name);
         let current_revision = |open: &Instance| open.state().revision;
-        // This estimate only grows until the instance is measured again.
+        // The open instance's estimate only grows until the instance is measured again, so a
+        // current estimate from the store takes precedence.
         let summed = open.and_then(Instance::size_estimate);
+        let size_bytes = if entry.is_size_told {
+            entry.size_bytes
+        } else {
+            summed.or(entry.size_bytes)
+        };
         let allowance = entry.overrides.over(self.default_of(&entry.name));
 
         v1::Instance {
@@ -82,7 +88,7 @@ impl Control {
                 write_bytes_per_second: allowance.write_bytes_per_second,
             }),
             revision: open.map(current_revision).or(entry.revision),
-            size_bytes: summed.filter(|_| !entry.is_size_told).or(entry.size_bytes),
+            size_bytes,
             keys: open.and_then(Instance::keys).map(|keys| keys as u64),
             open: open.is_some(),
             name: entry.name,
@@ -91,10 +97,10 @@ impl Control {
 
     /// Returns the limits that apply to the named instance unless they are overridden.
     fn default_of(&self, name: &str) -> TenantLimits {
-        match name == self.own.name() {
-            true => TenantLimits::default(),
-            false => self.tenancy.allowance(),
+        if name == self.own.name() {
+            return TenantLimits::default();
         }
+        self.tenancy.allowance()
     }
 
     /// Deletes an instance and disconnects its clients from it.
@@ -184,16 +190,18 @@ impl instances_server::Instances for Control {
         request: Request<AllowRequest>,
     ) -> Result<Response<v1::Instance>, Status> {
         let request = request.into_inner();
-        let change = |before: Overrides| {
-            requested_overrides(request.allowance).or(Overrides {
-                size_bytes: before.size_bytes.filter(|_| !request.default_size_bytes),
-                requests_per_second: before
-                    .requests_per_second
-                    .filter(|_| !request.default_requests_per_second),
-                write_bytes_per_second: before
-                    .write_bytes_per_second
-                    .filter(|_| !request.default_write_bytes_per_second),
-            })
+        // A limit keeps its override unless the request sets it or asks for its default.
+        let change = |mut kept: Overrides| {
+            if request.default_size_bytes {
+                kept.size_bytes = None;
+            }
+            if request.default_requests_per_second {
+                kept.requests_per_second = None;
+            }
+            if request.default_write_bytes_per_second {
+                kept.write_bytes_per_second = None;
+            }
+            requested_overrides(request.allowance).or(kept)
         };
         let entry = catalog::allow(self.own.store(), &request.name, change).await?;
         Ok(Response::new(self.describe(entry).await))

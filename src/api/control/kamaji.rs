@@ -38,10 +38,12 @@ fn schema_of<'a>(key: &'a [u8], end: &[u8]) -> Option<(&'a str, bool)> {
 
     let ends_after_prefix = end == [b"/", schema, b"0"].concat();
     let is_within = end.is_empty() || ends_after_prefix || end.starts_with(prefix);
-    let schema = str::from_utf8(schema)
-        .ok()
-        .filter(|it| is_within && !it.is_empty())?;
-    Some((schema, ends_after_prefix && key == prefix))
+    if !is_within || schema.is_empty() {
+        return None;
+    }
+
+    let is_whole = ends_after_prefix && key == prefix;
+    Some((str::from_utf8(schema).ok()?, is_whole))
 }
 
 impl ControlPlanes {
@@ -113,13 +115,8 @@ impl ControlPlanes {
     }
 
     async fn exists(&self, name: &str) -> Result<bool> {
-        Ok(self
-            .control
-            .own
-            .store()
-            .find_instance(name)
-            .await?
-            .is_some())
+        let found = self.control.own.store().find_instance(name).await?;
+        Ok(found.is_some())
     }
 
     async fn has_role(&self, role: &str) -> Result<bool> {
@@ -193,9 +190,10 @@ impl ControlPlane<'_> {
 
         let name = &self.schema;
         if self.is_whole && !request.prev_kv && !self.planes.has_role(name).await? {
-            let (first, last) = (Bytes::from_static(&[0]), Bytes::from_static(&[0]));
-            let before = count(&instance, first, request.key.clone()).await?;
-            let after = count(&instance, request.range_end.clone(), last).await?;
+            // A zero byte is the lowest key, and as the end of a range it means no limit.
+            let unbounded = Bytes::from_static(&[0]);
+            let before = count(&instance, unbounded.clone(), request.key.clone()).await?;
+            let after = count(&instance, request.range_end.clone(), unbounded).await?;
             if before + after == 0 {
                 response.deleted = count(&instance, request.key, request.range_end).await?;
                 self.planes.control.remove(name.clone()).await?;

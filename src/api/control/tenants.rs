@@ -17,9 +17,11 @@ use crate::pb::kvtool::admin::v1::{
 };
 use crate::pb::kvtool::control::v1::Allowance;
 use crate::store::disk::check_room;
-use crate::store::{Consistency, check_name};
+use crate::store::{Consistency, Store, check_name};
 use rustix::fs::fstatvfs;
 use std::collections::HashMap;
+use std::fs::File;
+use std::io;
 use std::sync::Arc;
 use tokio::io::AsyncWriteExt;
 use tokio::sync::oneshot;
@@ -38,22 +40,20 @@ impl selection_server::Selection for Selection {
         &self,
         request: Request<GetSelectionRequest>,
     ) -> Result<Response<GetSelectionResponse>, Status> {
-        let (instance, is_operator) = (self.0.name().to_owned(), self.0.is_for_operators());
+        let instance = &self.0;
         let mut response = GetSelectionResponse {
-            instance,
-            is_operator,
+            instance: instance.name().to_owned(),
+            is_operator: instance.is_for_operators(),
             ..GetSelectionResponse::default()
         };
-        if is_operator && request.into_inner().wants_others {
-            let all = self
-                .0
-                .store()
-                .known_instances()
-                .await
-                .map_err(Error::from)?;
+
+        // Only an operator may learn the names of the other instances.
+        if response.is_operator && request.into_inner().wants_others {
+            let all = instance.store().known_instances().await;
+            let all = all.map_err(Error::from)?;
             let names = all.into_iter().map(|(name, _)| name);
             response.others = names.filter(|name| *name != response.instance).collect();
-            response.revision = self.0.state().revision;
+            response.revision = instance.state().revision;
         }
         Ok(Response::new(response))
     }
@@ -106,33 +106,46 @@ impl Control {
     /// is a new copy that is being built to replace an instance.
     pub(super) fn check_tenant(&self, name: &str) -> Result<(), Status> {
         check_name(name).map_err(|error| Status::invalid_argument(error.to_string()))?;
-        match name == self.own.name() || original_of(name).is_some() {
-            true => Err(Error::InstanceInUse.into()),
-            false => Ok(()),
+        if name == self.own.name() || original_of(name).is_some() {
+            return Err(Error::InstanceInUse.into());
         }
+        Ok(())
     }
 
-    /// Writes an uploaded snapshot to an unnamed file, and opens it.
+    /// Returns the stored record of how the server selects instances, if there is one.
+    async fn stored_tenancy(&self, store: &Store) -> Result<Option<String>> {
+        let key = self.own.layout().meta(catalog::META_TENANCY);
+        let (_, value) = store.view_and_get(&key, Consistency::Linearizable).await?;
+        Ok(value.map(|value| String::from_utf8_lossy(&value).into_owned()))
+    }
+
+    /// Creates an unnamed file for a snapshot of `total_bytes`.
+    ///
+    /// A full disk would stop the other tenants, so there must be space for the snapshot and, if
+    /// the store is on disk, for a keyspace of about the same size.
+    fn create_upload_file(&self, total_bytes: u64) -> Result<File, Status> {
+        let file = tempfile::tempfile_in(&self.own.options().scratch).map_err(upload_failed)?;
+
+        let copies = if self.own.store().is_on_disk() { 2 } else { 1 };
+        let disk = fstatvfs(&file).map_err(|error| upload_failed(error.into()))?;
+        check_room(&disk, total_bytes.saturating_mul(copies)).map_err(upload_failed)?;
+        Ok(file)
+    }
+
+    /// Writes an uploaded snapshot to an unnamed file, and opens it. The upload must have exactly
+    /// `total_bytes`, which is the size that the disk was checked for.
     async fn receive(
         &self,
         mut messages: Streaming<RestoreTenantRequest>,
         total_bytes: u64,
     ) -> Result<Database, Status> {
-        let failed =
-            |error| Status::failed_precondition(format!("cannot receive the snapshot: {error}"));
-        let file = tempfile::tempfile_in(&self.own.options().scratch).map_err(failed)?;
+        let mut file = tokio::fs::File::from_std(self.create_upload_file(total_bytes)?);
 
-        // A full disk would stop the other tenants, so there must be space for the snapshot and for
-        // a keyspace of about the same size.
-        let copies = 1 + u64::from(self.own.store().is_on_disk());
-        let disk = fstatvfs(&file).map_err(|error| failed(error.into()))?;
-        check_room(&disk, total_bytes.saturating_mul(copies)).map_err(failed)?;
-
-        let (mut file, mut bytes) = (tokio::fs::File::from_std(file), 0);
+        let mut bytes = 0;
         while bytes <= total_bytes
             && let Some(message) = messages.message().await?
         {
-            file.write_all(&message.blob).await.map_err(failed)?;
+            file.write_all(&message.blob).await.map_err(upload_failed)?;
             bytes += message.blob.len() as u64;
         }
         if bytes != total_bytes {
@@ -140,9 +153,44 @@ impl Control {
             return Err(Status::invalid_argument(message));
         }
 
-        file.flush().await.map_err(failed)?;
+        file.flush().await.map_err(upload_failed)?;
         Ok(Database::open(file.into_std().await, bytes).map_err(Error::from)?)
     }
+
+    /// Runs a restore. If it succeeds, this closes the replaced instance, so that its clients open
+    /// the new one. Whatever the outcome, it then starts to delete the keys that are left over.
+    ///
+    /// All of that runs in a separate task, because the client may cancel. The task then cleans up,
+    /// or finishes the replacement if that has begun.
+    async fn run_restore(
+        &self,
+        restore: Restore,
+        database: Arc<Database>,
+    ) -> Result<RestoreTenantResponse> {
+        let control = self.clone();
+        let (mut reply, replied) = oneshot::channel();
+        crate::task::spawn(async move {
+            let restored = restore.run(database, reply.closed()).await;
+            if let Ok(restored) = &restored {
+                let name = &restore.name;
+                tracing::info!(name, revision = restored.revision, "restored instance");
+                control.tenancy.release(name).await;
+            }
+            control.sweep();
+            let _ = reply.send(restored);
+        });
+
+        let restored = replied.await.unwrap_or(Err(Error::Stopped))?;
+        Ok(RestoreTenantResponse {
+            revision: restored.revision,
+            keys: restored.keys as u64,
+            leases: restored.leases as u64,
+        })
+    }
+}
+
+fn upload_failed(error: io::Error) -> Status {
+    Status::failed_precondition(format!("cannot receive the snapshot: {error}"))
 }
 
 /// Describes an open instance from memory, without reading the store.
@@ -169,21 +217,22 @@ impl tenants_server::Tenants for Control {
         &self,
         request: Request<ListTenantsRequest>,
     ) -> Result<Response<ListTenantsResponse>, Status> {
+        // A member without a leader lists from its own state, which may lack the latest writes, but
+        // only if the client accepts that.
         let accepts_stale = request.metadata().contains_key(catalog::STALE_LIST_HEADER);
-        let copy = self.own.store().leaderless_copy().filter(|_| accepts_stale);
+        let copy = if accepts_stale {
+            self.own.store().leaderless_copy()
+        } else {
+            None
+        };
         let store = copy.as_ref().unwrap_or(self.own.store());
-        let (only_open, mut tenancy) = (request.into_inner().only_open, None);
-        if !only_open {
-            let key = self.own.layout().meta(catalog::META_TENANCY);
-            let read = store.view_and_get(&key, Consistency::Linearizable).await;
-            tenancy = read
-                .map_err(Error::from)?
-                .1
-                .map(|value| String::from_utf8_lossy(&value).into_owned());
-        }
-        let mut all = match only_open {
-            true => Vec::from_iter(self.open().await.values().map(details_from_memory)),
-            false => catalog::list_details(store).await?,
+
+        let mut tenancy = None;
+        let mut all = if request.into_inner().only_open {
+            Vec::from_iter(self.open().await.values().map(details_from_memory))
+        } else {
+            tenancy = self.stored_tenancy(store).await?;
+            catalog::list_details(store).await?
         };
 
         all.sort_by(|a, b| a.entry.name.cmp(&b.entry.name));
@@ -207,12 +256,8 @@ impl tenants_server::Tenants for Control {
 
         let store = self.own.store();
         let layout = catalog::layout(store, &name).await?;
-        Suspension::save(
-            is_suspended.then_some(Suspension::ByOperator),
-            store,
-            &layout,
-        )
-        .await?;
+        let suspension = is_suspended.then_some(Suspension::ByOperator);
+        Suspension::save(suspension, store, &layout).await?;
 
         let details = catalog::details(store, &name, layout).await?;
         Ok(Response::new(self.tenant(details, &self.open().await)))
@@ -244,23 +289,6 @@ impl tenants_server::Tenants for Control {
         restore.check().await?;
 
         let database = Arc::new(self.receive(messages, first.total_bytes).await?);
-        let (control, (mut reply, replied)) = (self.clone(), oneshot::channel());
-        // A separate task cleans up or finishes the replacement if the client cancels.
-        crate::task::spawn(async move {
-            let restored = restore.run(database, reply.closed()).await;
-            if let Ok(restored) = &restored {
-                let (name, revision) = (&restore.name, restored.revision);
-                tracing::info!(name, revision, "restored instance");
-                control.tenancy.release(name).await;
-            }
-            control.sweep();
-            let _ = reply.send(restored);
-        });
-        let restored = replied.await.unwrap_or(Err(Error::Stopped))?;
-        Ok(Response::new(RestoreTenantResponse {
-            revision: restored.revision,
-            keys: restored.keys as u64,
-            leases: restored.leases as u64,
-        }))
+        Ok(Response::new(self.run_restore(restore, database).await?))
     }
 }

@@ -68,9 +68,8 @@ impl Peers for Links {
             for url in urls {
                 match dial(dialer, &url, peer.token).await {
                     Ok(stream) => {
-                        return Ok(
-                            Arc::new(LeaderConnection::over(stream, tailer)) as Arc<dyn Link>
-                        );
+                        let link: Arc<dyn Link> = Arc::new(LeaderConnection::over(stream, tailer));
+                        return Ok(link);
                     }
                     Err(why) => reason = format!("{url}: {why}"),
                 }
@@ -213,21 +212,24 @@ impl Link for LeaderConnection {
 impl Outbox {
     fn add(&mut self, call: Call, id: Option<RequestId>, reply: oneshot::Sender<ForwardOutcome>) {
         let number = self.completed + self.waiting.len() as u64 + 1;
-        let has_room = self.in_flight < MAX_IN_FLIGHT
+        let has_capacity = self.in_flight < MAX_IN_FLIGHT
             && self.waiting.len() < SPAN_MAX
             && self.unsent.len() < UNSENT_BYTES_MAX;
-        let request = wire::request(number, call).filter(|_| has_room && !self.is_closed);
-        match request.is_some_and(|request| self.push(&request, id)) {
-            true => {
-                self.waiting.push_back(Some(reply));
-                self.in_flight += 1;
-            }
-            false => refuse(reply),
+        let is_queued = has_capacity
+            && !self.is_closed
+            && wire::request(number, call).is_some_and(|request| self.push(&request, id));
+        if !is_queued {
+            refuse(reply);
+            return;
         }
+
+        self.waiting.push_back(Some(reply));
+        self.in_flight += 1;
     }
 
     fn push(&mut self, request: &Request, id: Option<RequestId>) -> bool {
-        let (id, out) = (id.unwrap_or_default(), &mut self.unsent);
+        let id = id.unwrap_or_default();
+        let out = &mut self.unsent;
         prost::encode_length_delimiter(request.encoded_len() + id.encoded_len(), out).is_ok()
             && request.encode(out).is_ok()
             && id.encode(out).is_ok()
@@ -257,7 +259,9 @@ impl Outbox {
         self.unsent = Vec::new();
         let sent = self.sent.saturating_sub(self.completed) as usize;
         let unsent = self.waiting.drain(sent.min(self.waiting.len())..);
-        unsent.flatten().for_each(refuse);
+        for reply in unsent.flatten() {
+            refuse(reply);
+        }
     }
 }
 

@@ -102,7 +102,8 @@ impl ForwardReceiver {
 
 /// Returns the route that accepts forwarding connections.
 pub fn routes(receiver: &ForwardReceiver, stopping: &Stopping) -> Router {
-    let (receiver, stopping) = (receiver.clone(), stopping.clone());
+    let receiver = receiver.clone();
+    let stopping = stopping.clone();
     let accept = move |request| ready(receiver.accept(request, &stopping));
     Router::new().route(PATH, get(accept))
 }
@@ -256,14 +257,17 @@ impl ForwardConnection {
     /// Serves until the other server has closed its side and all its requests have completed.
     async fn run(mut self, stream: impl AsyncRead + AsyncWrite) -> io::Result<()> {
         let (incoming, outgoing) = split(stream);
-        let (mut inbox, mut writer) = (FrameReader::new(incoming), FrameWriter::new(outgoing));
+        let mut inbox = FrameReader::new(incoming);
+        let mut writer = FrameWriter::new(outgoing);
         let mut heartbeats = interval(HEARTBEAT_INTERVAL);
         heartbeats.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut running = Running::default();
         let mut is_open = true;
 
         while is_open || running.len() > 0 {
-            let (mut ready, mut batches, mut is_heartbeat_due) = (None, Vec::new(), false);
+            let mut ready = None;
+            let mut batches = Vec::new();
+            let mut is_heartbeat_due = false;
             // If the other server has no readers, relay batches together with the next responses.
             let is_awaited = !self.is_summary_enough || running.len() == 0;
             tokio::select! {
@@ -312,7 +316,8 @@ impl ForwardConnection {
         let is_closing = self.stopping.is_stopping()
             || self.instance.is_closed()
             || responses.iter().any(is_refusal);
-        let must_send = is_heartbeat_due || is_closing && !self.is_closing;
+        let starts_closing = is_closing && !self.is_closing;
+        let must_send = is_heartbeat_due || starts_closing;
         self.is_closing |= is_closing;
 
         while let Some(Some(batch)) = next_batch(&mut self.relayed).now_or_never() {
@@ -344,10 +349,11 @@ fn fill(responses: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
     {
         let response_bytes = response.encoded_len();
         bytes += response_bytes;
-        taken.push(match response_bytes > RESPONSE_BYTES_MAX {
-            true => wire::too_large(response.number, response_bytes),
-            false => response,
-        });
+        if response_bytes > RESPONSE_BYTES_MAX {
+            taken.push(wire::too_large(response.number, response_bytes));
+        } else {
+            taken.push(response);
+        }
     }
     taken
 }

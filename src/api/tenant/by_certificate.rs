@@ -174,11 +174,8 @@ impl CertificateTenancy {
         let all = catalog::list_details(&self.0.store)
             .await
             .unwrap_or_default();
-        for name in all
-            .iter()
-            .filter(|details| !details.alarms.is_empty())
-            .map(|details| &details.entry.name)
-        {
+        for details in all.iter().filter(|details| !details.alarms.is_empty()) {
+            let name = &details.entry.name;
             let is_tenant = name != self.0.operators.name() && replace::original_of(name).is_none();
             if is_tenant && self.0.slots.available_permits() > 0 {
                 drop(self.open(name, true).await);
@@ -190,7 +187,8 @@ impl CertificateTenancy {
     /// Closes an instance when a user of Kamaji loses the role of that name. Its connections and watch
     /// streams must then show again that they may use it.
     async fn apply_revocations(&self) -> Infallible {
-        let (own, mut checked) = (&self.0.operators, None);
+        let own = &self.0.operators;
+        let mut checked = None;
         loop {
             sleep(REVOCATION_INTERVAL).await;
             let seen = (own.state().auth, self.0.grants.lock().len());
@@ -203,9 +201,10 @@ impl CertificateTenancy {
             if let Ok(valid) = own.grants().await {
                 for grant in used.difference(&valid) {
                     self.0.grants.lock().remove(grant);
-                    self.release(&grant.1).await;
+                    let (_, role) = grant;
+                    self.release(role).await;
                 }
-                checked = Some(seen).filter(|_| used.is_subset(&valid));
+                checked = used.is_subset(&valid).then_some(seen);
             }
         }
     }
@@ -219,7 +218,8 @@ impl CertificateTenancy {
 
         let open = |name: &str| {
             if self.0.slots.available_permits() > 0 {
-                let (tenants, name) = (self.clone(), name.to_owned());
+                let tenants = self.clone();
+                let name = name.to_owned();
                 // An operator's open never creates an instance. It logs its own errors.
                 crate::task::spawn(async move { drop(tenants.open(&name, true).await) });
             }
@@ -336,7 +336,8 @@ impl CertificateTenancy {
         }
 
         let changing = self.0.lock_of(name).lock_owned().await;
-        let (tenants, name) = (self.clone(), name.to_owned());
+        let tenants = self.clone();
+        let name = name.to_owned();
         // Run in a separate task because the client may cancel. A half-closed instance would keep
         // running, and an interrupted open would restart on every retry.
         let opening = crate::task::spawn(async move {
@@ -355,7 +356,8 @@ impl CertificateTenancy {
         }
         self.close_over(name).await;
 
-        let (store, options) = (self.0.store.clone(), self.0.options.clone());
+        let store = self.0.store.clone();
+        let options = self.0.options.clone();
         // An operator's typing error must not create an instance.
         let may_create = self.0.access.creates && !is_operator;
 
@@ -363,7 +365,8 @@ impl CertificateTenancy {
         // be created, and whether it is suspended.
         let checking = async {
             let permit = self.0.opening.acquire().await;
-            let (mut layout, mut creating) = (catalog::layout(&store, name).await, None);
+            let mut layout = catalog::layout(&store, name).await;
+            let mut creating = None;
             if may_create && matches!(layout, Err(Error::InstanceNotFound)) {
                 creating = Some(self.0.creating.acquire().await);
                 // It may have been created or restored during the wait.
@@ -375,10 +378,10 @@ impl CertificateTenancy {
                     // new one is created only if the operators' instance is still there.
                     let own = &self.0.operators;
                     let found = store.find_instance(own.name()).await?;
-                    return match found.as_ref() == Some(own.layout().prefix()) {
-                        true => Ok((permit, creating, None, false)),
-                        false => Err(Error::Stopped),
-                    };
+                    if found.as_ref() != Some(own.layout().prefix()) {
+                        return Err(Error::Stopped);
+                    }
+                    return Ok((permit, creating, None, false));
                 }
                 layout => layout?,
             };
@@ -491,9 +494,11 @@ impl Shared {
             Err(Error::UserNotFound) => Vec::new(),
             found => found?.roles,
         };
-        let role = roles.pop().filter(|_| roles.is_empty());
-        role.ok_or(Error::PermissionDenied)
-            .inspect_err(|error| self.warn(user, error))
+        if roles.len() != 1 {
+            self.warn(user, &Error::PermissionDenied);
+            return Err(Error::PermissionDenied);
+        }
+        Ok(roles.remove(0))
     }
 
     /// Logs once that a second CA has issued a name, which is either a rotation or a mistake.
@@ -532,7 +537,8 @@ impl Shared {
 
     /// Removes and returns the instances that have been idle for [`IDLE`].
     fn take_unused(&self) -> Vec<(Open, Changing)> {
-        let (mut open, mut names) = (self.open.lock(), Vec::new());
+        let mut open = self.open.lock();
+        let mut names = Vec::new();
         for (name, entry) in open.iter_mut() {
             if !entry.is_idle() {
                 entry.used = Instant::now();
@@ -597,9 +603,10 @@ impl Tenancy for CertificateTenancy {
                 return Err(own.leaderless_error());
             }
 
-            let schema = match self.0.access.is_kamaji && !is_operator {
-                true => Some(self.0.schema_of(name).await?),
-                false => None,
+            let schema = if self.0.access.is_kamaji && !is_operator {
+                Some(self.0.schema_of(name).await?)
+            } else {
+                None
             };
             let grant = schema.clone().map(|schema| (name.to_owned(), schema));
             let name = schema.as_deref().unwrap_or(name);
@@ -611,21 +618,22 @@ impl Tenancy for CertificateTenancy {
 
             // The operators' instance is already open, and two opens on one store would not see
             // each other's writes.
-            let (instance, held) = match name == own.name() {
-                true if is_operator => (own.clone(), Arc::default()),
-                false if replace::original_of(name).is_none() => {
-                    self.open(name, is_operator).await?
-                }
-                _ => return Err(Error::InstanceInUse),
+            let is_own = name == own.name();
+            let (instance, held) = if is_own && is_operator {
+                (own.clone(), Arc::default())
+            } else if is_own || replace::original_of(name).is_some() {
+                return Err(Error::InstanceInUse);
+            } else {
+                self.open(name, is_operator).await?
             };
 
             // The grant is recorded only after the open. A revocation in between would otherwise
             // find no instance to close, and the connection would keep its access.
             self.0.grants.lock().extend(grant);
-            Ok(match is_operator {
-                true => origin.seat.take(instance.for_operators(), held),
-                false => origin.seat.take(instance, held),
-            })
+            if is_operator {
+                return Ok(origin.seat.take(instance.for_operators(), held));
+            }
+            Ok(origin.seat.take(instance, held))
         }
         .boxed()
     }
