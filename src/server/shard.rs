@@ -115,7 +115,8 @@ fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str
             continue;
         }
 
-        if settings.clients.is_none() && !(url.tls && settings.has_authorities()) {
+        let requires_certificate = url.tls && settings.has_authorities();
+        if settings.clients.is_none() && !requires_certificate {
             tracing::warn!(
                 %url,
                 "NO AUTHENTICATION: anyone who can reach this URL can read, overwrite and delete \
@@ -234,7 +235,8 @@ impl Node {
 
 /// Adds this server to the configuration. A node does this only at startup.
 async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<String>) {
-    let (mut confirmed, mut warned) = (0, Instant::now());
+    let mut confirmed = 0;
+    let mut warned = Instant::now();
     while confirmed < CONFIRMATIONS {
         let members = instance.members(false).await.unwrap_or_default();
         let urls = members
@@ -250,11 +252,12 @@ async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<Strin
             }
             Ok(false) => continue,
             Err(shard::Error::NoSuchGroup(group)) => {
-                return tracing::warn!(
+                tracing::warn!(
                     "group {group} has left the sharded service, so this node does not register \
                      it: run `kvtool shard join {group} {} <connection flags>` to add it again",
                     own.join(",")
                 );
+                return;
             }
             Err(error) if warned.elapsed() > WARNING_INTERVAL => {
                 tracing::warn!(%error, "cannot register with the shard master; retrying");

@@ -92,9 +92,11 @@ impl Clients {
         };
 
         let (scheme, token) = header.to_str().ok()?.split_once(' ')?;
+        if !scheme.eq_ignore_ascii_case("bearer") {
+            return None;
+        }
         let hash = digest(&SHA256, token.trim_start().as_bytes());
-        let role = self.tokens.get(hash.as_ref()).copied();
-        role.filter(|_| scheme.eq_ignore_ascii_case("bearer"))
+        self.tokens.get(hash.as_ref()).copied()
     }
 }
 

@@ -54,7 +54,10 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         if number == 0 {
             let restores = self.operator.unfinished_restores().await?;
             let change = &mut response.get_mut().change;
-            let mut parts = Vec::from_iter((!change.is_empty()).then(|| change.clone()));
+            let mut parts = Vec::new();
+            if !change.is_empty() {
+                parts.push(change.clone());
+            }
             parts.extend(restores.iter().map(ToString::to_string));
             *change = parts.join("; ");
         }
@@ -65,7 +68,8 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         &self,
         request: Request<pb::JoinRequest>,
     ) -> Result<Response<Configuration>, Status> {
-        let (request, operator) = (request.into_inner(), self.operator.clone());
+        let request = request.into_inner();
+        let operator = self.operator.clone();
         check_group_name(&request.group).map_err(Status::invalid_argument)?;
         if request.urls.is_empty() {
             return Err(Status::invalid_argument("the group needs at least one URL"));
@@ -87,7 +91,8 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         &self,
         request: Request<pb::LeaveRequest>,
     ) -> Result<Response<Configuration>, Status> {
-        let (group, operator) = (request.into_inner().group, self.operator.clone());
+        let group = request.into_inner().group;
+        let operator = self.operator.clone();
         detached(async move { operator.leave(&group).await }).await?;
         self.configuration(None).await
     }
@@ -124,7 +129,8 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         &self,
         request: Request<pb::RemovePartitionRequest>,
     ) -> Result<Response<Configuration>, Status> {
-        let (id, operator) = (request.into_inner().partition, self.operator.clone());
+        let id = request.into_inner().partition;
+        let operator = self.operator.clone();
         detached(async move { operator.remove_partition(id).await }).await?;
         self.configuration(None).await
     }
@@ -156,7 +162,8 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         request: Request<pb::SnapshotRequest>,
     ) -> Result<Response<pb::Job>, Status> {
         let pb::SnapshotRequest { partition, path } = request.into_inner();
-        let (file, permit) = (self.jobs.resolve(&path)?, self.jobs.reserve()?);
+        let file = self.jobs.resolve(&path)?;
+        let permit = self.jobs.reserve()?;
         let save = Save::prepare(&self.operator, partition, &file, format!("{path:?}")).await?;
 
         let (job, running) = self.jobs.start(permit, save.header.keys);
@@ -172,7 +179,8 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         request: Request<pb::RestoreRequest>,
     ) -> Result<Response<pb::Job>, Status> {
         let pb::RestoreRequest { path, force } = request.into_inner();
-        let (file, permit) = (self.jobs.resolve(&path)?, self.jobs.reserve()?);
+        let file = self.jobs.resolve(&path)?;
+        let permit = self.jobs.reserve()?;
         let restore = Restore::prepare(&self.operator, file, format!("{path:?}"), force).await?;
 
         let (job, running) = self.jobs.start(permit, restore.header.keys);

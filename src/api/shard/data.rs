@@ -40,7 +40,10 @@ impl InlineMethod {
             "Put" => Self::Put,
             _ => return None,
         };
-        (!request.headers().contains_key("grpc-encoding")).then_some(method)
+        if request.headers().contains_key("grpc-encoding") {
+            return None;
+        }
+        Some(method)
     }
 }
 
@@ -226,8 +229,10 @@ impl<K: Keyspace> data_server::Data for Data<K> {
         let state = (scanner, limit.unwrap_or(usize::MAX));
         let pages = stream::try_unfold(state, |(mut scanner, mut left)| async move {
             let page = scan_page(&mut scanner, &mut left).await?;
-            let page = (!page.is_empty()).then(|| (stream::iter(page), (scanner, left)));
-            Ok::<_, Status>(page)
+            if page.is_empty() {
+                return Ok::<_, Status>(None);
+            }
+            Ok(Some((stream::iter(page), (scanner, left))))
         });
         Ok(Response::new(pages.try_flatten().boxed()))
     }

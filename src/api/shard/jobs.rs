@@ -86,10 +86,10 @@ impl Jobs {
         let real = real.map_err(|error| {
             Status::not_found(format!("cannot use the directory of {name:?}: {error}"))
         })?;
-        match real.starts_with(directory) {
-            true => Ok(real),
-            false => Err(outside()),
+        if !real.starts_with(directory) {
+            return Err(outside());
         }
+        Ok(real)
     }
 
     /// Reserves the capacity for one job.

@@ -134,22 +134,34 @@ impl ShardApi {
         request: Request<RequestBody>,
         origin: &Origin,
     ) -> Either<BoxFuture<'static, Response<UnaryBody>>, Request<RequestBody>> {
-        match (&self.shared.plane, InlineMethod::of(&request)) {
-            (Plane::Data(inline), Some(method))
-                if self.shared.admit(&request, Some(origin)).is_none() =>
-            {
-                let (call, calls) = (ShardCall::start(&request), self.calls());
-                let responding = inline(method, request.into_body());
-                Either::Left(responding.inspect(move |it| calls.finish(call, it)).boxed())
-            }
-            _ => Either::Right(request),
+        let Plane::Data(inline) = &self.shared.plane else {
+            return Either::Right(request);
+        };
+        let Some(method) = InlineMethod::of(&request) else {
+            return Either::Right(request);
+        };
+        if self.shared.rejection(&request, Some(origin)).is_some() {
+            return Either::Right(request);
         }
+
+        let call = ShardCall::start(&request);
+        let calls = self.calls();
+        let responding = inline(method, request.into_body());
+        Either::Left(
+            responding
+                .inspect(move |response| calls.finish(call, response))
+                .boxed(),
+        )
     }
 }
 
 impl Shared {
     /// Returns the response that rejects a request, or `None` if the request may proceed.
-    fn admit<B>(&self, request: &Request<B>, origin: Option<&Origin>) -> Option<Response<Body>> {
+    fn rejection<B>(
+        &self,
+        request: &Request<B>,
+        origin: Option<&Origin>,
+    ) -> Option<Response<Body>> {
         let path = request.uri().path();
         let is_call = path.starts_with("/kvtool.") || path.starts_with("/grpc.");
         // A web page can send other content types, or HTTP/1, to any address.
@@ -160,45 +172,47 @@ impl Shared {
             return Some(response.map(Body::new));
         }
 
-        let needed = match &self.plane {
-            Plane::Control(_) => Role::Admin,
-            Plane::Data(_) => data_role(request.method(), path)?,
-        };
-        let status = match (
-            self.access.check(request.headers(), origin, needed),
-            &self.plane,
-        ) {
-            (Err(status), _) => status,
-            (Ok(()), Plane::Control(rates)) if path.starts_with("/kvtool.") => {
-                let limits = TenantLimits {
-                    requests_per_second: Some(CONTROL_CALLS_PER_SECOND),
-                    ..TenantLimits::default()
-                };
-                if rates.admit(&limits, 0) {
-                    return None;
-                }
-                Status::resource_exhausted(format!(
-                    "the control plane accepts {CONTROL_CALLS_PER_SECOND} calls per second: retry \
-                     later"
-                ))
-            }
-            (Ok(()), _) => return None,
-        };
+        let status = self.check_caller(request, origin).err()?;
 
         if is_call {
             return Some(status.into_http());
         }
         let text = format!("{}\n", status.message());
-        let response = match status.code() {
-            Code::Unauthenticated => (
-                StatusCode::UNAUTHORIZED,
-                [(WWW_AUTHENTICATE, "Bearer")],
-                text,
-            )
-                .into_response(),
-            _ => (StatusCode::FORBIDDEN, text).into_response(),
+        let response = if status.code() == Code::Unauthenticated {
+            let challenge = [(WWW_AUTHENTICATE, "Bearer")];
+            (StatusCode::UNAUTHORIZED, challenge, text).into_response()
+        } else {
+            (StatusCode::FORBIDDEN, text).into_response()
         };
         Some(response.map(Body::new))
+    }
+
+    /// Checks the caller's role, and counts a call to the control plane against its rate limit.
+    fn check_caller<B>(&self, request: &Request<B>, origin: Option<&Origin>) -> Result<(), Status> {
+        let path = request.uri().path();
+        let needed = match &self.plane {
+            Plane::Control(_) => Some(Role::Admin),
+            Plane::Data(_) => data_role(request.method(), path),
+        };
+        if let Some(needed) = needed {
+            self.access.check(request.headers(), origin, needed)?;
+        }
+
+        if let Plane::Control(rates) = &self.plane
+            && path.starts_with("/kvtool.")
+        {
+            let limits = TenantLimits {
+                requests_per_second: Some(CONTROL_CALLS_PER_SECOND),
+                ..TenantLimits::default()
+            };
+            if !rates.admit(&limits, 0) {
+                return Err(Status::resource_exhausted(format!(
+                    "the control plane accepts {CONTROL_CALLS_PER_SECOND} calls per second: retry \
+                     later"
+                )));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -229,9 +243,10 @@ fn reflection(services: &[&str]) -> Routes {
 }
 
 async fn not_found(headers: HeaderMap) -> axum::response::Response {
-    match is_grpc(&headers) {
-        true => Status::unimplemented("this port does not serve that service").into_http(),
-        false => StatusCode::NOT_FOUND.into_response(),
+    if is_grpc(&headers) {
+        Status::unimplemented("this port does not serve that service").into_http()
+    } else {
+        StatusCode::NOT_FOUND.into_response()
     }
 }
 
@@ -246,8 +261,12 @@ impl Service<Request<Body>> for ShardApi {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let origin = request.extensions().get::<Arc<Origin>>();
-        let (call, calls) = (ShardCall::start(&request), self.calls());
-        let responding = match self.shared.admit(&request, origin.map(|origin| &**origin)) {
+        let call = ShardCall::start(&request);
+        let calls = self.calls();
+        let responding = match self
+            .shared
+            .rejection(&request, origin.map(|origin| &**origin))
+        {
             Some(refusal) => Either::Left(ready(Ok::<_, Infallible>(refusal))),
             None => Either::Right(self.routes.call(request)),
         };

@@ -21,7 +21,8 @@ struct RichStatus {
 
 impl From<DataError> for Status {
     fn from(error: DataError) -> Self {
-        let (code, message) = (error.code(), error.to_string());
+        let code = error.code();
+        let message = error.to_string();
         let DataError::BadNode(bad_node) = error else {
             return Self::new(code, message);
         };

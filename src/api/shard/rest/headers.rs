@@ -81,7 +81,8 @@ fn parse_tags(text: &str, matches_weak: bool) -> Option<Versions> {
         return Some(Versions::Any);
     }
 
-    let (mut rest, mut versions) = (text.trim_start_matches(SEPARATORS), Vec::new());
+    let mut rest = text.trim_start_matches(SEPARATORS);
+    let mut versions = Vec::new();
     loop {
         let weak = rest.strip_prefix("W/");
         let (tag, after) = weak.unwrap_or(rest).strip_prefix('"')?.split_once('"')?;

@@ -83,15 +83,15 @@ async fn reject_browsers(
     let is_allowed = is_listed || host == "localhost" || host.parse::<IpAddr>().is_ok();
     let has_origin = request.headers().contains_key(header::ORIGIN);
 
-    if request.uri().path() != HEALTH && (has_origin || !is_allowed) {
-        let refused = match has_origin {
-            true => "browser requests are not allowed\n",
-            false => {
-                "the Host header must be an IP address, localhost, or a name in --allowed-hosts \
-                 (--shard-allowed-hosts on a node)\n"
-            }
-        };
-        return (StatusCode::FORBIDDEN, refused).into_response();
+    if request.uri().path() != HEALTH {
+        if has_origin {
+            return (StatusCode::FORBIDDEN, "browser requests are not allowed\n").into_response();
+        }
+        if !is_allowed {
+            let problem = "the Host header must be an IP address, localhost, or a name in \
+                           --allowed-hosts (--shard-allowed-hosts on a node)\n";
+            return (StatusCode::FORBIDDEN, problem).into_response();
+        }
     }
 
     let response = timeout(REQUEST_TIME, next.run(request)).await;
@@ -133,7 +133,9 @@ async fn apply<K: Keyspace>(
 ) -> Response {
     let has_key = options.identity != Identity::Automatic;
     let mut request = WriteRequest::new(write, options.identity);
-    request.condition = Some(options.condition).filter(|it| *it != Condition::default());
+    if options.condition != Condition::default() {
+        request.condition = Some(options.condition);
+    }
 
     match plane.write(request).await {
         Ok(outcome) => {

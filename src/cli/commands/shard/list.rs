@@ -74,11 +74,8 @@ fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
     for Row { partition, usage } in rows {
         let start = &partition.start;
         let size = |usage: Usage| {
-            format!(
-                "{}{}",
-                if usage.is_estimate { "~" } else { "" },
-                bytes(usage.bytes)
-            )
+            let mark = if usage.is_estimate { "~" } else { "" };
+            format!("{mark}{}", bytes(usage.bytes))
         };
         let cells = [
             partition.id.to_string(),

@@ -270,20 +270,7 @@ async fn act(action: OneShot) -> Result<()> {
             number,
             exact,
             common,
-        } => {
-            let router = connect(common.client).await?;
-            let operator = Operator::new(router.clone());
-            let known = operator.configuration(number).await.map_err(Error::from)?;
-            let spinner = progress::status().with_message("measuring the partitions");
-            let mut state = list::State::default();
-            if number.is_none() {
-                state.restores = router.unfinished_restores().await.map_err(Error::from)?;
-                (state.usages, state.problems) =
-                    tokio::join!(operator.usages(&known, exact), router.problems(&known));
-            }
-            spinner.finish_and_clear();
-            list::print(&common.output, &known, &state)
-        }
+        } => show_list(number, exact, common).await,
         OneShot::Join {
             group,
             urls,
@@ -315,9 +302,12 @@ async fn act(action: OneShot) -> Result<()> {
                 .await
         }
         OneShot::Balance { split, common } => {
-            let balanced = async |operator: &Operator<_>| match split {
-                true => operator.balance_by_size().await.map(drop),
-                false => operator.balance().await.map(drop),
+            let balanced = async |operator: &Operator<_>| {
+                if split {
+                    operator.balance_by_size().await.map(drop)
+                } else {
+                    operator.balance().await.map(drop)
+                }
             };
             common.change(balanced).await
         }
@@ -328,9 +318,12 @@ async fn act(action: OneShot) -> Result<()> {
             common,
         } => {
             let end = end.as_deref().filter(|end| !end.is_empty());
-            let (start, end) = (start.as_bytes(), end.map(str::as_bytes));
+            let end = end.map(str::as_bytes);
             let added = async |operator: &Operator<_>| {
-                operator.add_partition(id, start, end).await.map(drop)
+                operator
+                    .add_partition(id, start.as_bytes(), end)
+                    .await
+                    .map(drop)
             };
             common.change(added).await
         }
@@ -350,34 +343,8 @@ async fn act(action: OneShot) -> Result<()> {
                 .change(async |operator| operator.merge(partition).await)
                 .await
         }
-        OneShot::Resume { common } => {
-            let resumed = async |operator: &Operator<_>| {
-                operator.resume().await?;
-                match operator.clean().await {
-                    // The change is finished, and a group that is down is cleaned later.
-                    Err(error @ crate::shard::Error::Unavailable { .. }) => {
-                        progress::note(format!("a group was not cleaned up: {error}"));
-                        Ok(())
-                    }
-                    cleaned => cleaned,
-                }
-            };
-            common.change(resumed).await
-        }
-        OneShot::Cancel { common } => {
-            let canceled = async |operator: &Operator<_>| {
-                let before = operator.unfinished_restores().await?;
-                operator.cancel().await?;
-                let after = operator.unfinished_restores().await?;
-                for restore in before.iter().filter(|restore| !after.contains(restore)) {
-                    progress::note(format!(
-                        "canceled {restore}: its range stays partly restored"
-                    ));
-                }
-                Ok(())
-            };
-            common.change(canceled).await
-        }
+        OneShot::Resume { common } => common.change(resume).await,
+        OneShot::Cancel { common } => common.change(cancel).await,
         OneShot::Get { name, common } => keys::get(name, common).await,
         OneShot::Put { pair, client } => {
             let pair = pair.read()?;
@@ -389,6 +356,49 @@ async fn act(action: OneShot) -> Result<()> {
         }
         OneShot::Remove { name, client } => write(client, Write::Remove(name.into())).await,
     }
+}
+
+/// Prints the configuration with this `number`, or else the latest one with its current state.
+async fn show_list(number: Option<u64>, is_exact: bool, common: Common) -> Result<()> {
+    let router = connect(common.client).await?;
+    let operator = Operator::new(router.clone());
+    let known = operator.configuration(number).await.map_err(Error::from)?;
+
+    let spinner = progress::status().with_message("measuring the partitions");
+    let mut state = list::State::default();
+    if number.is_none() {
+        state.restores = router.unfinished_restores().await.map_err(Error::from)?;
+        (state.usages, state.problems) =
+            tokio::join!(operator.usages(&known, is_exact), router.problems(&known));
+    }
+    spinner.finish_and_clear();
+
+    list::print(&common.output, &known, &state)
+}
+
+async fn resume(operator: &Operator<Remote>) -> crate::shard::Result<()> {
+    operator.resume().await?;
+    match operator.clean().await {
+        // The change is finished, and a group that is down is cleaned later.
+        Err(error @ crate::shard::Error::Unavailable { .. }) => {
+            progress::note(format!("a group was not cleaned up: {error}"));
+            Ok(())
+        }
+        cleaned => cleaned,
+    }
+}
+
+async fn cancel(operator: &Operator<Remote>) -> crate::shard::Result<()> {
+    let before = operator.unfinished_restores().await?;
+    operator.cancel().await?;
+    let after = operator.unfinished_restores().await?;
+
+    for restore in before.iter().filter(|restore| !after.contains(restore)) {
+        progress::note(format!(
+            "canceled {restore}: its range stays partly restored"
+        ));
+    }
+    Ok(())
 }
 
 /// Connects to the master and returns a router that uses its configuration.

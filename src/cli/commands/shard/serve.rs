@@ -141,12 +141,12 @@ pub(super) async fn run(args: ServeArgs) -> Result<()> {
         ..tls::Options::default()
     });
     let uses_tls = args.listen_url.tls || args.control_url.as_ref().is_some_and(|url| url.tls);
-    if uses_tls != tls.is_some() {
-        return Err(UsageError::new(match uses_tls {
-            true => "https needs --cert-file and --key-file",
-            false => "--cert-file has no effect: use https in --listen-url or --control-url",
-        })
-        .into());
+    if uses_tls && tls.is_none() {
+        return Err(UsageError::new("https needs --cert-file and --key-file").into());
+    }
+    if !uses_tls && tls.is_some() {
+        let problem = "--cert-file has no effect: use https in --listen-url or --control-url";
+        return Err(UsageError::new(problem).into());
     }
 
     let flags = ServiceFlags {

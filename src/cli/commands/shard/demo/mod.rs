@@ -112,9 +112,10 @@ async fn run_to_end(args: DemoArgs) -> Result<()> {
 
     args.output.print(&report, Report::draw)?;
     let verdict = &report.verdict;
+    let has_all_keys = verdict.keys_intact == report.keys;
+    let has_each_append_once = verdict.appends_lost + verdict.appends_duplicated == 0;
     ensure!(
-        verdict.keys_intact == report.keys
-            && verdict.appends_lost + verdict.appends_duplicated == 0,
+        has_all_keys && has_each_append_once,
         "the stored data differs from the acknowledged writes"
     );
     Ok(())
@@ -201,7 +202,8 @@ impl Demo {
     async fn round(&self, round: u32, rounds: u32) -> Result<()> {
         let known = self.operator.configuration(None).await?;
         let index = (round as usize - 1) % known.partitions.len();
-        let (id, from) = (known.partitions[index].id, &known.partitions[index].group);
+        let id = known.partitions[index].id;
+        let from = &known.partitions[index].group;
         let position = GROUPS.iter().position(|group| *group == from.as_str());
         let to = GROUPS[(position.unwrap_or_default() + 1) % GROUPS.len()];
         let group = if round % 2 == 1 { from.as_str() } else { to };

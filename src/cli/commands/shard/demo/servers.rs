@@ -102,9 +102,10 @@ impl Server {
         match status {
             Some((leader, header)) => {
                 row.revision = header.revision;
-                row.state = match leader == header.member_id {
-                    true => "leader",
-                    false => "follower",
+                row.state = if leader == header.member_id {
+                    "leader"
+                } else {
+                    "follower"
                 };
             }
             None if row.state == "starting" => {}
@@ -181,7 +182,9 @@ impl Servers {
         }
 
         let servers = Self { all, _root: root };
-        servers.all.iter().try_for_each(Server::start)?;
+        for server in &servers.all {
+            server.start()?;
+        }
         Ok(servers)
     }
 
