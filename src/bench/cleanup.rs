@@ -46,21 +46,22 @@ impl Cleanup {
     }
 
     async fn delete(&self, client: &Client) -> Result<()> {
-        let fitting = |bytes: usize, max| (bytes / self.keys.key_bytes()).clamp(1, max);
+        let keys_within = |bytes: usize, max| (bytes / self.keys.key_bytes()).clamp(1, max);
         let mut from = self.keys.key(0);
         loop {
             let request = client.request(RangeRequest {
                 key: from,
                 range_end: self.keys.prefix_end(),
-                limit: fitting(PAGE_BYTES, PAGE_KEYS) as i64,
+                limit: keys_within(PAGE_BYTES, PAGE_KEYS) as i64,
                 keys_only: true,
                 ..RangeRequest::default()
             });
             let page = client.kv.clone().range(request).await?.into_inner();
+
             let written = page.kvs.iter().filter(|kv| self.is_written(kv));
             let deletes: Vec<_> = written.map(delete).collect();
             let mut sent = Vec::new();
-            for deletes in deletes.chunks(fitting(TXN_BYTES, TXN_DELETES)) {
+            for deletes in deletes.chunks(keys_within(TXN_BYTES, TXN_DELETES)) {
                 let request = client.request(TxnRequest {
                     success: deletes.to_vec(),
                     ..TxnRequest::default()
@@ -70,6 +71,7 @@ impl Cleanup {
             }
             let sent = stream::iter(sent).buffer_unordered(TXNS_IN_FLIGHT);
             sent.try_collect::<()>().await?;
+
             match page.kvs.last() {
                 Some(last) if page.more => from = successor(&last.key),
                 _ => return Ok(()),
@@ -79,7 +81,8 @@ impl Cleanup {
 
     fn is_written(&self, kv: &KeyValue) -> bool {
         let index = self.keys.index_of(&kv.key);
-        kv.mod_revision > self.revision && index.is_some_and(|it| self.keys.fresh(it) == kv.key)
+        kv.mod_revision > self.revision
+            && index.is_some_and(|index| self.keys.fresh(index) == kv.key)
     }
 }
 

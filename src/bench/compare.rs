@@ -90,6 +90,7 @@ pub async fn run(
         let closed = server.close().await;
         outcome = outcome.and(closed);
     }
+
     let names = sides.all.iter().map(|side| side.name.as_str());
     match outcome {
         Err(error) if runs.is_empty() => Err(error),
@@ -134,6 +135,7 @@ pub async fn alternate(
             if stop.is_set() {
                 break;
             }
+
             let measured = prepared.run(plan, &side.name, stop).await?;
             runs.push(Report::new(&side.name, plan, &measured, stop.is_set()));
             measured.usage_result?;
@@ -199,6 +201,7 @@ impl Comparison {
                 side.others_text(),
             ]);
         }
+
         let columns = ["RATIO", "THROUGHPUT", "P50", "P99", "BY ROUND (95 %)"];
         let mut ratios = table(&columns, &columns[1..]);
         for ratio in &self.ratios {
@@ -217,6 +220,7 @@ impl Comparison {
                 ),
             ]);
         }
+
         let mut text = format!("{}\n\n{}\n", summary.draw(), ratios.draw());
         text.push_str(&self.errors_text());
         text
@@ -248,6 +252,7 @@ impl ServerSummary {
                 Some(run.others.get(index)?.process.cpu_seconds)
             }),
         });
+
         Some(Self {
             server: name.to_owned(),
             operations_per_second: Summary::of(own.iter().map(|run| run.operations_per_second))?,
@@ -277,19 +282,20 @@ impl ServerSummary {
     }
 
     fn against(&self, other: &Self, runs: &[Report]) -> Ratio {
-        let of = |mine: &Summary, theirs: &Summary| {
+        let of_medians = |mine: &Summary, theirs: &Summary| {
             ratio(mine.median, theirs.median).map(|ratio| round(ratio, 3))
         };
         // A run without operations reports a latency of 0, which is meaningless.
         let of_latency = |mine: &Summary, theirs: &Summary| {
-            of(mine, theirs).filter(|_| mine.min > 0.0 && theirs.min > 0.0)
+            of_medians(mine, theirs).filter(|_| mine.min > 0.0 && theirs.min > 0.0)
         };
+
         let rounds = self.rates(runs).zip(other.rates(runs));
         let by_round = rounds.filter_map(|(mine, theirs)| Some(round(ratio(mine, theirs)?, 3)));
         Ratio {
             server: self.server.clone(),
             against: other.server.clone(),
-            throughput: of(&self.operations_per_second, &other.operations_per_second),
+            throughput: of_medians(&self.operations_per_second, &other.operations_per_second),
             throughput_by_round: Interval::of(by_round),
             p50: of_latency(&self.p50_us, &other.p50_us),
             p99: of_latency(&self.p99_us, &other.p99_us),

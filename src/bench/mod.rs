@@ -352,17 +352,19 @@ async fn run_guarded(choice: BenchCommand, guard: &QuotaGuard) -> Result<()> {
         BenchCommand::Memory(args) => return memory::run(&args, guard).await,
         BenchCommand::NoopServer(args) => return noop::serve(args).await,
     };
+
     let plan = Arc::new(Plan::new(workload, &common.load, &common.data)?);
     let mut sides = BenchServers::new(&common.sides, &common.client)?;
     sides.check(&plan.workload)?;
-    let has_others = common.client.endpoints.len() > 1;
-    if matches!(plan.workload, Workload::Watch { apart: true, .. }) && !has_others {
+    let has_several_endpoints = common.client.endpoints.len() > 1;
+    if matches!(plan.workload, Workload::Watch { apart: true, .. }) && !has_several_endpoints {
         return Err(UsageError::new(
             "--apart needs at least two --endpoints: it writes to the first and watches on \
              the others",
         )
         .into());
     }
+
     target::ask_password(&mut sides.all)?;
     let stop = stop_on_signals()?;
     if let Some(bytes) = plan.least_written_bytes() {
@@ -370,6 +372,7 @@ async fn run_guarded(choice: BenchCommand, guard: &QuotaGuard) -> Result<()> {
             .protect(&sides.all, &common.data.prefix, bytes, &stop)
             .await?;
     }
+
     let measured = measure(&common, &plan, &sides, &stop).await;
     fdb::shut_down();
     measured?;
@@ -396,28 +399,35 @@ async fn measure(
     stop: &Arc<Stop>,
 ) -> Result<()> {
     let mut plots = Plots::new(common.html.as_deref())?;
+
     if let [side] = sides.all.as_slice() {
         let prepared = Prepared::new(plan, sides, side, stop).await?;
         let measured = prepared.run(plan, &side.name, stop).await;
         let closed = prepared.close().await;
         let measured = measured?;
         let report = Report::new(&side.name, plan, &measured, stop.is_set());
+
         common.output.print(&report, Report::text)?;
         plots.add(plan.workload.name(), std::slice::from_ref(&report));
         plots.write()?;
+
         return measured
             .usage_result
             .and(closed)
             .and(report.check(sides.max_error_rate));
     }
+
     let (comparison, outcome) = compare::run(plan, sides, 0, stop).await?;
     common
         .output
         .print(&comparison, compare::Comparison::text)?;
+
     plots.add(plan.workload.name(), &comparison.runs);
     plots.write()?;
+
     outcome?;
     comparison.check(sides.max_error_rate)?;
+
     let below = sides.fail_below.and_then(|least| comparison.below(least));
     match below.filter(|_| !stop.is_set()) {
         Some(ratio) => bail!(
@@ -439,6 +449,7 @@ fn stop_on_signals() -> Result<Arc<Stop>> {
     let (mut signals, mut hangup) = (Signals::listen()?, hangup()?);
     let stop: Arc<Stop> = Arc::default();
     let on_signal = stop.clone();
+
     crate::task::spawn(async move {
         loop {
             tokio::select! {
@@ -454,6 +465,7 @@ fn stop_on_signals() -> Result<Arc<Stop>> {
             on_signal.set();
         }
     });
+
     Ok(stop)
 }
 

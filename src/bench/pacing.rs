@@ -58,6 +58,7 @@ impl Gate {
             let schedule = Schedule::new(per_second);
             (schedule, Pacer::start(schedule, start))
         });
+
         Self {
             start,
             measured_from,
@@ -81,6 +82,7 @@ impl Gate {
         if self.is_over(now) {
             return None;
         }
+
         let due = match &self.paced {
             None => now,
             Some((schedule, pacer)) => {
@@ -91,16 +93,19 @@ impl Gate {
                 }
             }
         };
+
         // Check again: another client may have taken the last ticket during the wait.
         if self.quota.get() == 0 || self.deadline.is_some_and(|deadline| due >= deadline) {
             return None;
         }
+
         if due >= self.measured_from {
             self.quota.set(self.quota.get() - 1);
             if self.quota.get() == 0 {
                 self.exhausted.notify_waiters();
             }
         }
+
         let index = self.next.replace(self.next.get() + 1);
         Some(Ticket { index, due })
     }

@@ -213,26 +213,29 @@ impl Plan {
 
     /// Returns the size of the puts that are known in advance, or `None` if the run puts nothing.
     pub fn least_written_bytes(&self) -> Option<u64> {
-        let share = match self.workload {
+        let put_share = match self.workload {
             Workload::Put | Workload::TxnPut { .. } | Workload::Watch { .. } => 1.0,
             Workload::Mixed {
                 reads_per_write, ..
             } => 1.0 / (1.0 + reads_per_write),
             _ => self.data.prefill.then_some(0.0)?,
         };
+
         let requests = match self.load.limit {
             Limit::Total(total) => total as f64,
             Limit::Time(time) => time.as_secs_f64() * self.load.rate.unwrap_or_default(),
         };
+
         let prefilled = u64::from(self.data.prefill) * self.data.keys.count();
         let put_bytes = self.data.keys.key_bytes() + self.data.values.value_bytes();
-        Some(((requests * share + prefilled as f64) * put_bytes as f64) as u64)
+        Some(((requests * put_share + prefilled as f64) * put_bytes as f64) as u64)
     }
 }
 
 impl Load {
     fn new(workload: &Workload, args: &LoadArgs) -> Result<Self, UsageError> {
         bounded("--clients", args.clients, CLIENTS_MAX)?;
+
         // A watch run has one writer, and its streams share the connections.
         let (clients, sharers) = match workload {
             Workload::Watch { streams, .. } => (1, *streams),
@@ -251,16 +254,19 @@ impl Load {
             }
             None => (sharers / CLIENTS_PER_CONNECTION).clamp(1, DEFAULT_CONNECTIONS_MAX) as usize,
         };
+
         let threads = match args.threads {
             Some(0) => return usage_error("--threads must be at least 1"),
             Some(count) => count,
             None => thread::available_parallelism().map_or(1, |cores| cores.get()),
         };
+
         if let Some(rate) = args.rate
             && !(rate.is_finite() && rate > 0.0)
         {
             return usage_error("--rate must be more than 0");
         }
+
         let limit = match args.total {
             Some(0) => return usage_error("--total must be at least 1"),
             Some(total) => Limit::Total(total),
@@ -269,6 +275,7 @@ impl Load {
             }
             None => Limit::Time(args.duration),
         };
+
         Ok(Self {
             clients,
             connections,
@@ -286,6 +293,7 @@ impl Data {
         if args.key_space == 0 {
             return usage_error("--key-space must be at least 1");
         }
+
         let digits = index_digits(args.key_space);
         let needed = args.prefix.len() + digits;
         if args.key_size < needed {
@@ -295,6 +303,7 @@ impl Data {
                 args.key_size, args.prefix, args.key_space
             ));
         }
+
         if args.key_space.saturating_mul(args.key_size as u64) > KEY_BLOCK_BYTES_MAX {
             return usage_error(format!(
                 "{} keys of {} bytes do not fit in the generator's {} MiB: lower --key-space",
@@ -306,6 +315,7 @@ impl Data {
         if args.value_size > VALUE_BYTES_MAX {
             return usage_error(format!("--value-size must be from 0 to {VALUE_BYTES_MAX}"));
         }
+
         Ok(Self {
             keys: Arc::new(Keys::new(&args.prefix, args.key_size, args.key_space)),
             values: Arc::new(match args.pods {
@@ -335,6 +345,7 @@ fn check_workload(workload: &Workload, load: &LoadArgs, data: &DataArgs) -> Resu
         } => {
             bounded("--watchers", watchers, WATCHERS_MAX)?;
             bounded("--streams", streams, watchers)?;
+
             if data.value_size < STAMP_BYTES {
                 return usage_error(format!(
                     "watch stores a timestamp in each value: --value-size must be at least \

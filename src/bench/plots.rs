@@ -48,6 +48,7 @@ impl Plots {
         let (Some(page), Some(first)) = (&mut self.0, runs.first()) else {
             return;
         };
+
         let mut servers: Vec<(&str, Vec<&Report>)> = Vec::new();
         for run in runs.iter().filter(|run| run.counts_for(&run.server)) {
             match servers.iter_mut().find(|(name, _)| *name == run.server) {
@@ -55,6 +56,7 @@ impl Plots {
                 None => servers.push((&run.server, vec![run])),
             }
         }
+
         let plot = |x: &Axis, y: &Axis, points: fn(&Report) -> Vec<(f64, f64)>| {
             let series = servers.iter().map(|(name, runs)| Series {
                 name,
@@ -70,6 +72,7 @@ impl Plots {
             plot(&PERCENTILE, &LATENCY, latencies),
             bar_table(&columns, servers.iter().map(|(name, runs)| row(name, runs))),
         ];
+
         let interrupted = match runs.iter().any(|run| run.interrupted) {
             true => " The benchmark was interrupted.",
             false => "",
@@ -91,7 +94,7 @@ impl Plots {
 fn rates(run: &Report) -> Vec<(f64, f64)> {
     let points = (0..run.seconds.ceil() as usize).filter_map(|second| {
         let length = (run.seconds - second as f64).min(1.0);
-        let operations = run.series.get(second).map_or(0, |it| it.operations);
+        let operations = run.series.get(second).map_or(0, |counts| counts.operations);
         let point = (second as f64 + length / 2.0, operations as f64 / length);
         (second == 0 || length >= PARTIAL_SECONDS_MIN).then_some(point)
     });

@@ -15,7 +15,8 @@ use rand::rngs::SmallRng;
 use std::time::Duration;
 use tonic::Status;
 
-/// How long a transaction is repeated while those in flight take all of a small server's memory.
+/// How long a transaction is retried while the server is at its memory limit. On a small server,
+/// the other transactions in flight can use all of that memory.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Transactions stay below etcd's default limits of 128 operations and 1.5 MiB.
 pub const TXN_PUTS: u64 = 64;
@@ -28,17 +29,19 @@ pub async fn write(client: &Client, data: &Data, puts: u64, stop: &Stop) -> Resu
     let mut rng = SmallRng::seed_from_u64(data.seed);
     let put_bytes = (data.keys.key_bytes() + data.values.value_bytes()).max(1) as u64;
     // A transaction may write a key only once.
-    let at_once = TXN_PUTS
+    let puts_per_txn = TXN_PUTS
         .min(TXN_BYTES / put_bytes)
         .clamp(1, data.keys.count());
-    let txns = (0..puts).step_by(at_once as usize).map(|from| {
-        let to = puts.min(from + at_once);
+
+    let txns = (0..puts).step_by(puts_per_txn as usize).map(|from| {
+        let to = puts.min(from + puts_per_txn);
         let put = |number| {
             let key = data.keys.key(number % data.keys.count());
             put(key, data.values.pick(&mut rng))
         };
         Vec::from_iter((from..to).map(put))
     });
+
     let sent = txns.map(|puts| async {
         if stop.is_set() {
             return Err(Interrupted.into());
@@ -66,6 +69,7 @@ pub async fn check(client: &Client, data: &Data) -> Result<()> {
         .context("cannot count the keys")?
         .into_inner()
         .count;
+
     if found >= data.keys.count() as i64 {
         return Ok(());
     }
@@ -96,23 +100,27 @@ pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>,
         success: puts.iter().map(op).collect(),
         ..TxnRequest::default()
     };
+
     let mut kv = client.kv.clone();
     let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
-    let is_full = |it: &Status| Error::relayed(it.code(), it.message()) == Error::MemoryLimit;
+    let is_full =
+        |status: &Status| Error::relayed(status.code(), status.message()) == Error::MemoryLimit;
     let response = loop {
         match kv.txn(txn.clone()).await {
             Err(status) if is_full(&status) && backoff.may_retry() => backoff.pause().await,
             response => break response,
         }
     };
+
     match response {
-        // kine accepts only the transactions of an API server.
+        // kine accepts only the transactions of an API server, so the keys are put one by one.
         Err(status) if status.message().contains("unsupported operations in txn") => {}
         response => {
             let header = response?.into_inner().header.unwrap_or_default();
             return Ok(vec![header.revision; puts.len()]);
         }
     }
+
     let mut revisions = Vec::new();
     for put in puts {
         revisions.push(

@@ -60,6 +60,7 @@ fn parse(status: &str, stat: &str, io: &str) -> Option<Usage> {
             .parse()
             .ok()
     };
+
     // The name is in parentheses and may itself contain parentheses and spaces.
     let (_, fields) = stat.rsplit_once(") ")?;
     let ticks: f64 = fields
@@ -68,6 +69,7 @@ fn parse(status: &str, stat: &str, io: &str) -> Option<Usage> {
         .take(2)
         .filter_map(|field| field.parse::<f64>().ok())
         .sum();
+
     Some(Usage {
         resident_bytes: number(status, "VmRSS")? << 10,
         peak_resident_bytes: number(status, "VmHWM")? << 10,

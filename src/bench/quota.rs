@@ -44,7 +44,7 @@ impl QuotaGuard {
         planned_bytes: u64,
         stop: &Arc<Stop>,
     ) -> Result<()> {
-        for side in (sides.into_iter()).filter(|it| it.target.is_none() && !self.is_off) {
+        for side in (sides.into_iter()).filter(|side| side.target.is_none() && !self.is_off) {
             let dialer = Dialer::new(&side.client)?;
             let mut client = dialer.connect().await?;
             // The run itself reports a server that does not respond.
@@ -54,8 +54,10 @@ impl QuotaGuard {
             if !has_other_keys(&client, prefix).await {
                 continue;
             }
+
             let name = side.name.clone();
             check(&name, used.saturating_add(planned_bytes), quota)?;
+
             let (refusal, stop) = (self.refusal.clone(), stop.clone());
             crate::task::spawn(async move {
                 while !stop.is_set() {
@@ -64,6 +66,7 @@ impl QuotaGuard {
                         client = dialer.connect().await.unwrap_or(client);
                         continue;
                     };
+
                     let before = std::mem::replace(&mut used, status.db_size_in_use.max(0) as u64);
                     // The store may grow as much again before the next poll shows it.
                     if let Err(error) = check(&name, used + used.saturating_sub(before), quota) {
@@ -86,6 +89,7 @@ fn check(name: &str, expected: u64, quota: u64) -> Result<(), Error> {
     if expected <= quota / 100 * FILL_PERCENT_MAX {
         return Ok(());
     }
+
     let (expected, quota) = (bytes(expected), bytes(quota));
     let message = format!(
         "{name} has other data, and this load would take it to {expected} or more, which is above \
@@ -102,7 +106,7 @@ async fn usage(client: &Client) -> Option<(u64, u64)> {
         Ok(Ok(metrics)) => metrics.quota_bytes(),
         _ => u64::try_from(status.db_size_quota)
             .ok()
-            .filter(|it| *it > 0),
+            .filter(|quota| *quota > 0),
     };
     Some((status.db_size_in_use.max(0) as u64, quota?))
 }
@@ -111,6 +115,7 @@ async fn usage(client: &Client) -> Option<(u64, u64)> {
 async fn has_other_keys(client: &Client, prefix: &str) -> bool {
     let is_default = prefix.is_empty() || prefix.starts_with(DEFAULT_PREFIX);
     let own = KeyRange::prefix(if is_default { DEFAULT_PREFIX } else { prefix }.as_bytes());
+
     for range in [
         KeyRange::between(&[], &own.start),
         KeyRange::between(&own.end, &[]),
@@ -122,7 +127,7 @@ async fn has_other_keys(client: &Client, prefix: &str) -> bool {
             ..RangeRequest::default()
         });
         let response = client.kv.clone().range(request).await;
-        if !response.is_ok_and(|it| it.get_ref().count == 0) {
+        if !response.is_ok_and(|response| response.get_ref().count == 0) {
             return true;
         }
     }

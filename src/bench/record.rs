@@ -67,17 +67,19 @@ impl Record {
         if due < self.start {
             return false;
         }
+
         let latency_ns = ended.duration_since(due).as_nanos() as u64;
         self.kinds[kind].saturating_record(latency_ns);
-        let headline = self.headline.contains(&kind);
-        if headline {
+
+        let is_headline = self.headline.contains(&kind);
+        if is_headline {
             let second = self.second(ended);
             second.operations += 1;
             second.latency_sum_ns += latency_ns;
             second.latency_max_ns = second.latency_max_ns.max(latency_ns);
             self.end = self.end.max(ended);
         }
-        headline
+        is_headline
     }
 
     /// Records an operation that was scheduled at `due` and failed at `ended`.
@@ -85,6 +87,7 @@ impl Record {
         if due < self.start {
             return;
         }
+
         self.second(ended).errors += 1;
         self.end = self.end.max(ended);
         self.count_errors(text, 1);
@@ -102,12 +105,14 @@ impl Record {
         self.end = self.end.max(other.end);
         self.unfinished += other.unfinished;
         self.unsent += other.unsent;
+
         for (mine, theirs) in self.kinds.iter_mut().zip(&other.kinds) {
             add(mine, theirs);
         }
         for (text, count) in other.errors {
             self.count_errors(text, count);
         }
+
         if self.series.len() < other.series.len() {
             self.series.resize_with(other.series.len(), Second::default);
         }
@@ -175,8 +180,12 @@ impl Record {
     }
 
     fn count_errors(&mut self, text: String, count: u64) {
-        let full = self.errors.len() >= ERROR_TEXTS_MAX && !self.errors.contains_key(&text);
-        let text = if full { OTHER_ERRORS.to_owned() } else { text };
+        let is_full = self.errors.len() >= ERROR_TEXTS_MAX && !self.errors.contains_key(&text);
+        let text = if is_full {
+            OTHER_ERRORS.to_owned()
+        } else {
+            text
+        };
         *self.errors.entry(text).or_default() += count;
     }
 }

@@ -176,6 +176,7 @@ impl Report {
             _ => Duration::ZERO,
         };
         let seconds = record.elapsed().max(planned).as_secs_f64();
+
         let all = record.headline();
         let kind =
             |(index, &name): (usize, &&'static str)| Kind::of(name, record.kind(index), seconds);
@@ -215,6 +216,7 @@ impl Report {
         if self.interrupted {
             return Ok(());
         }
+
         let error = self.errors.iter().max_by_key(|error| error.count);
         let cause = error.map_or("no response arrived during the measured time", |error| {
             error.text.as_str()
@@ -223,6 +225,7 @@ impl Report {
         if self.operations == 0 {
             bail!("no operation succeeded on {server}: {cause}");
         }
+
         let all = self.operations + failed;
         let rate = 100.0 * failed as f64 / all as f64;
         if rate > max_error_rate {
@@ -256,8 +259,13 @@ impl Report {
     }
 
     fn write_details(&self, text: &mut String) -> std::fmt::Result {
-        let shown = |kind: &&Kind| kind.operations > 0 || self.operations == 0;
-        writeln!(text, "{}", latency_table(self.kinds.iter().filter(shown)))?;
+        let is_shown = |kind: &&Kind| kind.operations > 0 || self.operations == 0;
+        writeln!(
+            text,
+            "{}",
+            latency_table(self.kinds.iter().filter(is_shown))
+        )?;
+
         if self.unfinished > 0 {
             writeln!(
                 text,
@@ -273,12 +281,16 @@ impl Report {
                 self.unsent
             )?;
         }
+
         writeln!(text)?;
         let server = self.process.iter().map(|process| ("server", process));
         let others = self.others.iter();
-        for (name, process) in server.chain(others.map(|it| (it.name.as_str(), &it.process))) {
+        for (name, process) in
+            server.chain(others.map(|other| (other.name.as_str(), &other.process)))
+        {
             writeln!(text, "{}", process.text(name))?;
         }
+
         if !self.histogram.is_empty() {
             writeln!(text, "\n{}", self.histogram_text())?;
         }
@@ -291,6 +303,7 @@ impl Report {
     fn histogram_text(&self) -> String {
         let most = self.histogram.iter().map(|bucket| bucket.operations).max();
         let most = most.unwrap_or(1).max(1);
+
         let mut table = table(&["UP TO", "OPS", ""], &["UP TO", "OPS"]);
         for bucket in &self.histogram {
             let bar = (bucket.operations * BAR_CHARS).div_ceil(most);

@@ -83,6 +83,7 @@ impl Prepared {
             Some(noop) => Vec::from_iter(noop.pid()),
             None => side.pids.clone(),
         };
+
         let kind = if side.is_fdb_baseline() {
             let is_first_in_batch = side.target == Some(Target::FdbFirstInBatch);
             Kind::Raw(Arc::new(
@@ -110,6 +111,7 @@ impl Prepared {
                 cleanup,
             }
         };
+
         let prepared = Self {
             kind,
             pids,
@@ -189,11 +191,13 @@ impl Prepared {
     /// Runs `plan` once.
     pub async fn run(&self, plan: &Arc<Plan>, label: &str, stop: &Arc<Stop>) -> Result<Measured> {
         let versions = self.versions(plan).await?;
+
         let workers = plan.load.threads;
         let (events, inbox) = mpsc::channel(2 * workers);
         let (go, start) = watch::channel(None);
         let progress: Vec<Arc<AtomicU64>> = (0..workers).map(|_| Arc::default()).collect();
         let (versions, fanout) = (Arc::new(versions), Arc::new(Fanout::new(plan)));
+
         for (number, progress) in progress.iter().enumerate() {
             let worker = Worker {
                 plan: plan.clone(),
@@ -213,6 +217,7 @@ impl Prepared {
                 .context("cannot start a generator thread")?;
         }
         drop(events);
+
         let bar = Bar::new(plan, label, progress);
         self.coordinate(plan, inbox, go, bar).await
     }
@@ -228,14 +233,15 @@ impl Prepared {
         let mut ready = 0;
         let mut finished = 0;
         let mut before = None;
-        let mut sum: Option<Record> = None;
+        let mut merged: Option<Record> = None;
         let mut tick = tokio::time::interval(PROGRESS_INTERVAL);
         // Read the initial usage after the warm-up, so that its cost is excluded too.
-        let mut warm = pin!(tokio::time::sleep(Duration::MAX));
+        let mut warmup_end = pin!(tokio::time::sleep(Duration::MAX));
+
         while finished < workers {
             let event = tokio::select! {
                 event = inbox.recv() => event.context("a generator thread failed")?,
-                () = &mut warm, if before.is_none() => {
+                () = &mut warmup_end, if before.is_none() => {
                     before = Some(self.usages()?);
                     continue;
                 }
@@ -244,35 +250,38 @@ impl Prepared {
                     continue;
                 }
             };
+
             match event {
                 Event::Ready => {
                     ready += 1;
                     if ready == workers {
                         let start = Instant::now() + START_DELAY;
-                        warm.as_mut().reset((start + plan.load.warmup).into());
+                        warmup_end.as_mut().reset((start + plan.load.warmup).into());
                         go.send_replace(Some(start));
                     }
                 }
                 Event::Finished(record) => {
                     finished += 1;
-                    match &mut sum {
-                        Some(sum) => sum.merge(record),
-                        None => sum = Some(record),
+                    match &mut merged {
+                        Some(merged) => merged.merge(record),
+                        None => merged = Some(record),
                     }
                 }
                 Event::Failed(error) => return Err(error),
             }
         }
+
         let ((server, others), usage_result) = match self.usages() {
             Ok(usages) => (usages, Ok(())),
             Err(error) => (Default::default(), Err(error)),
         };
+
         // A run that ends during the warm-up has no initial usage.
         let (server_before, others_before) = before.unwrap_or_default();
         let names = self.others.iter().map(|(name, _)| name.clone());
         let others = names.zip(others_before).zip(others);
         Ok(Measured {
-            record: sum.context("no generator thread ran")?,
+            record: merged.context("no generator thread ran")?,
             usage: server_before.zip(server),
             others: others
                 .map(|((name, before), after)| (name, before, after))
@@ -306,11 +315,13 @@ impl Bar {
             Limit::Total(total) => total,
             Limit::Time(time) => (time + plan.load.warmup).as_millis() as u64,
         };
+
         let bar = ProgressBar::with_draw_target(Some(length), target);
         if let Ok(style) = ProgressStyle::with_template("{prefix} {wide_bar} {msg}") {
             bar.set_style(style);
         }
         bar.set_prefix(format!("{} {label}", plan.workload.name()));
+
         Self {
             bar,
             workers,
@@ -326,6 +337,7 @@ impl Bar {
             .map(|worker| worker.load(Ordering::Relaxed))
             .sum();
         let elapsed = self.started.elapsed();
+
         self.bar.set_position(match self.limit {
             Limit::Total(_) => done,
             Limit::Time(_) => elapsed.as_millis() as u64,

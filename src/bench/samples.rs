@@ -1,5 +1,5 @@
-//! Objects as a real API server has stored them. `tests/kubernetes/corpus` makes them, and none had a
-//! part in training the server's compression dictionary.
+//! Objects as a real API server has stored them. `tests/kubernetes/corpus` generates them. None of
+//! them was used to train the server's compression dictionary.
 
 use bytes::{Buf, Bytes};
 use rand::RngExt;
@@ -33,10 +33,12 @@ impl Resource {
     }
 }
 
-/// The file has each value after the number of its resource and its size.
+/// The values of each resource. In the file, a record consists of the number of the resource, the
+/// size of the value and the value itself.
 static SAMPLES: LazyLock<[Vec<Bytes>; Resource::COUNT]> = LazyLock::new(|| {
     let file = zstd::decode_all(&include_bytes!("samples.zst")[..]);
     let mut file = Bytes::from(file.expect("the built-in samples are intact"));
+
     let mut samples: [Vec<Bytes>; Resource::COUNT] = Default::default();
     while file.has_remaining() {
         let (resource, length) = (file.get_u8(), file.get_u32());

@@ -63,6 +63,7 @@ impl Pacer {
     pub fn start(schedule: Schedule, start: Instant) -> Self {
         let permits = Arc::new(Semaphore::new(0));
         let stopped = Arc::new(AtomicBool::new(false));
+
         let (sink, over) = (permits.clone(), stopped.clone());
         thread::spawn(move || {
             thread::sleep(start.saturating_duration_since(Instant::now()));
@@ -75,6 +76,7 @@ impl Pacer {
                 thread::sleep(schedule.pause(elapsed, released));
             }
         });
+
         Self { permits, stopped }
     }
 

@@ -19,6 +19,7 @@ impl Summary {
         let mut values: Vec<f64> = values.into_iter().collect();
         values.sort_by(f64::total_cmp);
         let (min, max) = (*values.first()?, *values.last()?);
+
         let upper = values.len() / 2;
         let lower = (values.len() - 1) / 2;
         Some(Self {
@@ -55,6 +56,7 @@ impl Interval {
         let mut values: Vec<f64> = values.into_iter().collect();
         values.sort_by(f64::total_cmp);
         let count = values.len();
+
         // The binomial probabilities that exactly, and at most, `below` values lie under the
         // median.
         let (mut exactly, mut at_most) = (0.5_f64.powi(count as i32), 0.0);
@@ -64,6 +66,7 @@ impl Interval {
             at_most <= MISS_PROBABILITY / 2.0
         });
         let left_out = unlikely.last()?;
+
         Some(Self {
             low: values[left_out],
             high: values[count - 1 - left_out],

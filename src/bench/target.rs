@@ -72,16 +72,18 @@ impl BenchServers {
             ..first
         }];
         all.extend(args.compare.iter().map(|spec| parse_server(spec, client)));
+
         if all.len() > SERVERS_MAX {
             return usage_error(format!(
                 "at most {SERVERS_MAX} servers can be compared in one run"
             ));
         }
-        if let Some(twice) = duplicate_name(&all) {
+        if let Some(name) = duplicate_name(&all) {
             return usage_error(format!(
-                "two servers are called {twice}: give names with --name and --compare ENDPOINT,NAME"
+                "two servers are called {name}: give names with --name and --compare ENDPOINT,NAME"
             ));
         }
+
         if !(1..=ROUNDS_MAX).contains(&args.rounds) {
             return usage_error(format!("--rounds must be from 1 to {ROUNDS_MAX}"));
         }
@@ -91,6 +93,7 @@ impl BenchServers {
         {
             return usage_error("--fail-below must be more than 0");
         }
+
         for (name, pid) in processes("--pid", &args.pid)? {
             let Some(side) = all.iter_mut().find(|side| side.name == name) else {
                 return usage_error(format!(
@@ -101,6 +104,7 @@ impl BenchServers {
                 side.pids.push(pid);
             }
         }
+
         Ok(Self {
             all,
             rounds: args.rounds,
@@ -129,12 +133,13 @@ impl BenchServers {
                 "{name} supports only put and get, without --cleanup"
             ));
         }
-        let raw = self.all.iter().find(|side| side.is_fdb_baseline());
-        match (raw, workload) {
+
+        let baseline = self.all.iter().find(|side| side.is_fdb_baseline());
+        match (baseline, workload) {
             (None, _) | (Some(_), Workload::Put | Workload::TxnPut { .. }) => Ok(()),
-            (Some(raw), workload) => usage_error(format!(
+            (Some(baseline), workload) => usage_error(format!(
                 "{} supports only put and txn-put, not {}",
-                raw.name,
+                baseline.name,
                 workload.name()
             )),
         }
@@ -159,13 +164,13 @@ impl BenchServer {
 /// Prompts for a missing password, once for all `sides`. Call it before installing signal handlers,
 /// so that Ctrl-C still aborts the prompt.
 pub fn ask_password<'a>(sides: impl IntoIterator<Item = &'a mut BenchServer>) -> Result<()> {
-    let mut known = None;
+    let mut credentials = None;
     // Built-in baselines need no authentication.
     for side in sides.into_iter().filter(|side| side.target.is_none()) {
-        if known.is_none() {
-            known = side.client.credentials()?;
+        if credentials.is_none() {
+            credentials = side.client.credentials()?;
         }
-        (side.client.user, side.client.password) = known.clone().unzip();
+        (side.client.user, side.client.password) = credentials.clone().unzip();
     }
     Ok(())
 }
@@ -196,6 +201,8 @@ fn parse_server(spec: &str, client: &ClientArgs) -> BenchServer {
             .find(|target| name_of(*target) == endpoint),
         pids: Vec::new(),
     };
+
+    // The sharded service is reached at --endpoints, so its spec holds no address.
     if server.is_shard() {
         server.client = client.clone();
     }
@@ -211,14 +218,14 @@ fn duplicate_name(sides: &[BenchServer]) -> Option<&str> {
 }
 
 fn processes(flag: &str, specs: &[String]) -> Result<Vec<(String, u32)>, UsageError> {
-    let pid = |spec: &String| {
+    let parse = |spec: &String| {
         let (name, pid) = spec.rsplit_once('=')?;
         Some((name.to_owned(), pid.parse().ok()?))
     };
     specs
         .iter()
         .map(|spec| {
-            pid(spec).ok_or_else(|| {
+            parse(spec).ok_or_else(|| {
                 UsageError::new(format!(
                     "{flag} {spec}: expected NAME=PID, such as etcd=1234"
                 ))
@@ -245,11 +252,13 @@ impl Noop {
     pub async fn start(plan: &Plan, is_bare: bool) -> Result<Self> {
         let program = std::env::current_exe().context("cannot find the current executable")?;
         let keys = &plan.data.keys;
-        let alone = program
+        // `kvtool-bench` takes no `bench` subcommand.
+        let is_bench_binary = program
             .file_stem()
             .is_some_and(|name| name.to_string_lossy().ends_with("-bench"));
+
         let mut child = Command::new(&program)
-            .args((!alone).then_some("bench"))
+            .args((!is_bench_binary).then_some("bench"))
             .arg("noop-server")
             .arg("--prefix")
             .arg(String::from_utf8_lossy(&keys.prefix()).as_ref())
@@ -264,6 +273,7 @@ impl Noop {
             .kill_on_drop(true)
             .spawn()
             .context("cannot start the no-op server")?;
+
         let mut line = String::new();
         if let Some(stdout) = child.stdout.take() {
             let mut stdout = BufReader::new(stdout);
@@ -271,6 +281,7 @@ impl Noop {
                 .await
                 .context("the no-op server did not start in time")??;
         }
+
         let port = line.trim().parse();
         let port = port.context("the no-op server exited before listening")?;
         Ok(Self { child, port })

@@ -118,6 +118,7 @@ impl Fanout {
             return false;
         };
         permit.forget();
+
         let slot = self.slot(number);
         slot.seen.store(0, Ordering::Relaxed);
         slot.number.store(number, Ordering::Release);
@@ -131,11 +132,12 @@ impl Fanout {
         if slot.number.load(Ordering::Acquire) != number {
             return false;
         }
-        let last = slot.seen.fetch_add(1, Ordering::Relaxed) + 1 == self.expected;
-        if last {
+
+        let is_last = slot.seen.fetch_add(1, Ordering::Relaxed) + 1 == self.expected;
+        if is_last {
             self.window.add_permits(1);
         }
-        last
+        is_last
     }
 
     /// Releases the permit of a put that failed or was not sent.
@@ -167,6 +169,7 @@ impl Fanout {
         if value.len() < STAMP_BYTES || value.get_u64() != self.run {
             return None;
         }
+
         let number = value.get_u64();
         let due = self
             .epoch
@@ -184,6 +187,7 @@ pub async fn run(
 ) -> Result<Option<Record>> {
     let plan = worker.plan.clone();
     let fanout = worker.fanout.clone();
+
     let mut streams = Vec::new();
     if let Workload::Watch { streams: total, .. } = plan.workload {
         for (number, client) in worker.share(total).zip(connections.iter().cycle()) {
@@ -194,9 +198,11 @@ pub async fn run(
         (0, Some(client)) => Some(Writer::new(&worker, &client)),
         _ => None,
     };
+
     let Some(run) = worker.ready().await else {
         return Ok(None);
     };
+
     for stream in streams {
         spawn_local(watch(stream, run.clone(), fanout.clone()));
     }
@@ -223,6 +229,7 @@ fn create_requests(plan: &Plan, number: u64) -> Vec<WatchRequest> {
     else {
         return Vec::new();
     };
+
     let keys = &plan.data.keys;
     let create = |watcher| {
         let (key, range_end) = if distinct {
@@ -258,16 +265,16 @@ pub struct WatchStream {
 }
 
 /// Returns a request stream that sends `creates` and stays open until the sender is dropped.
-/// Without that end, the call would continue forever even after its responses are dropped.
+/// The stream must end then, or the call would continue even after its responses are dropped.
 pub fn held_open(
     creates: Vec<WatchRequest>,
 ) -> (
     mpsc::UnboundedSender<WatchRequest>,
     impl Stream<Item = WatchRequest>,
 ) {
-    let (open, later) = mpsc::unbounded_channel();
+    let (sender, later) = mpsc::unbounded_channel();
     let later = UnboundedReceiverStream::new(later);
-    (open, stream::iter(creates).chain(later))
+    (sender, stream::iter(creates).chain(later))
 }
 
 /// Opens a stream and waits until the server has created all its watches.
@@ -278,8 +285,9 @@ where
     T::ResponseBody: 'static,
 {
     let expected = creates.len();
-    let (open, requests) = held_open(creates);
-    let created = async {
+    let (sender, requests) = held_open(creates);
+
+    let opening = async {
         let mut responses = client.clone().watch(requests).await?.into_inner();
         let mut created = 0;
         while created < expected {
@@ -294,12 +302,14 @@ where
             );
             created += usize::from(response.created);
         }
+
         Ok(WatchStream {
             responses,
-            requests: open,
+            requests: sender,
         })
     };
-    match timeout(CREATE_TIMEOUT, created).await {
+
+    match timeout(CREATE_TIMEOUT, opening).await {
         Ok(stream) => stream.context("cannot watch"),
         Err(_) => {
             anyhow::bail!("the server did not create {expected} watches within {CREATE_TIMEOUT:?}")
@@ -323,14 +333,15 @@ impl WatchStream {
 }
 
 async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
-    let broken = loop {
+    let reason = loop {
         match stream.next().await {
             Ok(response) => arrived(&response, &run, &fanout),
-            Err(broken) => break broken,
+            Err(reason) => break reason,
         }
     };
+
     // This stream's watchers will miss all later puts, so end the run.
-    run.failed(broken);
+    run.failed(reason);
     fanout.window.close();
 }
 
@@ -380,6 +391,7 @@ impl Writer {
                 fanout.give_up();
                 break;
             };
+
             let index = self.picker.index(ticket.index, self.keys);
             let request = PutRequest {
                 key: self.picker.keys().key(index),
@@ -389,6 +401,7 @@ impl Writer {
             run.measure(ticket, self.put(request, fanout)).await;
             number += 1;
         }
+
         fanout.finish().await;
     }
 

@@ -88,6 +88,7 @@ impl Worker {
             Ok(runtime) => runtime.block_on(LocalSet::new().run_until(self.work())),
             Err(error) => Err(error.into()),
         };
+
         let event = match outcome {
             Ok(Some(record)) => Event::Finished(record),
             Ok(None) => return,
@@ -111,8 +112,8 @@ impl Worker {
     }
 
     async fn work_with_shard(self, dialer: &Arc<Dialer>, numbered: bool) -> Result<Option<Record>> {
-        let conns = self.share(self.plan.load.connections as u64);
-        let clients = Connection::open_many(dialer, dialer.endpoints(), conns).await?;
+        let connection_numbers = self.share(self.plan.load.connections as u64);
+        let clients = Connection::open_many(dialer, dialer.endpoints(), connection_numbers).await?;
         match self.plan.workload {
             Workload::Put => {
                 let open = |slot: ClientSlot| ShardPutSession::new(slot, numbered);
@@ -143,11 +144,12 @@ impl Worker {
     }
 
     async fn work_with_server(self, dialer: &Arc<Dialer>) -> Result<Option<Record>> {
-        let conns = self.share(self.plan.load.connections as u64);
+        let connection_numbers = self.share(self.plan.load.connections as u64);
         if let Workload::Watch { apart: true, .. } = self.plan.workload {
-            return self.watch_apart(dialer, conns).await;
+            return self.watch_apart(dialer, connection_numbers).await;
         }
-        let clients = Connection::open_many(dialer, dialer.endpoints(), conns).await?;
+
+        let clients = Connection::open_many(dialer, dialer.endpoints(), connection_numbers).await?;
         match self.plan.workload {
             Workload::Put => self.drive(&clients, PutSession::new).await,
             Workload::TxnPut { create_percent } => {
@@ -192,13 +194,17 @@ impl Worker {
     }
 
     /// Writes to the first endpoint and watches on the others.
-    async fn watch_apart(self, dialer: &Arc<Dialer>, conns: Range<u64>) -> Result<Option<Record>> {
+    async fn watch_apart(
+        self,
+        dialer: &Arc<Dialer>,
+        connection_numbers: Range<u64>,
+    ) -> Result<Option<Record>> {
         let Some((first, others)) = dialer.endpoints().split_first() else {
             return Ok(None);
         };
         let first = std::slice::from_ref(first);
         let mut writer = Connection::open_many(dialer, first, 0..1).await?;
-        let watchers = Connection::open_many(dialer, others, conns).await?;
+        let watchers = Connection::open_many(dialer, others, connection_numbers).await?;
         watch::run(self, writer.pop(), watchers).await
     }
 
@@ -212,9 +218,11 @@ impl Worker {
             .zip(connections.iter().cycle())
             .map(|(number, client)| open(ClientSlot::new(&self, number, client)))
             .collect();
+
         let Some(run) = self.ready().await else {
             return Ok(None);
         };
+
         let clients = sessions
             .into_iter()
             .map(|session| spawn_local(drive_client(session, run.clone())));
@@ -226,6 +234,7 @@ impl Worker {
             }
         })
         .await;
+
         Ok(Some(run.finish()))
     }
 
@@ -234,6 +243,7 @@ impl Worker {
     pub async fn ready(mut self) -> Option<Rc<Run>> {
         self.events.send(Event::Ready).await.ok()?;
         let start = (*self.start.wait_for(|start| start.is_some()).await.ok()?)?;
+
         let load = &self.plan.load;
         let senders = self.plan.workload.senders(self.workers);
         let limit = match load.limit {
@@ -244,15 +254,18 @@ impl Worker {
             }
             time => time,
         };
+
         let rate = load.rate.filter(|_| self.number < senders);
         let rate = rate.map(|rate| rate / senders as f64);
         let gate = Gate::new(start, load.warmup, limit, rate, self.stop.clone());
+
         let workload = &self.plan.workload;
         let record = Record::new(
             gate.measured_from(),
             workload.kinds().len(),
             workload.headline(),
         );
+
         gate.opened().await;
         Some(Rc::new(Run {
             gate,
@@ -290,6 +303,7 @@ impl Run {
         self.in_flight.set(self.in_flight.get() + 1);
         let result = request.await;
         self.in_flight.set(self.in_flight.get() - 1);
+
         let now = Instant::now();
         match result {
             Ok(kind) => {
