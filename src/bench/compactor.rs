@@ -20,7 +20,8 @@ pub async fn compact_during<T>(
     interval: Duration,
     work: impl Future<Output = T>,
 ) -> (T, Result<u64, Status>) {
-    let (mut work, count) = (pin!(work), Cell::new(0));
+    let mut work = pin!(work);
+    let count = Cell::new(0);
     let compacting = compact_forever(client, key, interval, interval, &count);
     tokio::select! {
         output = &mut work => (output, Ok(count.get())),

@@ -83,7 +83,8 @@ pub async fn run(
     overwrites: u64,
     stop: &Arc<Stop>,
 ) -> Result<(Comparison, Result<()>)> {
-    let (mut prepared, mut runs) = (Vec::new(), Vec::new());
+    let mut prepared = Vec::new();
+    let mut runs = Vec::new();
     let running = prepare_and_run(plan, sides, overwrites, stop, &mut prepared, &mut runs);
     let mut outcome = running.await;
     for server in prepared {
@@ -181,6 +182,15 @@ impl Comparison {
 
     /// Formats the comparison as human-readable text.
     pub fn text(&self) -> String {
+        format!(
+            "{}\n\n{}\n{}",
+            self.summary_text(),
+            self.ratios_text(),
+            self.errors_text()
+        )
+    }
+
+    fn summary_text(&self) -> String {
         let columns = [
             "SERVER", "RUNS", "OPS/S", "SPREAD", "P50", "P99", "ERRORS", "MEMORY", "CPU/OP",
             "OTHERS",
@@ -201,29 +211,28 @@ impl Comparison {
                 side.others_text(),
             ]);
         }
+        summary.draw()
+    }
 
+    fn ratios_text(&self) -> String {
         let columns = ["RATIO", "THROUGHPUT", "P50", "P99", "BY ROUND (95 %)"];
         let mut ratios = table(&columns, &columns[1..]);
         for ratio in &self.ratios {
             let cell = |value: Option<f64>| or_dash(value.map(|value| format!("{value:.2}x")));
+            let by_round = ratio
+                .throughput_by_round
+                .map(|Interval { median, low, high }| {
+                    format!("{median:.2}x ({low:.2} to {high:.2})")
+                });
             ratios.add_row([
                 format!("{} / {}", ratio.server, ratio.against),
                 cell(ratio.throughput),
                 cell(ratio.p50),
                 cell(ratio.p99),
-                or_dash(
-                    ratio
-                        .throughput_by_round
-                        .map(|Interval { median, low, high }| {
-                            format!("{median:.2}x ({low:.2} to {high:.2})")
-                        }),
-                ),
+                or_dash(by_round),
             ]);
         }
-
-        let mut text = format!("{}\n\n{}\n", summary.draw(), ratios.draw());
-        text.push_str(&self.errors_text());
-        text
+        ratios.draw()
     }
 
     fn errors_text(&self) -> String {
@@ -287,7 +296,11 @@ impl ServerSummary {
         };
         // A run without operations reports a latency of 0, which is meaningless.
         let of_latency = |mine: &Summary, theirs: &Summary| {
-            of_medians(mine, theirs).filter(|_| mine.min > 0.0 && theirs.min > 0.0)
+            if mine.min > 0.0 && theirs.min > 0.0 {
+                of_medians(mine, theirs)
+            } else {
+                None
+            }
         };
 
         let rounds = self.rates(runs).zip(other.rates(runs));

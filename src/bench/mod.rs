@@ -399,7 +399,6 @@ async fn measure(
     stop: &Arc<Stop>,
 ) -> Result<()> {
     let mut plots = Plots::new(common.html.as_deref())?;
-
     if let [side] = sides.all.as_slice() {
         let prepared = Prepared::new(plan, sides, side, stop).await?;
         let measured = prepared.run(plan, &side.name, stop).await;
@@ -411,10 +410,9 @@ async fn measure(
         plots.add(plan.workload.name(), std::slice::from_ref(&report));
         plots.write()?;
 
-        return measured
-            .usage_result
-            .and(closed)
-            .and(report.check(sides.max_error_rate));
+        measured.usage_result?;
+        closed?;
+        return report.check(sides.max_error_rate);
     }
 
     let (comparison, outcome) = compare::run(plan, sides, 0, stop).await?;
@@ -428,25 +426,32 @@ async fn measure(
     outcome?;
     comparison.check(sides.max_error_rate)?;
 
-    let below = sides.fail_below.and_then(|least| comparison.below(least));
-    match below.filter(|_| !stop.is_set()) {
-        Some(ratio) => bail!(
-            "{} reached {} of {}'s throughput, which is below --fail-below",
-            ratio.server,
-            ratio
-                .throughput
-                .map_or("an unknown fraction".to_owned(), |ratio| format!(
-                    "{ratio:.2}x"
-                )),
-            ratio.against
-        ),
-        None => Ok(()),
+    match sides.fail_below {
+        Some(least) if !stop.is_set() => check_throughput(&comparison, least),
+        _ => Ok(()),
     }
+}
+
+/// Fails if a throughput ratio is unknown or below `least`.
+fn check_throughput(comparison: &compare::Comparison, least: f64) -> Result<()> {
+    let Some(ratio) = comparison.below(least) else {
+        return Ok(());
+    };
+    let reached = match ratio.throughput {
+        Some(throughput) => format!("{throughput:.2}x"),
+        None => "an unknown fraction".to_owned(),
+    };
+    bail!(
+        "{} reached {reached} of {}'s throughput, which is below --fail-below",
+        ratio.server,
+        ratio.against
+    )
 }
 
 /// Stops the run on SIGINT, SIGTERM or SIGHUP. A second SIGINT or SIGTERM exits immediately.
 fn stop_on_signals() -> Result<Arc<Stop>> {
-    let (mut signals, mut hangup) = (Signals::listen()?, hangup()?);
+    let mut signals = Signals::listen()?;
+    let mut hangup = hangup()?;
     let stop: Arc<Stop> = Arc::default();
     let on_signal = stop.clone();
 

@@ -113,17 +113,19 @@ impl Gate {
     /// Returns the number of measured requests that were scheduled but not sent because no client
     /// was free. Omitting them would favor a server that cannot sustain the rate.
     pub fn unsent(&self) -> u64 {
-        match (&self.paced, self.deadline) {
-            (Some((schedule, _)), Some(deadline)) if !self.stop.is_set() => {
-                let due_before = |end: Instant| {
-                    let elapsed = end.duration_since(self.start);
-                    schedule.due_by(elapsed.saturating_sub(Duration::from_nanos(1)))
-                };
-                let sent = self.next.get().max(due_before(self.measured_from));
-                due_before(deadline).saturating_sub(sent)
-            }
-            _ => 0,
+        let (Some((schedule, _)), Some(deadline)) = (&self.paced, self.deadline) else {
+            return 0;
+        };
+        if self.stop.is_set() {
+            return 0;
         }
+
+        let due_before = |end: Instant| {
+            let elapsed = end.duration_since(self.start);
+            schedule.due_by(elapsed.saturating_sub(Duration::from_nanos(1)))
+        };
+        let sent = self.next.get().max(due_before(self.measured_from));
+        due_before(deadline).saturating_sub(sent)
     }
 
     /// Completes `grace` after the run ends, to limit the wait for requests that never get a

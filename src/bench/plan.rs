@@ -218,7 +218,8 @@ impl Plan {
             Workload::Mixed {
                 reads_per_write, ..
             } => 1.0 / (1.0 + reads_per_write),
-            _ => self.data.prefill.then_some(0.0)?,
+            _ if self.data.prefill => 0.0,
+            _ => return None,
         };
 
         let requests = match self.load.limit {
@@ -316,12 +317,15 @@ impl Data {
             return usage_error(format!("--value-size must be from 0 to {VALUE_BYTES_MAX}"));
         }
 
+        let keys = Keys::new(&args.prefix, args.key_size, args.key_space);
+        let values = if args.pods {
+            Values::Pods
+        } else {
+            Values::new(args.value_size, args.seed)
+        };
         Ok(Self {
-            keys: Arc::new(Keys::new(&args.prefix, args.key_size, args.key_space)),
-            values: Arc::new(match args.pods {
-                true => Values::Pods,
-                false => Values::new(args.value_size, args.seed),
-            }),
+            keys: Arc::new(keys),
+            values: Arc::new(values),
             sequential: args.sequential,
             seed: args.seed,
             prefill: args.prefill,

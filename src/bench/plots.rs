@@ -73,9 +73,10 @@ impl Plots {
             bar_table(&columns, servers.iter().map(|(name, runs)| row(name, runs))),
         ];
 
-        let interrupted = match runs.iter().any(|run| run.interrupted) {
-            true => " The benchmark was interrupted.",
-            false => "",
+        let interrupted = if runs.iter().any(|run| run.interrupted) {
+            " The benchmark was interrupted."
+        } else {
+            ""
         };
         let text = format!(
             "{}. Each line is one run, and the table has the medians of the runs.{interrupted}",
@@ -92,13 +93,16 @@ impl Plots {
 
 /// Returns the rate in the middle of each second. Seconds without a response have a rate of 0.
 fn rates(run: &Report) -> Vec<(f64, f64)> {
-    let points = (0..run.seconds.ceil() as usize).filter_map(|second| {
+    let mut points = Vec::new();
+    for second in 0..run.seconds.ceil() as usize {
         let length = (run.seconds - second as f64).min(1.0);
+        if second > 0 && length < PARTIAL_SECONDS_MIN {
+            continue;
+        }
         let operations = run.series.get(second).map_or(0, |counts| counts.operations);
-        let point = (second as f64 + length / 2.0, operations as f64 / length);
-        (second == 0 || length >= PARTIAL_SECONDS_MIN).then_some(point)
-    });
-    points.collect()
+        points.push((second as f64 + length / 2.0, operations as f64 / length));
+    }
+    points
 }
 
 fn latencies(run: &Report) -> Vec<(f64, f64)> {
@@ -114,6 +118,8 @@ fn row(server: &str, runs: &[&Report]) -> (Vec<String>, f64) {
         Summary::of(runs.iter().map(|run| of(run))).map_or(0.0, |summary| summary.median)
     };
     let rate = median(|run| run.operations_per_second);
+    let errors: u64 = runs.iter().map(|run| run.error_count).sum();
+
     let cells = vec![
         server.to_owned(),
         runs.len().to_string(),
@@ -122,10 +128,7 @@ fn row(server: &str, runs: &[&Report]) -> (Vec<String>, f64) {
         time(median(|run| run.latency.p90_us)),
         time(median(|run| run.latency.p99_us)),
         time(median(|run| run.latency.p999_us)),
-        runs.iter()
-            .map(|run| run.error_count)
-            .sum::<u64>()
-            .to_string(),
+        errors.to_string(),
     ];
     (cells, rate)
 }

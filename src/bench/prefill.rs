@@ -123,14 +123,8 @@ pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>,
 
     let mut revisions = Vec::new();
     for put in puts {
-        revisions.push(
-            kv.put(put)
-                .await?
-                .into_inner()
-                .header
-                .unwrap_or_default()
-                .revision,
-        );
+        let response = kv.put(put).await?.into_inner();
+        revisions.push(response.header.unwrap_or_default().revision);
     }
     Ok(revisions)
 }

@@ -44,7 +44,11 @@ impl QuotaGuard {
         planned_bytes: u64,
         stop: &Arc<Stop>,
     ) -> Result<()> {
-        for side in (sides.into_iter()).filter(|side| side.target.is_none() && !self.is_off) {
+        if self.is_off {
+            return Ok(());
+        }
+
+        for side in sides.into_iter().filter(|side| side.target.is_none()) {
             let dialer = Dialer::new(&side.client)?;
             let mut client = dialer.connect().await?;
             // The run itself reports a server that does not respond.
@@ -58,7 +62,8 @@ impl QuotaGuard {
             let name = side.name.clone();
             check(&name, used.saturating_add(planned_bytes), quota)?;
 
-            let (refusal, stop) = (self.refusal.clone(), stop.clone());
+            let refusal = self.refusal.clone();
+            let stop = stop.clone();
             crate::task::spawn(async move {
                 while !stop.is_set() {
                     sleep(POLL_INTERVAL).await;
@@ -67,7 +72,8 @@ impl QuotaGuard {
                         continue;
                     };
 
-                    let before = std::mem::replace(&mut used, status.db_size_in_use.max(0) as u64);
+                    let before = used;
+                    used = status.db_size_in_use.max(0) as u64;
                     // The store may grow as much again before the next poll shows it.
                     if let Err(error) = check(&name, used + used.saturating_sub(before), quota) {
                         refusal.get_or_init(|| error);
@@ -81,7 +87,10 @@ impl QuotaGuard {
 
     /// Fails if the guard has stopped the run.
     pub fn outcome(&self) -> Result<()> {
-        (self.refusal.get()).map_or(Ok(()), |error| Err(error.clone().into()))
+        match self.refusal.get() {
+            Some(error) => Err(error.clone().into()),
+            None => Ok(()),
+        }
     }
 }
 
@@ -90,7 +99,8 @@ fn check(name: &str, expected: u64, quota: u64) -> Result<(), Error> {
         return Ok(());
     }
 
-    let (expected, quota) = (bytes(expected), bytes(quota));
+    let expected = bytes(expected);
+    let quota = bytes(quota);
     let message = format!(
         "{name} has other data, and this load would take it to {expected} or more, which is above \
          {FILL_PERCENT_MAX}% of its quota of {quota}: use a smaller load or an empty server, or \
@@ -114,7 +124,8 @@ async fn usage(client: &Client) -> Option<(u64, u64)> {
 /// Returns `true` unless the server is known to have only the keys of benchmarks.
 async fn has_other_keys(client: &Client, prefix: &str) -> bool {
     let is_default = prefix.is_empty() || prefix.starts_with(DEFAULT_PREFIX);
-    let own = KeyRange::prefix(if is_default { DEFAULT_PREFIX } else { prefix }.as_bytes());
+    let own_prefix = if is_default { DEFAULT_PREFIX } else { prefix };
+    let own = KeyRange::prefix(own_prefix.as_bytes());
 
     for range in [
         KeyRange::between(&[], &own.start),

@@ -221,11 +221,12 @@ impl Report {
         let cause = error.map_or("no response arrived during the measured time", |error| {
             error.text.as_str()
         });
-        let (server, failed) = (&self.server, self.error_count);
+        let server = &self.server;
         if self.operations == 0 {
             bail!("no operation succeeded on {server}: {cause}");
         }
 
+        let failed = self.error_count;
         let all = self.operations + failed;
         let rate = 100.0 * failed as f64 / all as f64;
         if rate > max_error_rate {
@@ -283,12 +284,11 @@ impl Report {
         }
 
         writeln!(text)?;
-        let server = self.process.iter().map(|process| ("server", process));
-        let others = self.others.iter();
-        for (name, process) in
-            server.chain(others.map(|other| (other.name.as_str(), &other.process)))
-        {
-            writeln!(text, "{}", process.text(name))?;
+        if let Some(process) = &self.process {
+            writeln!(text, "{}", process.text("server"))?;
+        }
+        for other in &self.others {
+            writeln!(text, "{}", other.process.text(&other.name))?;
         }
 
         if !self.histogram.is_empty() {
@@ -334,7 +334,7 @@ impl Settings {
     }
 
     fn of(plan: &Plan) -> Self {
-        let (load, data) = (&plan.load, &plan.data);
+        let Plan { load, data, .. } = plan;
         let (total, duration_seconds) = match load.limit {
             Limit::Total(total) => (Some(total), None),
             Limit::Time(time) => (None, Some(time.as_secs_f64())),
@@ -500,7 +500,9 @@ fn buckets(latencies: &Histogram<u64>) -> Vec<Bucket> {
             let to_ns = decade * step;
             let operations = latencies.count_between(0, to_ns) - below;
             below += operations;
-            if operations > 0 || !(buckets.is_empty() || below == latencies.len()) {
+            // An empty bucket is shown only between two that have operations.
+            let is_inner = !buckets.is_empty() && below != latencies.len();
+            if operations > 0 || is_inner {
                 buckets.push(Bucket {
                     to_us: us(to_ns),
                     operations,

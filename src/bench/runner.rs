@@ -62,8 +62,13 @@ enum Kind {
         cleanup: Option<Cleanup>,
     },
     Raw(Arc<Cluster>),
-    /// The sharded service, and whether puts are numbered.
-    Shard(Arc<Dialer>, ShardClient, bool),
+    /// The sharded service.
+    Shard {
+        dialer: Arc<Dialer>,
+        client: ShardClient,
+        /// Whether each put has a request ID.
+        is_numbered: bool,
+    },
 }
 
 impl Prepared {
@@ -86,13 +91,15 @@ impl Prepared {
 
         let kind = if side.is_fdb_baseline() {
             let is_first_in_batch = side.target == Some(Target::FdbFirstInBatch);
-            Kind::Raw(Arc::new(
-                Cluster::open(&sides.fdb, is_first_in_batch).await?,
-            ))
+            let cluster = Cluster::open(&sides.fdb, is_first_in_batch).await?;
+            Kind::Raw(Arc::new(cluster))
         } else if side.is_shard() {
             let client = ShardClient::with_args(side.client.clone(), None)?;
-            let is_numbered = side.target == Some(Target::ShardNumbered);
-            Kind::Shard(Arc::new(Dialer::new(&side.client)?), client, is_numbered)
+            Kind::Shard {
+                dialer: Arc::new(Dialer::new(&side.client)?),
+                client,
+                is_numbered: side.target == Some(Target::ShardNumbered),
+            }
         } else {
             let dialer = match &noop {
                 Some(noop) => Dialer::new(&noop.client(&side.client)),
@@ -100,9 +107,10 @@ impl Prepared {
             };
             let dialer = Arc::new(dialer?);
             let client = Box::new(dialer.connect().await?);
-            let cleanup = match sides.cleanup && noop.is_none() {
-                true => Some(Cleanup::begin(&client, plan.data.keys.clone()).await?),
-                false => None,
+            let cleanup = if sides.cleanup && noop.is_none() {
+                Some(Cleanup::begin(&client, plan.data.keys.clone()).await?)
+            } else {
+                None
             };
             Kind::Server {
                 dialer,
@@ -143,7 +151,7 @@ impl Prepared {
             Kind::Server { noop: Some(_), .. } => Ok(()),
             Kind::Server { client, .. } => prefill::write(client, &plan.data, puts, stop).await,
             Kind::Raw(cluster) => cluster.fill(&plan.data, puts, stop).await,
-            Kind::Shard(_, client, _) => super::shard::prefill(client, &plan.data, stop).await,
+            Kind::Shard { client, .. } => super::shard::prefill(client, &plan.data, stop).await,
         }
     }
 
@@ -160,7 +168,7 @@ impl Prepared {
                 let deleted = async { cleanup.finish(&dialer.connect_again(&client).await?).await };
                 deleted.await.context("cannot delete the benchmark's keys")
             }
-            Kind::Server { .. } | Kind::Shard(..) => Ok(()),
+            Kind::Server { .. } | Kind::Shard { .. } => Ok(()),
             Kind::Raw(cluster) => cluster.clear().await,
         }
     }
@@ -184,7 +192,14 @@ impl Prepared {
         match &self.kind {
             Kind::Server { dialer, .. } => Destination::Server(dialer.clone()),
             Kind::Raw(cluster) => Destination::Raw(cluster.clone()),
-            Kind::Shard(dialer, _, is_numbered) => Destination::Shard(dialer.clone(), *is_numbered),
+            Kind::Shard {
+                dialer,
+                is_numbered,
+                ..
+            } => Destination::Shard {
+                dialer: dialer.clone(),
+                is_numbered: *is_numbered,
+            },
         }
     }
 
@@ -196,7 +211,8 @@ impl Prepared {
         let (events, inbox) = mpsc::channel(2 * workers);
         let (go, start) = watch::channel(None);
         let progress: Vec<Arc<AtomicU64>> = (0..workers).map(|_| Arc::default()).collect();
-        let (versions, fanout) = (Arc::new(versions), Arc::new(Fanout::new(plan)));
+        let versions = Arc::new(versions);
+        let fanout = Arc::new(Fanout::new(plan));
 
         for (number, progress) in progress.iter().enumerate() {
             let worker = Worker {
@@ -271,18 +287,18 @@ impl Prepared {
             }
         }
 
-        let ((server, others), usage_result) = match self.usages() {
+        let (after, usage_result) = match self.usages() {
             Ok(usages) => (usages, Ok(())),
-            Err(error) => (Default::default(), Err(error)),
+            Err(error) => (Usages::default(), Err(error)),
         };
 
         // A run that ends during the warm-up has no initial usage.
-        let (server_before, others_before) = before.unwrap_or_default();
+        let before = before.unwrap_or_default();
         let names = self.others.iter().map(|(name, _)| name.clone());
-        let others = names.zip(others_before).zip(others);
+        let others = names.zip(before.others).zip(after.others);
         Ok(Measured {
             record: merged.context("no generator thread ran")?,
-            usage: server_before.zip(server),
+            usage: before.server.zip(after.server),
             others: others
                 .map(|((name, before), after)| (name, before, after))
                 .collect(),
@@ -290,13 +306,23 @@ impl Prepared {
         })
     }
 
-    /// Returns the current usage of the server, if its process is known, and of the other
-    /// processes.
-    fn usages(&self) -> Result<(Option<Usage>, Vec<Usage>)> {
+    fn usages(&self) -> Result<Usages> {
         let server = Usage::of_all(&self.pids)?;
         let others = self.others.iter().map(|(_, pid)| Usage::of(*pid));
-        Ok((server, others.collect::<Result<_>>()?))
+        Ok(Usages {
+            server,
+            others: others.collect::<Result<_>>()?,
+        })
     }
+}
+
+/// The resource use of all processes of a run at one moment.
+#[derive(Default)]
+struct Usages {
+    /// The server's usage, if its process is known.
+    server: Option<Usage>,
+    /// The usage of the load generator and of each `--watch-pid` process.
+    others: Vec<Usage>,
 }
 
 /// A progress bar, shown if stderr is a terminal.

@@ -41,7 +41,8 @@ static SAMPLES: LazyLock<[Vec<Bytes>; Resource::COUNT]> = LazyLock::new(|| {
 
     let mut samples: [Vec<Bytes>; Resource::COUNT] = Default::default();
     while file.has_remaining() {
-        let (resource, length) = (file.get_u8(), file.get_u32());
+        let resource = file.get_u8();
+        let length = file.get_u32();
         samples[usize::from(resource)].push(file.split_to(length as usize));
     }
     samples

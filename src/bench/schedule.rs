@@ -61,23 +61,26 @@ pub struct Pacer {
 impl Pacer {
     /// Starts releasing permits at `start`.
     pub fn start(schedule: Schedule, start: Instant) -> Self {
-        let permits = Arc::new(Semaphore::new(0));
-        let stopped = Arc::new(AtomicBool::new(false));
+        let pacer = Self {
+            permits: Arc::new(Semaphore::new(0)),
+            stopped: Arc::new(AtomicBool::new(false)),
+        };
 
-        let (sink, over) = (permits.clone(), stopped.clone());
+        let permits = pacer.permits.clone();
+        let stopped = pacer.stopped.clone();
         thread::spawn(move || {
             thread::sleep(start.saturating_duration_since(Instant::now()));
             let mut released = 0;
-            while !over.load(Ordering::Relaxed) {
+            while !stopped.load(Ordering::Relaxed) {
                 let elapsed = start.elapsed();
                 let due = schedule.due_by(elapsed);
-                sink.add_permits((due - released) as usize);
+                permits.add_permits((due - released) as usize);
                 released = due;
                 thread::sleep(schedule.pause(elapsed, released));
             }
         });
 
-        Self { permits, stopped }
+        pacer
     }
 
     /// Waits until one more operation is due.

@@ -18,7 +18,8 @@ impl Summary {
     pub fn of(values: impl IntoIterator<Item = f64>) -> Option<Self> {
         let mut values: Vec<f64> = values.into_iter().collect();
         values.sort_by(f64::total_cmp);
-        let (min, max) = (*values.first()?, *values.last()?);
+        let min = *values.first()?;
+        let max = *values.last()?;
 
         let upper = values.len() / 2;
         let lower = (values.len() - 1) / 2;
@@ -59,13 +60,18 @@ impl Interval {
 
         // The binomial probabilities that exactly, and at most, `below` values lie under the
         // median.
-        let (mut exactly, mut at_most) = (0.5_f64.powi(count as i32), 0.0);
-        let unlikely = (0..count).take_while(|&below| {
+        let mut exactly = 0.5_f64.powi(count as i32);
+        let mut at_most = 0.0;
+        let mut left_out = None;
+        for below in 0..count {
             at_most += exactly;
             exactly *= (count - below) as f64 / (below + 1) as f64;
-            at_most <= MISS_PROBABILITY / 2.0
-        });
-        let left_out = unlikely.last()?;
+            if at_most > MISS_PROBABILITY / 2.0 {
+                break;
+            }
+            left_out = Some(below);
+        }
+        let left_out = left_out?;
 
         Some(Self {
             low: values[left_out],
@@ -77,7 +83,10 @@ impl Interval {
 
 /// Returns `a / b`, or `None` if `b` is zero.
 pub fn ratio(a: f64, b: f64) -> Option<f64> {
-    (b != 0.0).then(|| a / b)
+    if b == 0.0 {
+        return None;
+    }
+    Some(a / b)
 }
 
 #[cfg(test)]

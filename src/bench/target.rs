@@ -125,8 +125,9 @@ impl BenchServers {
 
     /// Rejects a workload that one of the servers does not support.
     pub fn check(&self, workload: &Workload) -> Result<(), UsageError> {
+        let is_put_or_get = matches!(workload, Workload::Put | Workload::Get { .. });
         if let Some(shard) = self.all.iter().find(|side| side.is_shard())
-            && (self.cleanup || !matches!(workload, Workload::Put | Workload::Get { .. }))
+            && (self.cleanup || !is_put_or_get)
         {
             let name = &shard.name;
             return usage_error(format!(
@@ -134,15 +135,16 @@ impl BenchServers {
             ));
         }
 
-        let baseline = self.all.iter().find(|side| side.is_fdb_baseline());
-        match (baseline, workload) {
-            (None, _) | (Some(_), Workload::Put | Workload::TxnPut { .. }) => Ok(()),
-            (Some(baseline), workload) => usage_error(format!(
+        if let Some(baseline) = self.all.iter().find(|side| side.is_fdb_baseline())
+            && !matches!(workload, Workload::Put | Workload::TxnPut { .. })
+        {
+            return usage_error(format!(
                 "{} supports only put and txn-put, not {}",
                 baseline.name,
                 workload.name()
-            )),
+            ));
         }
+        Ok(())
     }
 }
 
@@ -210,11 +212,13 @@ fn parse_server(spec: &str, client: &ClientArgs) -> BenchServer {
 }
 
 fn duplicate_name(sides: &[BenchServer]) -> Option<&str> {
-    let names = sides.iter().map(|side| side.name.as_str());
-    names
-        .enumerate()
-        .find(|(index, name)| sides[..*index].iter().any(|side| side.name == *name))
-        .map(|(_, name)| name)
+    for (index, side) in sides.iter().enumerate() {
+        let earlier = &sides[..index];
+        if earlier.iter().any(|other| other.name == side.name) {
+            return Some(&side.name);
+        }
+    }
+    None
 }
 
 fn processes(flag: &str, specs: &[String]) -> Result<Vec<(String, u32)>, UsageError> {
@@ -257,15 +261,22 @@ impl Noop {
             .file_stem()
             .is_some_and(|name| name.to_string_lossy().ends_with("-bench"));
 
-        let mut child = Command::new(&program)
-            .args((!is_bench_binary).then_some("bench"))
+        let mut command = Command::new(&program);
+        if !is_bench_binary {
+            command.arg("bench");
+        }
+        command
             .arg("noop-server")
             .arg("--prefix")
             .arg(String::from_utf8_lossy(&keys.prefix()).as_ref())
             .args(["--key-size", &keys.key_bytes().to_string()])
             .args(["--key-space", &keys.count().to_string()])
-            .args(["--value-size", &plan.data.values.value_bytes().to_string()])
-            .args(is_bare.then_some("--bare"))
+            .args(["--value-size", &plan.data.values.value_bytes().to_string()]);
+        if is_bare {
+            command.arg("--bare");
+        }
+
+        let mut child = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             // Keep Ctrl-C from reaching the child, because its usage is read after the run stops.

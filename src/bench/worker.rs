@@ -49,8 +49,12 @@ pub enum Destination {
     Server(Arc<Dialer>),
     /// FoundationDB directly.
     Raw(Arc<fdb_baseline::Cluster>),
-    /// The data plane of the sharded service, and whether puts are numbered.
-    Shard(Arc<Dialer>, bool),
+    /// The data plane of the sharded service.
+    Shard {
+        dialer: Arc<Dialer>,
+        /// Whether each put has a request ID.
+        is_numbered: bool,
+    },
 }
 
 /// The inputs of one generator thread.
@@ -107,16 +111,23 @@ impl Worker {
         match self.destination.clone() {
             Destination::Server(dialer) => self.work_with_server(&dialer).await,
             Destination::Raw(cluster) => self.work_with_cluster(cluster).await,
-            Destination::Shard(dialer, numbered) => self.work_with_shard(&dialer, numbered).await,
+            Destination::Shard {
+                dialer,
+                is_numbered,
+            } => self.work_with_shard(&dialer, is_numbered).await,
         }
     }
 
-    async fn work_with_shard(self, dialer: &Arc<Dialer>, numbered: bool) -> Result<Option<Record>> {
+    async fn work_with_shard(
+        self,
+        dialer: &Arc<Dialer>,
+        is_numbered: bool,
+    ) -> Result<Option<Record>> {
         let connection_numbers = self.share(self.plan.load.connections as u64);
         let clients = Connection::open_many(dialer, dialer.endpoints(), connection_numbers).await?;
         match self.plan.workload {
             Workload::Put => {
-                let open = |slot: ClientSlot| ShardPutSession::new(slot, numbered);
+                let open = |slot: ClientSlot| ShardPutSession::new(slot, is_numbered);
                 self.drive(&clients, open).await
             }
             Workload::Get { serializable } => {
@@ -223,10 +234,10 @@ impl Worker {
             return Ok(None);
         };
 
-        let clients = sessions
-            .into_iter()
-            .map(|session| spawn_local(drive_client(session, run.clone())));
-        let clients: Vec<_> = clients.collect();
+        let mut clients = Vec::new();
+        for session in sessions {
+            clients.push(spawn_local(drive_client(session, run.clone())));
+        }
         run.until_over(async {
             for client in clients {
                 // A panic aborts the process in release builds; in debug builds it is printed.
@@ -255,8 +266,11 @@ impl Worker {
             time => time,
         };
 
-        let rate = load.rate.filter(|_| self.number < senders);
-        let rate = rate.map(|rate| rate / senders as f64);
+        let rate = if self.number < senders {
+            load.rate.map(|rate| rate / senders as f64)
+        } else {
+            None
+        };
         let gate = Gate::new(start, load.warmup, limit, rate, self.stop.clone());
 
         let workload = &self.plan.workload;
