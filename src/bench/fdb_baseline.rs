@@ -49,6 +49,7 @@ impl Cluster {
     pub async fn open(options: &Options, is_first_in_batch: bool) -> Result<Self> {
         let connection = Connection::open(options).await;
         let connection = connection.map_err(crate::error::Error::from)?;
+
         let path = [format!("kvtool-bench-{:016x}", rand::random::<u64>())];
         let prefix = in_directory(&connection, async |transaction| {
             let layer = DirectoryLayer::default();
@@ -75,15 +76,17 @@ impl Cluster {
 
     /// Writes `puts` values, cycling through the keys of `data`.
     pub async fn fill(&self, data: &Data, puts: u64, stop: &Stop) -> Result<()> {
-        let at_once = FILL_PUTS.min(data.keys.count());
-        let fills = (0..puts).step_by(at_once as usize).map(|from| async move {
-            if stop.is_set() {
-                return Err(Interrupted.into());
-            }
-            let numbers = from..puts.min(from + at_once);
-            let filled = self.fill_some(data, numbers).await;
-            filled.context("cannot write the keys")
-        });
+        let puts_per_txn = FILL_PUTS.min(data.keys.count());
+        let fills = (0..puts)
+            .step_by(puts_per_txn as usize)
+            .map(|from| async move {
+                if stop.is_set() {
+                    return Err(Interrupted.into());
+                }
+                let numbers = from..puts.min(from + puts_per_txn);
+                let filled = self.fill_some(data, numbers).await;
+                filled.context("cannot write the keys")
+            });
         let fills = stream::iter(fills).buffer_unordered(FILLS_IN_FLIGHT);
         fills.try_collect::<()>().await
     }
@@ -97,6 +100,7 @@ impl Cluster {
                 let value = data.values.pick(&mut rng);
                 self.write(&transaction, position, &key, &value, None);
             }
+
             match transaction.commit().await {
                 Ok(_) => return Ok(()),
                 Err(failed) => transaction = failed.on_error().await?,
@@ -109,6 +113,7 @@ impl Cluster {
         let mut versions = Versions::none(keys);
         let (start, end) = self.layout.subspace(b'c');
         let transaction = self.connection.database().create_trx()?;
+
         let range = RangeOption::from((start.as_ref(), end.as_ref()));
         let mut items = transaction.get_ranges_keyvalues(range, true);
         while let Some(item) = items.try_next().await? {
@@ -162,15 +167,17 @@ impl Cluster {
         if self.is_first_in_batch {
             transaction.set_raw_option(FIRST_IN_BATCH, None)?;
         }
-        let held = transaction.get(&self.layout.current(key), false).await?;
-        let revision = held.as_deref().map_or(0, revision_of);
+
+        let stored = transaction.get(&self.layout.current(key), false).await?;
+        let revision = stored.as_deref().map_or(0, revision_of);
         if expected.is_some_and(|expected| expected != revision) {
             return Ok(Some(PutIf {
                 succeeded: false,
                 revision,
             }));
         }
-        self.write(transaction, 0, key, value, held.as_deref());
+
+        self.write(transaction, 0, key, value, stored.as_deref());
         Ok(None)
     }
 
@@ -187,6 +194,7 @@ impl Cluster {
             main: 0,
             sub: position,
         };
+
         let mut current = BytesMut::with_capacity(STAMP_BYTES + value.len() + size_of::<u32>());
         current.put_bytes(0, STAMP_BYTES);
         current.put_slice(value);
@@ -196,7 +204,7 @@ impl Cluster {
         let stamped = MutationType::SetVersionstampedValue;
         transaction.atomic_op(&key_of_current, &current, stamped);
 
-        let replaced = replaced.and_then(|held| held.get(..STAMP_BYTES));
+        let replaced = replaced.and_then(|record| record.get(..STAMP_BYTES));
         let change = [replaced.unwrap_or_default(), key, value].concat();
         let stamped = MutationType::SetVersionstampedKey;
         transaction.atomic_op(&stamped_key(&self.layout.history(at)), &change, stamped);

@@ -73,18 +73,20 @@ impl Connection {
         let Some(first) = endpoints.first() else {
             return Ok(Vec::new());
         };
+
         let login = Login::open(dialer, first).await?;
         let mut connections = Vec::new();
         for number in numbers {
             let endpoint = &endpoints[number as usize % endpoints.len()];
             let opened = H2Channel::open(endpoint, login.clone());
-            let wire = dialer.in_time(endpoint, opened).await?;
+            let channel = dialer.in_time(endpoint, opened).await?;
             connections.push(Self {
-                kv: Kv::new(wire.clone())?,
-                lists: KvClient::new(wire.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
-                watch: WatchClient::new(wire.clone())
+                kv: Kv::new(channel.clone())?,
+                lists: KvClient::new(channel.clone())
                     .max_decoding_message_size(MESSAGE_LIMIT_BYTES),
-                lease: LeaseClient::new(wire),
+                watch: WatchClient::new(channel.clone())
+                    .max_decoding_message_size(MESSAGE_LIMIT_BYTES),
+                lease: LeaseClient::new(channel),
             });
         }
         Ok(connections)
@@ -105,6 +107,7 @@ impl Login {
         let Some(token) = log_in(dialer, endpoint).await? else {
             return Ok(None);
         };
+
         let login = Arc::new(Self {
             token: ArcSwap::from_pointee(token),
             refused: Notify::new(),
@@ -149,6 +152,7 @@ impl H2Channel {
             .stream()
             .await
             .map_err(|error| error_chain(&error))?;
+
         let mut http2 = h2::client::Builder::new();
         http2
             .enable_push(false)
@@ -158,11 +162,13 @@ impl H2Channel {
         let opened = http2.handshake(stream).await;
         let (requests, mut connection) = opened.map_err(|error| error_chain(&error))?;
         let pings = connection.ping_pong();
-        // The connection's result can be dropped, because calls in flight receive the error.
+
         let awaiting_headers = PendingCalls::default();
-        let others = awaiting_headers.clone();
-        let driven = driver.drive(connection, move || others.count() > 1);
+        let calls = awaiting_headers.clone();
+        let driven = driver.drive(connection, move || calls.count() > 1);
+        // The connection's result can be dropped, because calls in flight receive the error.
         let driving = crate::task::spawn(driven.map(drop));
+
         let unfinished = PendingCalls::default();
         let (interval, ping_timeout) = (endpoint.keepalive_time, endpoint.keepalive_timeout);
         // As in etcdctl, an interval of 0 disables keepalive pings.
@@ -175,6 +181,7 @@ impl H2Channel {
                 ping_timeout,
             ));
         }
+
         Ok(Self {
             requests,
             awaiting_headers,
@@ -232,6 +239,7 @@ impl H2Channel {
         }
         let head = Request::from_parts(head, ());
         let (response, stream) = self.begin(head)?;
+
         // A unary body is ready immediately, so it needs no task.
         let mut upload = Box::pin(upload(body, stream));
         match upload.as_mut().now_or_never() {
@@ -272,6 +280,7 @@ async fn upload(mut body: Body, mut stream: SendStream<Bytes>) -> Result<(), Sta
         if is_last {
             return Ok(());
         }
+
         chunk = match ahead {
             Some(ahead) => ahead?,
             None => next(&mut body).await?,
@@ -305,6 +314,7 @@ impl Future for PendingResponse {
         {
             login.refused.notify_one();
         }
+
         let unfinished = self.unfinished.take();
         Poll::Ready(Ok(response.map(|body| ResponseBody(body, unfinished))))
     }

@@ -37,6 +37,7 @@ impl Log {
                 .context("cannot preallocate the log file")?;
         }
         file.sync_all().context("cannot sync the log file")?;
+
         let (log, records) = mpsc::channel(WAITING_MAX);
         thread::Builder::new()
             .name("log".to_owned())
@@ -58,7 +59,7 @@ impl Log {
 fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
     let mut bytes = Vec::new();
     let mut waiters = Vec::new();
-    let mut at = 0;
+    let mut offset = 0;
     while let Some(first) = records.blocking_recv() {
         let mut next = Some(first);
         while let Some((key, value, durable)) = next {
@@ -68,7 +69,8 @@ fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
             let has_capacity = bytes.len() < SYNCED_BYTES_MAX;
             next = has_capacity.then(|| records.try_recv().ok()).flatten();
         }
-        if let Err(error) = append(file, &bytes, &mut at) {
+
+        if let Err(error) = append(file, &bytes, &mut offset) {
             // Ignore write errors: the terminal may be gone.
             let _ = writeln!(
                 io::stderr(),
@@ -76,6 +78,7 @@ fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
             );
             return;
         }
+
         bytes.clear();
         for durable in waiters.drain(..) {
             // The writer may have stopped waiting.
@@ -84,17 +87,18 @@ fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
     }
 }
 
-/// Writes and syncs `bytes` at offset `at`, wrapping to the start of the file if they do not fit.
-fn append(file: &File, bytes: &[u8], at: &mut usize) -> Result<()> {
+/// Writes and syncs `bytes` at `offset`, wrapping to the start of the file if they do not fit.
+fn append(file: &File, bytes: &[u8], offset: &mut usize) -> Result<()> {
     if bytes.len() > FILE_BYTES {
         bail!("{} bytes exceed the size of the log file", bytes.len());
     }
-    if *at + bytes.len() > FILE_BYTES {
-        *at = 0;
+    if *offset + bytes.len() > FILE_BYTES {
+        *offset = 0;
     }
-    file.write_all_at(bytes, *at as u64)?;
+
+    file.write_all_at(bytes, *offset as u64)?;
     file.sync_data()?;
-    *at += bytes.len();
+    *offset += bytes.len();
     Ok(())
 }
 

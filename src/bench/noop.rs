@@ -81,8 +81,10 @@ pub async fn serve(args: NoopArgs) -> Result<()> {
         .context("cannot listen")?;
     let port = listener.address().map_or(0, |address| address.port());
     let noop = Noop::new(&args)?;
+
     let mut stdout = std::io::stdout();
     writeln!(stdout, "{port}").and_then(|()| stdout.flush())?;
+
     let defaults = Layers::merge(&RawSettings::default(), |_| None, None)?;
     let limits = Settings::validate(&defaults)?.limits(CONNECTIONS_MAX);
     let keys = KeyService::new(noop.clone(), REQUEST_BYTES_MAX);
@@ -164,7 +166,8 @@ impl Noop {
             header: self.header(),
             ..RangeResponse::default()
         };
-        if let Some(kept) = self
+
+        if let Some(storage) = self
             .0
             .storage
             .as_ref()
@@ -172,10 +175,11 @@ impl Noop {
         {
             response
                 .kvs
-                .extend(kept.table.read().get(&request.key).cloned());
+                .extend(storage.table.read().get(&request.key).cloned());
             response.count = response.kvs.len() as i64;
             return response;
         }
+
         if request.range_end.is_empty() {
             response.count = 1;
             response.kvs.push(KeyValue {
@@ -184,12 +188,14 @@ impl Noop {
             });
             return response;
         }
+
         let from = self.0.kvs.partition_point(|kv| kv.key < request.key);
         let found = &self.0.kvs[from..];
         response.count = found.len() as i64;
         if request.count_only {
             return response;
         }
+
         let limit = match request.limit {
             0 => found.len(),
             limit => found.len().min(limit as usize),
@@ -205,11 +211,12 @@ impl Noop {
     }
 
     async fn write(&self, request: PutRequest) -> GrpcResult<PutResponse> {
-        if let Some(kept) = &self.0.storage {
-            let written = kept.write(&request);
+        if let Some(storage) = &self.0.storage {
+            let written = storage.write(&request);
             let failed = |_| Status::unavailable("the bare server's log has failed");
             written.await.map_err(failed)?;
         }
+
         let revision = self.0.revision.fetch_add(1, Ordering::Relaxed) + 1;
         if self.0.watching.load(Ordering::Relaxed) > 0 {
             self.notify_watchers(request, revision).await;
@@ -236,6 +243,7 @@ impl Noop {
                 response: Some(response),
             });
         }
+
         Ok(TxnResponse {
             header: self.header(),
             succeeded: true,
@@ -249,8 +257,8 @@ impl Noop {
         &self,
         work: impl Future<Output = GrpcResult<T>> + Send + 'a,
     ) -> impl Future<Output = GrpcResult<T>> + Send + 'a {
-        let waits = self.0.storage.is_some() || self.0.watching.load(Ordering::Relaxed) > 0;
-        match waits {
+        let may_wait = self.0.storage.is_some() || self.0.watching.load(Ordering::Relaxed) > 0;
+        match may_wait {
             true => Either::Right(work.boxed()),
             false => Either::Left(ready(work.now_or_never().unwrap_or_else(|| {
                 Err(Status::unavailable(
@@ -274,6 +282,7 @@ impl Noop {
             .filter(|watcher| watcher.wants(&kv.key))
             .map(|watcher| (watcher.id, watcher.stream.clone()))
             .collect();
+
         for (watch_id, stream) in interested {
             let response = WatchResponse {
                 header: self.header(),
@@ -305,7 +314,7 @@ impl BareStorage {
     /// Creates the table, with a separate copy of `value` for each key.
     fn new(keys: &Keys, value: &Bytes) -> Result<Self> {
         let keys = (0..keys.count()).map(|index| keys.key(index));
-        let kept = keys.map(|key| {
+        let entries = keys.map(|key| {
             let value = Bytes::copy_from_slice(value);
             (
                 key.clone(),
@@ -316,7 +325,7 @@ impl BareStorage {
             )
         });
         Ok(Self {
-            table: RwLock::new(kept.collect()),
+            table: RwLock::new(entries.collect()),
             log: Log::open()?,
         })
     }
@@ -324,13 +333,14 @@ impl BareStorage {
     async fn write(&self, request: &PutRequest) -> Result<()> {
         let (key, value) = (&request.key, &request.value);
         self.log.write(key.clone(), value.clone()).await?;
+
         // Copy the bytes, because slices of a request would keep its whole buffer alive.
         let (key, value) = (Bytes::copy_from_slice(key), Bytes::copy_from_slice(value));
-        let kept = KeyValue {
+        let kv = KeyValue {
             value,
             ..key_value(key.clone())
         };
-        self.table.write().insert(key, kept);
+        self.table.write().insert(key, kv);
         Ok(())
     }
 }
@@ -459,6 +469,7 @@ impl Watch for Noop {
             }
             noop.forget_stream(&stream);
         });
+
         Ok(Response::new(Box::pin(ReceiverStream::new(responses))))
     }
 }

@@ -94,15 +94,19 @@ impl Session for ShardGetSession {
 /// Writes every key once.
 pub async fn prefill(client: &ShardClient, data: &Data, stop: &Stop) -> Result<()> {
     let mut rng = SmallRng::seed_from_u64(data.seed);
-    let at_once = (BATCH_BYTES / (data.keys.key_bytes() + data.values.value_bytes() + 32)).max(1);
+    let pairs_per_batch =
+        (BATCH_BYTES / (data.keys.key_bytes() + data.values.value_bytes() + 32)).max(1);
     let count = data.keys.count();
-    let batches = (0..count).step_by(at_once).map(|from| {
+    let batches = (0..count).step_by(pairs_per_batch).map(|from| {
         let pair = |number| Pair {
             key: data.keys.key(number),
             value: data.values.pick(&mut rng),
         };
-        (from..count.min(from + at_once as u64)).map(pair).collect()
+        (from..count.min(from + pairs_per_batch as u64))
+            .map(pair)
+            .collect()
     });
+
     let sent = batches.map(|pairs: Vec<Pair>| async move {
         if stop.is_set() {
             return Err(Interrupted.into());
@@ -113,13 +117,14 @@ pub async fn prefill(client: &ShardClient, data: &Data, stop: &Stop) -> Result<(
         .buffer_unordered(BATCHES_IN_FLIGHT)
         .try_collect::<()>()
         .await?;
+
     client.close().await;
     Ok(())
 }
 
 async fn write(client: &ShardClient, pairs: Vec<Pair>) -> Result<(), Status> {
     match client.upsert(pairs.clone()).await {
-        // The batch spans two partitions.
+        // The batch spans two partitions, so its keys are put one by one.
         Err(status) if status.code() == Code::InvalidArgument => {
             for Pair { key, value } in pairs {
                 client.put(key, value).await?;

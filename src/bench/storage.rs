@@ -106,6 +106,7 @@ impl StorageArgs {
             settle: self.settle,
         };
         let mut meters: Vec<_> = sides.all.iter().map(meter).collect();
+
         for spec in &self.data_dir {
             let invalid = |why: &str| UsageError::new(format!("--data-dir {spec}: {why}"));
             let (name, path) = spec
@@ -131,6 +132,7 @@ impl Meter<'_> {
     pub async fn read(&self, stop: &Stop) -> Result<Reading> {
         let message = format!("waiting for the background writes of {}", self.side.name);
         let line = progress::status().with_message(message);
+
         let idle_bytes = (IDLE_BYTES_PER_SECOND * self.settle.as_secs_f64()) as u64;
         let mut reading = self.read_processes()?;
         for _ in 0..SETTLE_WINDOWS_MAX {
@@ -143,6 +145,7 @@ impl Meter<'_> {
             }
         }
         line.finish_and_clear();
+
         let sizes = self.directories.iter().map(|path| {
             disk_bytes(path).with_context(|| format!("cannot read {}", path.display()))
         });
@@ -189,6 +192,7 @@ impl Reading {
             |count: Option<u64>| Some(round(ratio(count? as f64, value_bytes as f64)?, 3));
         let (written, watched) = (growth(Self::written), growth(Self::watched_written));
         let device = growth(|reading| reading.device_bytes);
+
         Storage {
             server: server.to_owned(),
             value_bytes,

@@ -50,6 +50,7 @@ impl Kv {
             *head.headers_mut() = headers.clone();
             Ok::<_, Status>(head)
         };
+
         Ok(Self {
             range: head("/etcdserverpb.KV/Range")?,
             put: head("/etcdserverpb.KV/Put")?,
@@ -93,11 +94,13 @@ impl Kv {
 }
 
 async fn call<Q: Message, A: Message + Default>(
-    wire: &mut H2Channel,
+    channel: &mut H2Channel,
     head: &Request<()>,
     request: impl Borrow<Q>,
 ) -> Result<A, Status> {
-    let waiting = wire.send_unary(head.clone(), framed::<Q>(request)?).await?;
+    let waiting = channel
+        .send_unary(head.clone(), framed::<Q>(request)?)
+        .await?;
     let (head, ResponseBody(body, _unfinished)) = waiting.await?.into_parts();
     check(&head.headers)?;
     if !head.status.is_success() {
@@ -133,6 +136,7 @@ async fn received<A: Message + Default>(mut body: RecvStream) -> Result<A, Statu
             first = chunk;
             continue;
         }
+
         if all.is_empty() {
             all.reserve(announced_bytes(&first));
             all.extend_from_slice(&first);
@@ -142,6 +146,7 @@ async fn received<A: Message + Default>(mut body: RecvStream) -> Result<A, Statu
             return Err(Status::resource_exhausted("the response is too large"));
         }
     }
+
     check(&body.trailers().await?.unwrap_or_default())?;
     unframed(if all.is_empty() { first } else { all.freeze() })
 }
@@ -165,6 +170,7 @@ fn unframed<A: Message + Default>(mut bytes: Bytes) -> Result<A, Status> {
     if bytes.get_u32() as usize != bytes.len() {
         return Err(malformed("length does not match the prefix"));
     }
+
     A::decode(bytes).map_err(|error| malformed(&error.to_string()))
 }
 

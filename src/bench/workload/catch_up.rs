@@ -50,6 +50,7 @@ impl Session for CatchUpSession {
                 "the server has too few revisions: lower --revisions, or write more first";
             return Err(Status::out_of_range(message));
         }
+
         let create = WatchCreateRequest {
             key: ZERO.into(),
             range_end: ZERO.into(),
@@ -61,6 +62,7 @@ impl Session for CatchUpSession {
         };
         let (_open, requests) = held_open(vec![request]);
         let mut responses = self.watch.watch(requests).await?.into_inner();
+
         while let Some(response) = responses.message().await? {
             if response.canceled {
                 return Err(Status::out_of_range(response.cancel_reason));

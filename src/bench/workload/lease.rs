@@ -69,6 +69,7 @@ impl LeaseSession {
             // The server may send response headers only after the first request.
             None => self.open(LeaseKeepAliveRequest { id }).await?,
         };
+
         let response = stream.responses.message().await?.ok_or_else(ended)?;
         self.keep_alives = Some(stream);
         if response.ttl <= 0 {

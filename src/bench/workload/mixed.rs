@@ -27,6 +27,7 @@ impl MixedSession {
             values,
         } = slot;
         let rng = SmallRng::from_rng(picker.rng());
+
         let slot = |picker| ClientSlot {
             number,
             clients,

@@ -83,7 +83,8 @@ impl<C: Clone> ClientSlot<C> {
 /// Picks the key of each request.
 pub struct Picker {
     keys: Arc<Keys>,
-    /// For sequential keys, the worker's index and the number of workers, which interleave.
+    /// For sequential keys, the worker's index and the number of workers. The workers take the keys
+    /// in turn.
     order: Option<(u64, u64)>,
     rng: SmallRng,
 }

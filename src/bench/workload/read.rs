@@ -65,6 +65,7 @@ impl RangeSession {
             lists: slot.client.lists,
             stream: false,
         };
+
         if let &Workload::Range {
             serializable,
             keys_only,
@@ -128,7 +129,8 @@ impl PageSession {
                 key.push(0);
                 self.next.key = key.into();
                 if self.next.revision == 0 {
-                    self.next.revision = response.header.as_ref().map_or(0, |it| it.revision);
+                    self.next.revision =
+                        response.header.as_ref().map_or(0, |header| header.revision);
                 }
             }
             _ => self.next = self.first.clone(),

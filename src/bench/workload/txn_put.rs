@@ -73,6 +73,7 @@ impl Versions {
             for kv in &page.kvs {
                 versions.add(keys, &kv.key, kv.mod_revision);
             }
+
             match page.kvs.last() {
                 Some(last) if page.more => from = successor(&last.key),
                 _ => return Ok(versions),
@@ -127,6 +128,7 @@ impl<W: Writer> Session for TxnPutSession<W> {
             let response = self.put_if(key, 0).await?;
             return Ok(if response.succeeded { CREATE } else { CONFLICT });
         }
+
         let slot = self.picker.index(index, self.revisions.len() as u64);
         let key = self.picker.keys().key(self.first + slot * self.stride);
         let known = &self.revisions[slot as usize];
