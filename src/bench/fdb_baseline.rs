@@ -132,26 +132,26 @@ impl Cluster {
     ) -> Result<PutIf, FdbError> {
         let mut transaction = self.connection.database().create_trx()?;
         loop {
-            let error = match self.prepare(&transaction, key, value, expected).await {
+            let prepared = self.prepare(&transaction, key, value, expected).await;
+            match prepared {
+                Ok(None) => {}
                 Ok(Some(conflict)) => return Ok(conflict),
-                Ok(None) => {
-                    let stamp = transaction.get_versionstamp();
-                    match transaction.commit().await {
-                        Ok(_) => {
-                            return Ok(PutIf {
-                                succeeded: true,
-                                revision: revision_of(&stamp.await?),
-                            });
-                        }
-                        Err(failed) => {
-                            transaction = failed.on_error().await?;
-                            continue;
-                        }
-                    }
+                Err(error) => {
+                    transaction = transaction.on_error(error).await?;
+                    continue;
                 }
-                Err(error) => error,
-            };
-            transaction = transaction.on_error(error).await?;
+            }
+
+            let stamp = transaction.get_versionstamp();
+            match transaction.commit().await {
+                Ok(_) => {
+                    return Ok(PutIf {
+                        succeeded: true,
+                        revision: revision_of(&stamp.await?),
+                    });
+                }
+                Err(failed) => transaction = failed.on_error().await?,
+            }
         }
     }
 

@@ -132,7 +132,11 @@ impl Login {
 async fn log_in(dialer: &Dialer, endpoint: &Endpoint) -> Result<Option<HeaderMap>> {
     let mut token = dialer.token(endpoint).await?;
     let (metadata, ..) = token.call(tonic::Request::new(()))?.into_parts();
-    Ok(Some(metadata.into_headers()).filter(|headers| !headers.is_empty()))
+    let headers = metadata.into_headers();
+    if headers.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(headers))
 }
 
 /// One HTTP/2 connection, shared by its clones and closed when the last is dropped.
@@ -170,15 +174,16 @@ impl H2Channel {
         let driving = crate::task::spawn(driven.map(drop));
 
         let unfinished = PendingCalls::default();
-        let (interval, ping_timeout) = (endpoint.keepalive_time, endpoint.keepalive_timeout);
         // As in etcdctl, an interval of 0 disables keepalive pings.
-        if let Some(pings) = pings.filter(|_| !interval.is_zero()) {
+        if let Some(pings) = pings
+            && !endpoint.keepalive_time.is_zero()
+        {
             crate::task::spawn(keep_alive(
                 driving,
                 pings,
                 unfinished.clone(),
-                interval,
-                ping_timeout,
+                endpoint.keepalive_time,
+                endpoint.keepalive_timeout,
             ));
         }
 
@@ -264,7 +269,8 @@ async fn keep_alive(
         if unfinished.count() > 0 {
             let pong = timeout(ping_timeout, pings.ping(Ping::opaque())).await;
             if !matches!(pong, Ok(Ok(_))) {
-                return driving.abort();
+                driving.abort();
+                return;
             }
         }
     }

@@ -66,8 +66,10 @@ fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
             bytes.extend_from_slice(&key);
             bytes.extend_from_slice(&value);
             waiters.push(durable);
-            let has_capacity = bytes.len() < SYNCED_BYTES_MAX;
-            next = has_capacity.then(|| records.try_recv().ok()).flatten();
+            if bytes.len() >= SYNCED_BYTES_MAX {
+                break;
+            }
+            next = records.try_recv().ok();
         }
 
         if let Err(error) = append(file, &bytes, &mut offset) {

@@ -134,6 +134,12 @@ impl Noop {
     fn new(args: &NoopArgs) -> Result<Self> {
         let keys = Keys::new(&args.prefix, args.key_size, args.key_space);
         let value = Values::new(args.value_size, 1).pick(&mut SmallRng::seed_from_u64(1));
+        let storage = if args.bare {
+            Some(BareStorage::new(&keys, &value)?)
+        } else {
+            None
+        };
+
         let kv = |index| KeyValue {
             value: value.clone(),
             ..key_value(keys.key(index))
@@ -145,10 +151,7 @@ impl Noop {
             leases: AtomicI64::new(1),
             watchers: Mutex::default(),
             watching: AtomicUsize::new(0),
-            storage: args
-                .bare
-                .then(|| BareStorage::new(&keys, &value))
-                .transpose()?,
+            storage,
         })))
     }
 
@@ -167,11 +170,8 @@ impl Noop {
             ..RangeResponse::default()
         };
 
-        if let Some(storage) = self
-            .0
-            .storage
-            .as_ref()
-            .filter(|_| request.range_end.is_empty())
+        if let Some(storage) = &self.0.storage
+            && request.range_end.is_empty()
         {
             response
                 .kvs
@@ -258,14 +258,16 @@ impl Noop {
         work: impl Future<Output = GrpcResult<T>> + Send + 'a,
     ) -> impl Future<Output = GrpcResult<T>> + Send + 'a {
         let may_wait = self.0.storage.is_some() || self.0.watching.load(Ordering::Relaxed) > 0;
-        match may_wait {
-            true => Either::Right(work.boxed()),
-            false => Either::Left(ready(work.now_or_never().unwrap_or_else(|| {
-                Err(Status::unavailable(
-                    "a watcher was created during the request",
-                ))
-            }))),
+        if may_wait {
+            return Either::Right(work.boxed());
         }
+
+        let result = work.now_or_never().unwrap_or_else(|| {
+            Err(Status::unavailable(
+                "a watcher was created during the request",
+            ))
+        });
+        Either::Left(ready(result))
     }
 
     async fn notify_watchers(&self, request: PutRequest, revision: i64) {
@@ -315,14 +317,11 @@ impl BareStorage {
     fn new(keys: &Keys, value: &Bytes) -> Result<Self> {
         let keys = (0..keys.count()).map(|index| keys.key(index));
         let entries = keys.map(|key| {
-            let value = Bytes::copy_from_slice(value);
-            (
-                key.clone(),
-                KeyValue {
-                    value,
-                    ..key_value(key)
-                },
-            )
+            let kv = KeyValue {
+                value: Bytes::copy_from_slice(value),
+                ..key_value(key.clone())
+            };
+            (key, kv)
         });
         Ok(Self {
             table: RwLock::new(entries.collect()),
@@ -331,11 +330,12 @@ impl BareStorage {
     }
 
     async fn write(&self, request: &PutRequest) -> Result<()> {
-        let (key, value) = (&request.key, &request.value);
+        let PutRequest { key, value, .. } = request;
         self.log.write(key.clone(), value.clone()).await?;
 
         // Copy the bytes, because slices of a request would keep its whole buffer alive.
-        let (key, value) = (Bytes::copy_from_slice(key), Bytes::copy_from_slice(value));
+        let key = Bytes::copy_from_slice(key);
+        let value = Bytes::copy_from_slice(value);
         let kv = KeyValue {
             value,
             ..key_value(key.clone())

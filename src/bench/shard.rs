@@ -32,14 +32,19 @@ pub struct ShardPutSession {
 impl ShardPutSession {
     /// Creates a client for the `put` workload.
     pub fn new(slot: ClientSlot, is_numbered: bool) -> Self {
+        let id = if is_numbered {
+            Some(RequestId {
+                client: ClientId::register().to_string(),
+                ..RequestId::default()
+            })
+        } else {
+            None
+        };
         Self {
             kv: slot.client.kv,
             picker: slot.picker,
             values: slot.values,
-            id: is_numbered.then(|| RequestId {
-                client: ClientId::register().to_string(),
-                ..RequestId::default()
-            }),
+            id,
         }
     }
 }
@@ -84,10 +89,11 @@ impl Session for ShardGetSession {
             key: self.picker.key(index),
             stale: self.stale,
         };
-        match self.kv.shard_get(request).await?.found {
-            true => Ok(0),
-            false => Err(Status::not_found("key not found: add --prefill")),
+        let response = self.kv.shard_get(request).await?;
+        if !response.found {
+            return Err(Status::not_found("key not found: add --prefill"));
         }
+        Ok(0)
     }
 }
 

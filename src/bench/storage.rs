@@ -146,14 +146,19 @@ impl Meter<'_> {
         }
         line.finish_and_clear();
 
+        reading.disk_bytes = if self.directories.is_empty() {
+            self.database_bytes().await
+        } else {
+            Some(self.directory_bytes()?)
+        };
+        Ok(reading)
+    }
+
+    fn directory_bytes(&self) -> Result<u64> {
         let sizes = self.directories.iter().map(|path| {
             disk_bytes(path).with_context(|| format!("cannot read {}", path.display()))
         });
-        reading.disk_bytes = match self.directories.is_empty() {
-            true => self.database_bytes().await,
-            false => Some(sizes.sum::<Result<u64>>()?),
-        };
-        Ok(reading)
+        sizes.sum()
     }
 
     fn read_processes(&self) -> Result<Reading> {
@@ -190,7 +195,8 @@ impl Reading {
             |read: fn(&Self) -> Option<u64>| Some(read(self)?.saturating_sub(read(before)?));
         let per_value_byte =
             |count: Option<u64>| Some(round(ratio(count? as f64, value_bytes as f64)?, 3));
-        let (written, watched) = (growth(Self::written), growth(Self::watched_written));
+        let written = growth(Self::written);
+        let watched = growth(Self::watched_written);
         let device = growth(|reading| reading.device_bytes);
 
         Storage {
@@ -262,6 +268,10 @@ impl Storage {
 /// Returns the bytes that the block devices of `directories` have received since the machine started,
 /// or `None` if there is no directory or one of them has no such device.
 fn device_bytes(directories: &[PathBuf]) -> Option<u64> {
+    if directories.is_empty() {
+        return None;
+    }
+
     let device = |path: &PathBuf| Some(fs::metadata(path).ok()?.dev() as Dev);
     let devices: BTreeSet<_> = directories.iter().map(device).collect::<Option<_>>()?;
     let written = |device: &Dev| {
@@ -270,17 +280,18 @@ fn device_bytes(directories: &[PathBuf]) -> Option<u64> {
         let sectors = numbers.split_whitespace().nth(WRITTEN_SECTORS_FIELD)?;
         Some(sectors.parse::<u64>().ok()? * BLOCK_BYTES)
     };
-    let bytes = devices.iter().map(written).sum::<Option<u64>>();
-    bytes.filter(|_| !devices.is_empty())
+    devices.iter().map(written).sum()
 }
 
 /// Returns the allocated size of a directory's contents, without following symbolic links.
 fn disk_bytes(directory: &Path) -> io::Result<u64> {
     let entry_bytes = |entry: io::Result<fs::DirEntry>| {
         let entry = entry?;
-        match entry.metadata()? {
-            metadata if metadata.is_dir() => disk_bytes(&entry.path()),
-            metadata => Ok(metadata.blocks() * BLOCK_BYTES),
+        let metadata = entry.metadata()?;
+        if metadata.is_dir() {
+            disk_bytes(&entry.path())
+        } else {
+            Ok(metadata.blocks() * BLOCK_BYTES)
         }
     };
     let sizes = fs::read_dir(directory)?.map(|entry| match entry_bytes(entry) {

@@ -63,15 +63,18 @@ impl<C: Clone> ClientSlot<C> {
     /// Creates the slot of client `number` on the connection `client`.
     pub fn new(worker: &Worker, number: u64, client: &C) -> Self {
         let data = &worker.plan.data;
+        let order = if data.sequential {
+            Some((worker.number as u64, worker.workers as u64))
+        } else {
+            None
+        };
         Self {
             number,
             clients: worker.plan.load.clients,
             client: client.clone(),
             picker: Picker {
                 keys: data.keys.clone(),
-                order: data
-                    .sequential
-                    .then_some((worker.number as u64, worker.workers as u64)),
+                order,
                 // `seed_from_u64` produces unrelated sequences from adjacent seeds.
                 rng: SmallRng::seed_from_u64(data.seed.wrapping_add(number)),
             },
