@@ -17,10 +17,11 @@ use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 use tonic::Status;
 
-/// kube-apiserver shares a lease among this many events, for at most this long and for at most this
-/// part of the TTL.
+/// kube-apiserver shares a lease among at most this many events.
 const LEASE_EVENTS: u64 = 1000;
+/// It attaches events to a lease for at most this long.
 const LEASE_REUSE: Duration = Duration::from_secs(60);
+/// That time is also limited to the TTL divided by this number.
 const LEASE_REUSE_PART: u32 = 20;
 
 /// One API server of a cluster.
@@ -58,8 +59,10 @@ impl ApiServer {
         let numbers = 0..(Resource::COUNT * endpoints.len()) as u64;
         let connections = Connection::open_many(&cluster.dialer, endpoints, numbers).await?;
         let clients = connections.chunks(endpoints.len()).zip(number..);
-        let clients =
-            Vec::from_iter(clients.map(|(it, first)| ResourceClient::new(version, it, first)));
+        let clients = Vec::from_iter(
+            clients.map(|(connections, first)| ResourceClient::new(version, connections, first)),
+        );
+
         let mut watchers = Vec::new();
         for index in 0..args.watches as usize {
             let (resource, directory) = match Resource::WATCHED.get(index) {
@@ -79,6 +82,7 @@ impl ApiServer {
                 progress_notify: true,
                 ..WatchCreateRequest::default()
             }));
+
             let (member, connection) = clients[resource as usize].next_member();
             let stream =
                 watch::open(&connection.watch, vec![WatchRequest { request_union }]).await?;
@@ -89,10 +93,14 @@ impl ApiServer {
                 member,
             });
         }
+
         let server = Self {
             cluster,
             clients,
-            caches: watchers.iter().map(|it| it.cache.clone()).collect(),
+            caches: watchers
+                .iter()
+                .map(|watcher| watcher.cache.clone())
+                .collect(),
             lease: Mutex::new(None),
         };
         Ok((server, watchers))
@@ -119,6 +127,7 @@ impl ApiServer {
             lease.events += 1;
             return Ok(lease.id);
         }
+
         let id = self.client(Resource::Event).grant(ttl).await?;
         *current = Some(SharedLease {
             id,

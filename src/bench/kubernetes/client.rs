@@ -33,7 +33,7 @@ pub(crate) struct ResourceClient {
 }
 
 impl ResourceClient {
-    /// Creates a client whose round of the `connections` starts at number `first`.
+    /// Creates a client that uses the `connections` in turn, beginning with number `first`.
     pub(crate) fn new(version: Version, connections: &[Connection], first: usize) -> Self {
         Self {
             version,
@@ -116,6 +116,7 @@ impl ResourceClient {
         if !reads_on_failure {
             txn.failure.clear();
         }
+
         let response = self.call(async move |kv| kv.txn(txn).await).await?;
         Ok(if response.succeeded {
             Written::At(revision_after(&response))
@@ -164,7 +165,9 @@ impl ResourceClient {
         let (mut lists, mut keys) = (self.next_member().1.lists.clone(), 0);
         let mut chunks = lists.range_stream(request).await?.into_inner();
         while let Some(chunk) = chunks.message().await? {
-            keys += chunk.range_response.map_or(0, |it| it.kvs.len() as u64);
+            keys += chunk
+                .range_response
+                .map_or(0, |range| range.kvs.len() as u64);
         }
         Ok(keys)
     }

@@ -34,7 +34,8 @@ pub struct Cluster {
 pub struct Clusters(pub Vec<Rc<Cluster>>);
 
 impl Clusters {
-    /// Adds the clusters, and creates their instances. After an error, it holds those that exist.
+    /// Adds the clusters and creates their instances. After an error, `self` holds the clusters
+    /// that exist, so that they can be deleted.
     pub async fn create(
         &mut self,
         args: &KubernetesArgs,
@@ -50,10 +51,12 @@ impl Clusters {
                 created,
             }));
         };
+
         let Some(count) = args.tenants else {
             add(dialer, None);
             return Ok(());
         };
+
         let operator = dialer.connect().await?;
         if operator.selection().await?.is_none() {
             if client.endpoints.len() as u64 != count {
@@ -75,6 +78,7 @@ impl Clusters {
             }
             return Ok(());
         }
+
         let bar = progress::counted("creating", "tenants");
         let mut instances = InstancesClient::new(operator.transport.clone());
         for number in (1..=count).take_while(|_| !stop.is_set()) {
@@ -95,7 +99,7 @@ impl Clusters {
 
     /// Returns the number of nodes that have been written to each cluster.
     pub fn nodes(&self) -> u64 {
-        self.0.last().map_or(0, |it| it.objects.nodes())
+        self.0.last().map_or(0, |cluster| cluster.objects.nodes())
     }
 
     /// Writes the objects that clusters of `size` still lack. With `reuse`, those of an earlier run
@@ -103,12 +107,13 @@ impl Clusters {
     pub async fn grow(&self, size: Size, reuse: bool, stop: &Stop) -> Result<()> {
         let bar = progress::counted("writing", "objects");
         let nodes = size.nodes.saturating_sub(self.nodes());
-        let added = Resource::WATCHED.map(|it| Size { nodes, ..size }.objects(it));
+        let added = Resource::WATCHED.map(|resource| Size { nodes, ..size }.objects(resource));
         let (total, done) = (added.iter().sum::<u64>() * size.clusters, Cell::new(0));
         let advance = |count| {
             done.set(done.get() + count);
             progress::advance(&bar, done.get(), total);
         };
+
         let grow = async |cluster: &Rc<Cluster>| {
             let client = cluster.dialer.connect().await?;
             if reuse {
@@ -133,6 +138,7 @@ impl Clusters {
                 deleted.with_context(|| format!("cannot delete the instance {name}"))?;
                 continue;
             }
+
             let client = cluster.dialer.connect().await?;
             let (mut kv, range) = (
                 client.kv.clone(),

@@ -51,7 +51,7 @@ pub struct Outcome {
 /// The state of one cluster during a step.
 struct Running {
     api_servers: Vec<Rc<ApiServer>>,
-    /// The position of each kind in its round of the objects.
+    /// For each kind, a counter that selects the object of its next request.
     cursors: [Cell<u64>; MIX.len()],
 }
 
@@ -80,6 +80,7 @@ async fn connect(
         api_servers.push(Rc::new(server));
         all_watchers.extend(watchers);
     }
+
     let running = Running {
         api_servers,
         cursors: std::array::from_fn(|_| Cell::new(rand::random::<u32>().into())),
@@ -118,17 +119,19 @@ pub async fn run(
             (Limit::Total(requests), requests)
         }
     };
+
     let members = clusters[0].api_servers[0].cluster.dialer.endpoints().len();
-    let (start, listed) = (Instant::now(), Arc::new(Stop::default()));
+    let (start, lists_done) = (Instant::now(), Arc::new(Stop::default()));
     let step = Rc::new(Step {
         clusters,
         size,
         weights: args.traffic.weights(size),
-        gate: Gate::new(start, Duration::ZERO, limit, rate, listed.clone()),
+        gate: Gate::new(start, Duration::ZERO, limit, rate, lists_done.clone()),
         operations: Operations::new(args, start, members),
         sent: Cell::new(0),
         compactions: Cell::new(0),
     });
+
     // Dropping the set ends the watches and abandons the requests in flight.
     let _tasks = step.spawn_all(args, watchers, compactors);
     let (mut duration, mut list_error) = (args.duration, None);
@@ -137,10 +140,11 @@ pub async fn run(
             result = step.list_pods(count) => list_error = result.err(),
             () = stop.wait() => {}
         }
-        listed.set();
+        lists_done.set();
         duration = start.elapsed();
     }
     let unfinished = step.wait(planned, duration, stop).await;
+
     let mut record = step.operations.record.borrow().clone();
     record.abandoned(unfinished, 0);
     let seconds = start.elapsed().min(duration).as_secs_f64();
@@ -172,14 +176,19 @@ impl Step {
                 tasks.spawn_local(self.clone().compact(number, compactor, prefix, interval));
             }
         }
+
         if let Some(interval) = args.traffic.list_interval() {
             let count = (self.size.clusters * args.api_servers) as u32;
-            let servers = self.clusters.iter().flat_map(|it| &it.api_servers);
+            let servers = self
+                .clusters
+                .iter()
+                .flat_map(|cluster| &cluster.api_servers);
             for (number, server) in (1..=count).zip(servers) {
                 let first = interval * number / count;
                 tasks.spawn_local(self.clone().check_caches(server.clone(), first, interval));
             }
         }
+
         for _ in 0..args.traffic.clients.unwrap_or(IN_FLIGHT * args.api_servers) {
             tasks.spawn_local(self.clone().send_all());
         }
@@ -263,6 +272,7 @@ impl Step {
             let count = objects.div_ceil(kind.objects_each());
             let cursor = &running.cursors[number];
             let index = cursor.replace(cursor.get() + 1) % count * SCATTER % count;
+
             let server = &running.api_servers[ticket.index as usize % running.api_servers.len()];
             self.sent.update(|count| count + 1);
             self.operations

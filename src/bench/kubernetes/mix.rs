@@ -147,6 +147,7 @@ pub fn help() -> String {
     let lines = lines.map(|[kind, objects, value, period, rate]| {
         format!("  {kind:13}{objects:>9}{value:>9}{period:>12}{rate:>12}\n")
     });
+
     format!(
         "Load per 1000 nodes with {PODS_PER_NODE} pods each:\n{}\n\
          These are {:.0} requests per second on {} of values, not counting events. Updates are \

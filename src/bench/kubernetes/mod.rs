@@ -188,6 +188,7 @@ pub async fn run(args: KubernetesArgs, guard: &QuotaGuard) -> Result<()> {
     args.storage.meters(&sides)?;
     ask_password(&mut sides.all)?;
     let stop = stop_on_signals()?;
+
     let written = Size {
         nodes: if args.reuse { 0 } else { args.nodes },
         pods_per_node: args.pods_per_node,
@@ -196,6 +197,7 @@ pub async fn run(args: KubernetesArgs, guard: &QuotaGuard) -> Result<()> {
     guard
         .protect(&sides.all, &args.prefix, written.live_bytes(), &stop)
         .await?;
+
     // The generator and its connections share one thread, which leaves the most CPU time to a
     // local server.
     let generator = spawn_blocking(move || {
@@ -208,10 +210,11 @@ pub async fn run(args: KubernetesArgs, guard: &QuotaGuard) -> Result<()> {
 
 async fn measure_all(args: &KubernetesArgs, sides: &BenchServers, stop: &Arc<Stop>) -> Result<()> {
     let meters = args.storage.meters(sides)?;
-    // A wrong address should not show only after the earlier servers have been measured.
+    // Connect to every server first, so that a wrong address fails before any measurement.
     for meter in &meters {
         meter.connect().await?;
     }
+
     let mut report = KubernetesReport::new(args);
     let mut outcome = Ok(());
     for meter in meters.iter().take_while(|_| !stop.is_set()) {
@@ -226,6 +229,7 @@ async fn measure_all(args: &KubernetesArgs, sides: &BenchServers, stop: &Arc<Sto
             measure(args, meter, &clusters, &mut server, stop).await
         };
         outcome = outcome.and(measuring.await);
+
         if args.cleanup {
             let deleted = async { clusters.delete(args, &meter.connect().await?).await }.await;
             outcome = outcome.and(deleted.context("cannot delete the benchmark's keys"));
@@ -234,6 +238,7 @@ async fn measure_all(args: &KubernetesArgs, sides: &BenchServers, stop: &Arc<Sto
             report.servers.push(server);
         }
     }
+
     report.interrupted = stop.is_set();
     if !report.servers.is_empty() {
         args.output.print(&report, KubernetesReport::text)?;
@@ -260,18 +265,22 @@ async fn measure(
             clusters.grow(size, args.reuse, stop).await?;
         }
         check_interrupted(stop)?;
+
         let connected = load::connect_all(args, clusters).await?;
         let before = meter.read(stop).await?;
         check_interrupted(stop)?;
+
         let outcome = load::run(args, connected, size, stop).await;
         let is_complete = !stop.is_set();
         let after = meter.read(stop).await?;
+
         let readings = (&before, &after);
         let mut step = StepReport::new(&report.server, size, clusters.nodes(), &outcome, readings);
         if args.tenants.is_none() {
             let dialer = &clusters.0[0].dialer;
             step.members = MemberReport::all(dialer, &outcome.record, outcome.seconds).await;
         }
+
         let mut checked = Ok(());
         match args.max_p99 {
             _ if !is_complete => {}
@@ -288,6 +297,7 @@ async fn measure(
                 next = report.search.next(nodes, held, args.precision, max);
             }
         }
+
         report.steps.push(step);
         if let Some(error) = outcome.list_error {
             bail!("cannot list all pods on {}: {error}", report.server);
@@ -321,6 +331,7 @@ impl KubernetesArgs {
             return Err(UsageError::new("give either --tenant or --tenants"));
         }
         bounded("--precision", self.precision, 100)?;
+
         for (flag, is_zero) in [
             ("--duration", self.duration.is_zero()),
             ("--event-ttl", self.event_ttl == 0),
@@ -330,6 +341,7 @@ impl KubernetesArgs {
                 return Err(UsageError::new(format!("{flag} must be more than 0")));
             }
         }
+
         let servers = &self.servers;
         let sides = ServerArgs {
             watch_pid: servers.watch_pid.clone(),

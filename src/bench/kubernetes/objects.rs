@@ -134,7 +134,7 @@ impl Objects {
     }
 
     /// Adopts the objects of `size` that an earlier run has left, up to the first missing one of each
-    /// resource. `advance` gets their numbers.
+    /// resource. It calls `advance` with the number of objects that it found for each resource.
     pub(crate) async fn reuse(
         &self,
         client: &Client,
@@ -156,9 +156,11 @@ impl Objects {
                     _ => break,
                 }
             }
+
             let indexes = self.count(resource)..size.objects(resource);
-            let found =
-                Vec::from_iter(indexes.map_while(|it| stored.remove(&self.key(resource, it))));
+            let found = Vec::from_iter(
+                indexes.map_while(|index| stored.remove(&self.key(resource, index))),
+            );
             advance(found.len() as u64);
             self.revisions.borrow_mut()[resource as usize].extend(found);
         }
@@ -166,7 +168,7 @@ impl Objects {
     }
 
     /// Writes the objects that a cluster of `size` has beyond those already written. A stop leaves
-    /// the cluster incomplete. `advance` gets the size of each transaction.
+    /// the cluster incomplete. It calls `advance` with the number of objects in each transaction.
     pub async fn grow(
         &self,
         client: &Client,
@@ -184,6 +186,7 @@ impl Objects {
                 let indexes = first..to.min(first + prefill::TXN_PUTS);
                 prefill::put_all(client, indexes.map(put).collect()).await
             });
+
             let mut txns = stream::iter(txns).buffered(prefill::TXNS_IN_FLIGHT);
             while let Some(written) = txns.next().await.filter(|_| !stop.is_set()) {
                 let revisions = written

@@ -78,6 +78,7 @@ impl Operations {
                 _ => self.write(server, verb, resource, index, due).await?,
             }
             self.done(number, due);
+
             if verb == Verb::Replace {
                 for _ in 0..STARTUP_UPDATES {
                     let due = Instant::now();
@@ -88,6 +89,7 @@ impl Operations {
             }
             Ok::<_, Status>(())
         };
+
         self.pending.update(|count| count + 1);
         let result = performing.await;
         self.pending.update(|count| count - 1);
@@ -151,6 +153,7 @@ impl Operations {
             ),
         };
         let value = objects.value(resource, due);
+
         // The watch events are counted first, because they may arrive before the response.
         self.pending.update(|count| count + watchers);
         // Like kube-apiserver, retry a conflict with the key's current revision.
@@ -165,9 +168,11 @@ impl Operations {
                 key = objects.key(resource, index);
             }
         };
+
         let previous = objects.revision(resource, index);
         objects.set_revision(resource, index, revision);
         self.value_bytes.update(|sum| sum + value.len() as u64);
+
         if verb == Verb::Replace
             && let Some(replaced) = objects.replace(index, &key)
         {
@@ -187,12 +192,14 @@ impl Operations {
         let directory = objects.directory(resource);
         let revision = client.revision(&directory).await?;
         tokio::time::sleep(WHOLE_LIST_AGE).await;
+
         let due = Instant::now();
         let listed = client.list_whole(&directory, revision).await?;
         let expected = objects.count(resource);
         if listed < expected {
             return Err(missing_key());
         }
+
         if resource == Resource::Pod {
             // A pod that is being replaced exists twice.
             if listed > expected + expected.div_ceil(10) {
@@ -211,9 +218,10 @@ impl Operations {
         loop {
             let response = match watcher.stream.next().await {
                 Ok(response) => response,
-                Err(broken) => return self.failed(broken),
+                Err(reason) => return self.failed(reason),
             };
             watcher.cache.advance(&response);
+
             let written = response.events.iter().filter_map(|event| event.kv.as_ref());
             for due in written.filter_map(|kv| objects.due(&kv.value)) {
                 // A write that an earlier step abandoned may still be applied.

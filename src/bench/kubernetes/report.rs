@@ -125,8 +125,9 @@ impl ServerReport {
             let p99s = p99s.map(|kind| (kind.operations > 0).then(|| time(kind.latency.p99_us)));
             steps.add_row(cells.into_iter().chain(p99s.map(or_dash)));
         }
+
         let nodes =
-            |nodes: Option<u64>| nodes.map_or("none".to_owned(), |it| format!("{it} nodes"));
+            |nodes: Option<u64>| nodes.map_or("none".to_owned(), |count| format!("{count} nodes"));
         let best = self.steps.iter().rfind(|step| step.held == Some(true));
         format!(
             "p99 on {}, with a limit of {}: largest size held: {}, smallest missed: {}\n\n{}\n\n{}",
@@ -157,7 +158,9 @@ impl StepReport {
         let process = usage.map(|(before, after)| Process::of(before, after));
         let requests = reported_kinds().filter(|(index, _)| *index != WATCH);
         let requests: u64 = requests.map(|(index, _)| record.kind(index).len()).sum();
-        let cpu_ms = process.and_then(|it| ratio(1000.0 * it.cpu_seconds, requests as f64));
+        let cpu_ms =
+            process.and_then(|process| ratio(1000.0 * process.cpu_seconds, requests as f64));
+
         Self {
             clusters: size.clusters,
             nodes: size.nodes,
@@ -174,7 +177,7 @@ impl StepReport {
             errors: ErrorCount::all(record),
             storage: after.since(before, server, outcome.value_bytes),
             process,
-            cpu_ms_per_request: cpu_ms.map(|it| round(it, 4)),
+            cpu_ms_per_request: cpu_ms.map(|ms| round(ms, 4)),
             others: after.others_since(before).iter().map(Other::of).collect(),
         }
     }
@@ -182,7 +185,9 @@ impl StepReport {
     /// Returns whether everything succeeded and the 99th percentile of each kind is within `limit`.
     pub fn holds(&self, limit: Duration) -> bool {
         let is_fast = |((index, _), kind): ((usize, &str), &Kind)| {
-            let is_list = MIX.get(index).is_some_and(|it| it.verb == Verb::List);
+            let is_list = MIX
+                .get(index)
+                .is_some_and(|request| request.verb == Verb::List);
             let factor = if is_list { LIST_FACTOR } else { 1.0 };
             // No user waits for a whole list.
             index == WHOLE_LIST || kind.latency.p99_us <= microseconds(limit) * factor
@@ -231,6 +236,7 @@ impl StepReport {
             self.unfinished,
             latency_table(self.kinds.iter().filter(|kind| kind.operations > 0)),
         );
+
         text.extend(self.members.iter().filter_map(MemberReport::text));
         text += &format!("progress requests: {}\n", self.progress_requests);
         if let Some(cpu_ms) = self.cpu_ms_per_request {
@@ -242,7 +248,7 @@ impl StepReport {
         text.extend(
             self.others
                 .iter()
-                .map(|it| it.process.text(&it.name) + "\n"),
+                .map(|other| other.process.text(&other.name) + "\n"),
         );
         text.extend(self.errors.iter().map(|error| error.text() + "\n"));
         text

@@ -20,6 +20,7 @@ impl Search {
             true => self.largest_held = Some(nodes),
             false => self.smallest_missed = Some(nodes),
         }
+
         let low = self.largest_held.unwrap_or(0);
         match self.smallest_missed {
             None => (low < max).then(|| max.min((low as f64 * GROWTH).ceil() as u64)),

@@ -69,7 +69,7 @@ impl TrafficArgs {
     /// Returns the requests per second that `size` causes for each kind, or 0 if it is left out.
     pub(crate) fn weights(&self, size: Size) -> [f64; MIX.len()] {
         MIX.map(|kind| {
-            let is_sent = self.only.is_empty() || self.only.iter().any(|it| it == kind.name);
+            let is_sent = self.only.is_empty() || self.only.iter().any(|name| name == kind.name);
             if is_sent { size.rate(&kind) } else { 0.0 }
         })
     }
