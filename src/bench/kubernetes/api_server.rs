@@ -55,7 +55,8 @@ impl ApiServer {
         cluster: Rc<Cluster>,
         number: usize,
     ) -> Result<(Self, Vec<Watcher>)> {
-        let (version, endpoints) = (args.traffic.kubernetes_version, cluster.dialer.endpoints());
+        let version = args.traffic.kubernetes_version;
+        let endpoints = cluster.dialer.endpoints();
         let numbers = 0..(Resource::COUNT * endpoints.len()) as u64;
         let connections = Connection::open_many(&cluster.dialer, endpoints, numbers).await?;
         let clients = connections.chunks(endpoints.len()).zip(number..);

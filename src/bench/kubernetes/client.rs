@@ -118,14 +118,16 @@ impl ResourceClient {
         }
 
         let response = self.call(async move |kv| kv.txn(txn).await).await?;
-        Ok(if response.succeeded {
-            Written::At(revision_after(&response))
-        } else if reads_on_failure {
-            Written::Conflict(revision_after(&response))
-        } else {
-            let current = self.get(key.clone()).await?.kvs;
-            Written::Conflict(current.first().map_or(0, |kv| kv.mod_revision))
-        })
+        if response.succeeded {
+            return Ok(Written::At(revision_after(&response)));
+        }
+        if reads_on_failure {
+            return Ok(Written::Conflict(revision_after(&response)));
+        }
+
+        let current = self.get(key.clone()).await?.kvs;
+        let current_revision = current.first().map_or(0, |kv| kv.mod_revision);
+        Ok(Written::Conflict(current_revision))
     }
 
     /// Reads `prefix` in pages of `limit` keys, and returns the number of keys. If `revision` is 0,
@@ -136,14 +138,15 @@ impl ResourceClient {
         revision: i64,
         limit: i64,
     ) -> Result<u64, Status> {
-        let (mut request, mut keys) = (list_request(prefix, revision, limit), 0);
+        let mut request = list_request(prefix, revision, limit);
+        let mut keys = 0;
         loop {
             let page = self.call(async |kv| kv.range(&request).await).await?;
             keys += page.kvs.len() as u64;
-            let Some(last) = page.kvs.last().filter(|_| page.more) else {
-                return Ok(keys);
-            };
-            request.key = successor(&last.key);
+            match page.kvs.last() {
+                Some(last) if page.more => request.key = successor(&last.key),
+                _ => return Ok(keys),
+            }
             if request.revision == 0 {
                 request.revision = page.header.unwrap_or_default().revision;
             }
@@ -162,8 +165,11 @@ impl ResourceClient {
     }
 
     async fn stream(&self, request: RangeRequest) -> Result<u64, Status> {
-        let (mut lists, mut keys) = (self.next_member().1.lists.clone(), 0);
+        let (_, connection) = self.next_member();
+        let mut lists = connection.lists.clone();
         let mut chunks = lists.range_stream(request).await?.into_inner();
+
+        let mut keys = 0;
         while let Some(chunk) = chunks.message().await? {
             keys += chunk
                 .range_response
@@ -174,7 +180,8 @@ impl ResourceClient {
 
     /// Grants a lease and returns its ID.
     pub(crate) async fn grant(&self, ttl: i64) -> Result<i64, Status> {
-        let mut leases = self.next_member().1.lease.clone();
+        let (_, connection) = self.next_member();
+        let mut leases = connection.lease.clone();
         let granted = leases.lease_grant(LeaseGrantRequest { ttl, id: 0 }).await?;
         Ok(granted.into_inner().id)
     }

@@ -42,12 +42,12 @@ impl Clusters {
         client: &ClientArgs,
         stop: &Stop,
     ) -> Result<()> {
-        let (dialer, objects) = (Dialer::new(client)?, Objects::new(args.prefix()));
+        let dialer = Dialer::new(client)?;
+        let objects = Objects::new(args.prefix());
         let mut add = |dialer, created| {
-            let (dialer, objects) = (Arc::new(dialer), objects.clone());
             self.0.push(Rc::new(Cluster {
-                dialer,
-                objects,
+                dialer: Arc::new(dialer),
+                objects: objects.clone(),
                 created,
             }));
         };
@@ -67,31 +67,32 @@ impl Clusters {
                 )));
             }
             for endpoint in &client.endpoints {
-                let endpoints = vec![endpoint.clone()];
-                add(
-                    Dialer::new(&ClientArgs {
-                        endpoints,
-                        ..client.clone()
-                    })?,
-                    None,
-                );
+                let single_server = ClientArgs {
+                    endpoints: vec![endpoint.clone()],
+                    ..client.clone()
+                };
+                add(Dialer::new(&single_server)?, None);
             }
             return Ok(());
         }
 
         let bar = progress::counted("creating", "tenants");
         let mut instances = InstancesClient::new(operator.transport.clone());
-        for number in (1..=count).take_while(|_| !stop.is_set()) {
+        for number in 1..=count {
+            if stop.is_set() {
+                break;
+            }
             let name = format!("bench-{number:05}");
             let request = operator.request(CreateRequest {
                 name: name.clone(),
                 allowance: None,
             });
-            let is_new = match instances.create(request).await {
-                Err(status) if status.message() == Error::InstanceExists.to_string() => false,
-                created => created.map(|_| true).map_err(tenant::explain)?,
+            let created = match instances.create(request).await {
+                Ok(_) => Some(name.clone()),
+                Err(status) if status.message() == Error::InstanceExists.to_string() => None,
+                Err(status) => return Err(tenant::explain(status)),
             };
-            add(dialer.for_tenant(Some(&name)), is_new.then_some(name));
+            add(dialer.for_tenant(Some(&name)), created);
             progress::advance(&bar, number, count);
         }
         Ok(())
@@ -108,7 +109,8 @@ impl Clusters {
         let bar = progress::counted("writing", "objects");
         let nodes = size.nodes.saturating_sub(self.nodes());
         let added = Resource::WATCHED.map(|resource| Size { nodes, ..size }.objects(resource));
-        let (total, done) = (added.iter().sum::<u64>() * size.clusters, Cell::new(0));
+        let total = added.iter().sum::<u64>() * size.clusters;
+        let done = Cell::new(0);
         let advance = |count| {
             done.set(done.get() + count);
             progress::advance(&bar, done.get(), total);
@@ -140,10 +142,8 @@ impl Clusters {
             }
 
             let client = cluster.dialer.connect().await?;
-            let (mut kv, range) = (
-                client.kv.clone(),
-                KeyRange::prefix(args.prefix().as_bytes()),
-            );
+            let mut kv = client.kv.clone();
+            let range = KeyRange::prefix(args.prefix().as_bytes());
             let deleting = kv.delete_range(DeleteRangeRequest {
                 key: range.start,
                 range_end: range.end,

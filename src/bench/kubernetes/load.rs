@@ -74,7 +74,8 @@ async fn connect(
     number: u64,
 ) -> Result<(Running, Vec<Watcher>, Client)> {
     let compactor = cluster.dialer.connect().await?;
-    let (mut api_servers, mut all_watchers) = (Vec::new(), Vec::new());
+    let mut api_servers = Vec::new();
+    let mut all_watchers = Vec::new();
     for number in number..number + args.api_servers {
         let (server, watchers) = ApiServer::connect(args, cluster.clone(), number as usize).await?;
         api_servers.push(Rc::new(server));
@@ -89,7 +90,11 @@ async fn connect(
 }
 
 /// The clusters, each with its watchers and its client for compactions.
-pub struct Connected(Vec<Running>, Vec<Vec<Watcher>>, Vec<Client>);
+pub struct Connected {
+    clusters: Vec<Running>,
+    watchers: Vec<Vec<Watcher>>,
+    compactors: Vec<Client>,
+}
 
 /// Opens all connections of a step on the current [`LocalSet`](tokio::task::LocalSet).
 pub async fn connect_all(args: &KubernetesArgs, clusters: &Clusters) -> Result<Connected> {
@@ -99,7 +104,11 @@ pub async fn connect_all(args: &KubernetesArgs, clusters: &Clusters) -> Result<C
         connect(args, cluster.clone(), number)
     });
     let (clusters, watchers, compactors) = connecting.buffered(AT_ONCE).try_collect().await?;
-    Ok(Connected(clusters, watchers, compactors))
+    Ok(Connected {
+        clusters,
+        watchers,
+        compactors,
+    })
 }
 
 /// Runs one step.
@@ -109,7 +118,11 @@ pub async fn run(
     size: Size,
     stop: &Arc<Stop>,
 ) -> Outcome {
-    let Connected(clusters, watchers, compactors) = connected;
+    let Connected {
+        clusters,
+        watchers,
+        compactors,
+    } = connected;
     let rate = args.traffic.rate(size);
     let (limit, planned) = match (args.traffic.whole_lists, rate) {
         (Some(_), _) => (Limit::Total(u64::MAX), 0),
@@ -121,7 +134,8 @@ pub async fn run(
     };
 
     let members = clusters[0].api_servers[0].cluster.dialer.endpoints().len();
-    let (start, lists_done) = (Instant::now(), Arc::new(Stop::default()));
+    let start = Instant::now();
+    let lists_done = Arc::new(Stop::default());
     let step = Rc::new(Step {
         clusters,
         size,
@@ -134,7 +148,8 @@ pub async fn run(
 
     // Dropping the set ends the watches and abandons the requests in flight.
     let _tasks = step.spawn_all(args, watchers, compactors);
-    let (mut duration, mut list_error) = (args.duration, None);
+    let mut duration = args.duration;
+    let mut list_error = None;
     if let Some(count) = args.traffic.whole_lists {
         tokio::select! {
             result = step.list_pods(count) => list_error = result.err(),
@@ -172,7 +187,8 @@ impl Step {
                 tasks.spawn_local(self.clone().watch(number, watcher));
             }
             if !args.compact_interval.is_zero() {
-                let (prefix, interval) = (args.prefix(), args.compact_interval);
+                let prefix = args.prefix();
+                let interval = args.compact_interval;
                 tasks.spawn_local(self.clone().compact(number, compactor, prefix, interval));
             }
         }
@@ -254,11 +270,12 @@ impl Step {
         let bar = progress::counted("measuring", "lists");
         for (done, server) in (0..count).zip(self.clusters[0].api_servers.iter().cycle()) {
             progress::advance(&bar, done, count);
-            let listed = self.operations.list_whole(server, Resource::Pod).await;
-            listed.map_err(|status| match is_compacted(&status) {
-                true => "the revision was compacted: raise --compact-interval".to_owned(),
-                false => status_message(&status),
-            })?;
+            if let Err(status) = self.operations.list_whole(server, Resource::Pod).await {
+                if is_compacted(&status) {
+                    return Err("the revision was compacted: raise --compact-interval".to_owned());
+                }
+                return Err(status_message(&status));
+            }
         }
         Ok(())
     }
@@ -271,7 +288,8 @@ impl Step {
             let objects = self.size.objects(kind.resource);
             let count = objects.div_ceil(kind.objects_each());
             let cursor = &running.cursors[number];
-            let index = cursor.replace(cursor.get() + 1) % count * SCATTER % count;
+            let position = cursor.replace(cursor.get() + 1) % count;
+            let index = position * SCATTER % count;
 
             let server = &running.api_servers[ticket.index as usize % running.api_servers.len()];
             self.sent.update(|count| count + 1);
@@ -285,11 +303,13 @@ impl Step {
     fn kind_of(&self, ticket: Ticket) -> usize {
         let total: f64 = self.weights.iter().sum();
         let mut point = (ticket.index as f64 * GOLDEN_RATIO).fract() * total;
-        let found = self.weights.iter().position(|weight| {
+        for (kind, weight) in self.weights.iter().enumerate() {
             point -= weight;
-            point < 0.0
-        });
-        found.unwrap_or_default()
+            if point < 0.0 {
+                return kind;
+            }
+        }
+        0
     }
 
     async fn watch(self: Rc<Self>, number: usize, watcher: Watcher) {

@@ -33,22 +33,26 @@ impl MemberReport {
 
     /// Formats the results as a line of text, unless the member has sent no events.
     pub(crate) fn text(&self) -> Option<String> {
-        (self.watch.operations > 0).then(|| {
-            format!(
-                "watch on {} ({}): {} events, p50 {}, p99 {}\n",
-                self.endpoint,
-                self.role.unwrap_or("unknown role"),
-                self.watch.operations,
-                time(self.watch.latency.p50_us),
-                time(self.watch.latency.p99_us),
-            )
-        })
+        if self.watch.operations == 0 {
+            return None;
+        }
+        Some(format!(
+            "watch on {} ({}): {} events, p50 {}, p99 {}\n",
+            self.endpoint,
+            self.role.unwrap_or("unknown role"),
+            self.watch.operations,
+            time(self.watch.latency.p50_us),
+            time(self.watch.latency.p99_us),
+        ))
     }
 }
 
 async fn role(dialer: &Dialer, endpoint: &Endpoint) -> Option<&'static str> {
     let client = dialer.connect_to(endpoint).await.ok()?;
     let (status, _) = client.status().await.ok()?;
+    if status.leader == 0 {
+        return None;
+    }
     let is_leader = status.leader == status.header?.member_id;
-    (status.leader != 0).then_some(if is_leader { "leader" } else { "follower" })
+    Some(if is_leader { "leader" } else { "follower" })
 }

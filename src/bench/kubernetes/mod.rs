@@ -217,7 +217,10 @@ async fn measure_all(args: &KubernetesArgs, sides: &BenchServers, stop: &Arc<Sto
 
     let mut report = KubernetesReport::new(args);
     let mut outcome = Ok(());
-    for meter in meters.iter().take_while(|_| !stop.is_set()) {
+    for meter in &meters {
+        if stop.is_set() {
+            break;
+        }
         let mut server = ServerReport {
             server: meter.side.name.clone(),
             search: Default::default(),
@@ -274,8 +277,15 @@ async fn measure(
         let is_complete = !stop.is_set();
         let after = meter.read(stop).await?;
 
-        let readings = (&before, &after);
-        let mut step = StepReport::new(&report.server, size, clusters.nodes(), &outcome, readings);
+        let stored_nodes = clusters.nodes();
+        let mut step = StepReport::new(
+            &report.server,
+            size,
+            stored_nodes,
+            &outcome,
+            &before,
+            &after,
+        );
         if args.tenants.is_none() {
             let dialer = &clusters.0[0].dialer;
             step.members = MemberReport::all(dialer, &outcome.record, outcome.seconds).await;
@@ -348,12 +358,12 @@ impl KubernetesArgs {
             ..ServerArgs::single_round(&servers.name, &servers.compare, &servers.pid)
         };
         let sides = BenchServers::new(&sides, &self.client)?;
-        match sides.all.iter().find(|side| side.target.is_some()) {
-            None => Ok(sides),
-            Some(side) => Err(UsageError::new(format!(
+        if let Some(side) = sides.all.iter().find(|side| side.target.is_some()) {
+            return Err(UsageError::new(format!(
                 "{} is a built-in baseline: bench kubernetes needs the address of a server",
                 side.name
-            ))),
+            )));
         }
+        Ok(sides)
     }
 }

@@ -97,11 +97,12 @@ impl Objects {
     /// Makes `successor` the pod `index`, and returns the key of the pod that it replaces. Returns
     /// `None` if another request has done that.
     pub fn replace(&self, index: u64, successor: &Bytes) -> Option<Bytes> {
+        if self.successor(index) != successor {
+            return None;
+        }
         let replaced = self.key(Resource::Pod, index);
-        (self.successor(index) == successor).then(|| {
-            *self.generations.borrow_mut().entry(index).or_default() += 1;
-            replaced
-        })
+        *self.generations.borrow_mut().entry(index).or_default() += 1;
+        Some(replaced)
     }
 
     /// Returns a new value, which begins with the time at which its write was `due`.
@@ -144,7 +145,8 @@ impl Objects {
         for resource in Resource::WATCHED {
             let mut request = list_request(&self.directory(resource), 0, WHOLE_PAGE_KEYS);
             request.keys_only = true;
-            let (mut kv, mut stored) = (client.kv.clone(), HashMap::new());
+            let mut kv = client.kv.clone();
+            let mut stored = HashMap::new();
             loop {
                 let page = kv.range(client.request(request.clone())).await;
                 let page = page
@@ -188,7 +190,10 @@ impl Objects {
             });
 
             let mut txns = stream::iter(txns).buffered(prefill::TXNS_IN_FLIGHT);
-            while let Some(written) = txns.next().await.filter(|_| !stop.is_set()) {
+            while let Some(written) = txns.next().await {
+                if stop.is_set() {
+                    break;
+                }
                 let revisions = written
                     .with_context(|| format!("cannot write the objects of {} nodes", size.nodes))?;
                 advance(revisions.len() as u64);

@@ -107,7 +107,8 @@ impl Operations {
         resource: Resource,
         index: u64,
     ) -> Result<(), Status> {
-        let (objects, client) = (&server.cluster.objects, server.client(resource));
+        let objects = &server.cluster.objects;
+        let client = server.client(resource);
         match verb {
             Verb::Get if self.version < Version::GETS_FROM_CACHE => {
                 let key = objects.key(resource, index);
@@ -140,7 +141,8 @@ impl Operations {
         index: u64,
         due: Instant,
     ) -> Result<(), Status> {
-        let (objects, client) = (&server.cluster.objects, server.client(resource));
+        let objects = &server.cluster.objects;
+        let client = server.client(resource);
         let (lease, watchers) = match verb {
             Verb::Create => (server.lease(self.event_ttl).await?, 0),
             _ => (0, self.api_servers),
@@ -158,10 +160,13 @@ impl Operations {
         self.pending.update(|count| count + watchers);
         // Like kube-apiserver, retry a conflict with the key's current revision.
         let revision = loop {
-            let written = client.put(&key, &value, revision, lease).await;
-            match written.inspect_err(|_| self.pending.update(|count| count - watchers))? {
-                Written::At(revision) => break revision,
-                Written::Conflict(current) => revision = current,
+            match client.put(&key, &value, revision, lease).await {
+                Ok(Written::At(revision)) => break revision,
+                Ok(Written::Conflict(current)) => revision = current,
+                Err(status) => {
+                    self.pending.update(|count| count - watchers);
+                    return Err(status);
+                }
             }
             if verb == Verb::Update {
                 // The pod may have been replaced.
@@ -188,7 +193,8 @@ impl Operations {
         server: &ApiServer,
         resource: Resource,
     ) -> Result<(), Status> {
-        let (objects, client) = (&server.cluster.objects, server.client(resource));
+        let objects = &server.cluster.objects;
+        let client = server.client(resource);
         let directory = objects.directory(resource);
         let revision = client.revision(&directory).await?;
         tokio::time::sleep(WHOLE_LIST_AGE).await;

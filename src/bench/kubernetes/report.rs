@@ -76,6 +76,10 @@ pub struct StepReport {
 impl KubernetesReport {
     /// Creates a report without servers.
     pub fn new(args: &KubernetesArgs) -> Self {
+        let duration_seconds = match args.traffic.whole_lists {
+            Some(_) => None,
+            None => Some(args.duration.as_secs_f64()),
+        };
         Self {
             machine: Machine::current(),
             interrupted: false,
@@ -83,11 +87,7 @@ impl KubernetesReport {
             pods_per_node: args.pods_per_node,
             api_servers: args.api_servers,
             watches: args.watches,
-            duration_seconds: args
-                .traffic
-                .whole_lists
-                .is_none()
-                .then_some(args.duration.as_secs_f64()),
+            duration_seconds,
             max_p99_us: args.max_p99.map(microseconds),
             servers: Vec::new(),
         }
@@ -121,8 +121,10 @@ impl ServerReport {
                 step.error_count().to_string(),
                 step.unfinished.to_string(),
             ];
-            let p99s = step.kinds.iter();
-            let p99s = p99s.map(|kind| (kind.operations > 0).then(|| time(kind.latency.p99_us)));
+            let p99s = step.kinds.iter().map(|kind| match kind.operations {
+                0 => None,
+                _ => Some(time(kind.latency.p99_us)),
+            });
             steps.add_row(cells.into_iter().chain(p99s.map(or_dash)));
         }
 
@@ -150,7 +152,8 @@ impl StepReport {
         size: Size,
         stored_nodes: u64,
         outcome: &Outcome,
-        (before, after): (&Reading, &Reading),
+        before: &Reading,
+        after: &Reading,
     ) -> Self {
         let record = &outcome.record;
         let kind = |(index, name)| Kind::of(name, record.kind(index), outcome.seconds);
@@ -242,15 +245,19 @@ impl StepReport {
         if let Some(cpu_ms) = self.cpu_ms_per_request {
             text += &format!("server CPU time per request: {}\n", time(1000.0 * cpu_ms));
         }
-        let storage = Storage::COLUMNS.iter().zip(self.storage.cells());
-        text.extend(storage.map(|(title, cell)| format!("{title}: {cell}\n")));
-        text.extend(self.process.map(|process| process.text("server") + "\n"));
-        text.extend(
-            self.others
-                .iter()
-                .map(|other| other.process.text(&other.name) + "\n"),
-        );
-        text.extend(self.errors.iter().map(|error| error.text() + "\n"));
+        for (title, cell) in Storage::COLUMNS.iter().zip(self.storage.cells()) {
+            text += &format!("{title}: {cell}\n");
+        }
+
+        if let Some(process) = &self.process {
+            text += &format!("{}\n", process.text("server"));
+        }
+        for other in &self.others {
+            text += &format!("{}\n", other.process.text(&other.name));
+        }
+        for error in &self.errors {
+            text += &format!("{}\n", error.text());
+        }
         text
     }
 }

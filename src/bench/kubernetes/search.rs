@@ -16,16 +16,26 @@ impl Search {
     /// Records the result of a step and returns the next size, up to `max`. Returns `None` once the
     /// two bounds differ by at most `percent` of the lower one.
     pub fn next(&mut self, nodes: u64, held: bool, percent: u64, max: u64) -> Option<u64> {
-        match held {
-            true => self.largest_held = Some(nodes),
-            false => self.smallest_missed = Some(nodes),
+        if held {
+            self.largest_held = Some(nodes);
+        } else {
+            self.smallest_missed = Some(nodes);
         }
 
         let low = self.largest_held.unwrap_or(0);
-        match self.smallest_missed {
-            None => (low < max).then(|| max.min((low as f64 * GROWTH).ceil() as u64)),
-            Some(high) => (high - low > (low * percent / 100).max(1)).then(|| low.midpoint(high)),
+        let Some(high) = self.smallest_missed else {
+            if low >= max {
+                return None;
+            }
+            let grown = (low as f64 * GROWTH).ceil() as u64;
+            return Some(grown.min(max));
+        };
+
+        let tolerance = (low * percent / 100).max(1);
+        if high - low <= tolerance {
+            return None;
         }
+        Some(low.midpoint(high))
     }
 }
 

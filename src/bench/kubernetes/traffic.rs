@@ -86,7 +86,10 @@ impl TrafficArgs {
     /// Returns the interval of the periodic whole lists, if there are any.
     pub(crate) fn list_interval(&self) -> Option<Duration> {
         let is_on = self.kubernetes_version >= Version::CHECKS_CACHE && self.whole_lists.is_none();
-        (is_on && !self.list_interval.is_zero()).then_some(self.list_interval)
+        if !is_on || self.list_interval.is_zero() {
+            return None;
+        }
+        Some(self.list_interval)
     }
 }
 
