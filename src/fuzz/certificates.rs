@@ -22,7 +22,7 @@ pub(super) fn certificate_chain_seeds() -> Vec<Vec<u8>> {
         chain
             .expect("the file is valid")
             .iter()
-            .map(|it| framed(it)),
+            .map(|der| framed(der)),
     );
     vec![framed.concat(), framed[0].repeat(2)]
 }

@@ -71,6 +71,7 @@ pub fn hpack(input: &[u8]) -> bool {
         passed.extend(rewriter.take(usize::MAX));
         passed
     };
+
     let passed = rewrite(chunk_bytes);
     assert_eq!(passed.len(), sent.len());
     assert_eq!(passed, rewrite(sent.len()));
@@ -109,11 +110,13 @@ pub fn grpc_framing(input: &[u8]) -> bool {
         let sizes = data.chunks(chunk_bytes).map(|chunk| sizes.largest(chunk));
         (message.map_err(|status| status.code()), sizes.max())
     };
+
     let (message, reserved) = read(usize::MAX);
     assert_eq!(read(chunk_bytes), (message.clone(), reserved));
     let Ok(message) = message else {
         return false;
     };
+
     assert_eq!(data[1..PREFIX_BYTES], (message.len() as u32).to_be_bytes());
     assert!(data[PREFIX_BYTES..].starts_with(&message));
     assert!(message.len() <= MESSAGE_BYTES_MAX && Some(message.len()) <= reserved);
@@ -144,16 +147,19 @@ pub fn gateway_json(input: &[u8]) -> bool {
         let runtime = Builder::new_current_thread().build();
         runtime.expect("a runtime without drivers needs no resources")
     });
+
     let (chunk_bytes, data) = chunk_size(input);
     let Some((path, text)) = data.split_first() else {
         return false;
     };
     let (path, _) = GATEWAY_REQUESTS[usize::from(*path) % GATEWAY_REQUESTS.len()];
     let kind = &routes::method(path).expect("the path exists").request;
+
     let parse = |text: &[u8], chunk_bytes| {
         let messages = json::messages(body(text, chunk_bytes), kind, usize::MAX);
         RUNTIME.block_on(messages.try_collect::<Vec<Bytes>>()).ok()
     };
+
     let messages = parse(text, usize::MAX);
     assert_eq!(parse(text, chunk_bytes), messages);
     for message in messages.iter().flatten() {

@@ -21,6 +21,7 @@ const REVISION: Revision = Revision { main: 9, sub: 1 };
 pub fn bbolt(input: &[u8]) -> bool {
     let mut file = tempfile::tempfile().expect("a temporary file");
     file.write_all(input).expect("space for a temporary file");
+
     let read = Database::open(file, input.len() as u64).and_then(|database| {
         for name in database.buckets()? {
             let bucket = database.bucket(&name)?.expect("a listed bucket exists");
@@ -93,6 +94,7 @@ pub fn raft_entry(input: &[u8]) -> bool {
         return false;
     };
     assert!(batch.ops.iter().map(Op::size_bytes).sum::<usize>() <= ENTRY_BYTES_MAX);
+
     let again = raft::decode(raft::encode(&batch), ENTRY_BYTES_MAX);
     let again = again.expect("an encoded batch is valid");
     assert_eq!(
@@ -116,6 +118,7 @@ pub(super) fn raft_entry_seeds() -> Vec<Vec<u8>> {
         Op::ClearRange("d".into(), "e".into()),
     ];
     let guards = [None, Some(guard(None)), Some(guard(Some("v".into())))];
+
     let entry = |guard| {
         let (id, ops) = (BatchId::NOBODY, ops.clone());
         raft::encode(&Batch { id, guard, ops }).to_vec()
@@ -131,7 +134,11 @@ pub fn keyspace_record(input: &[u8]) -> bool {
     let record = Bytes::copy_from_slice(record);
     match kind % 10 {
         0 => round_trip(record, Current::decode, Current::encode),
-        1 => round_trip(record, |it| Change::decode(REVISION, it), Change::encode),
+        1 => round_trip(
+            record,
+            |bytes| Change::decode(REVISION, bytes),
+            Change::encode,
+        ),
         2 => round_trip(record, State::decode, State::encode),
         3 => round_trip(record, LeaseRecord::decode, LeaseRecord::encode),
         4 => round_trip(record, WriterRecord::decode, WriterRecord::encode),
@@ -154,14 +161,17 @@ pub(super) fn compressed_chunk(input: &[u8]) -> bool {
     let value = Bytes::copy_from_slice(input);
     let again = compression::expand(compression::compress(value.clone()), value.len());
     assert_eq!(again.as_ref(), Ok(&value));
+
     let Some(length) = input
         .first_chunk()
-        .map(|it| usize::from(u16::from_be_bytes(*it)))
+        .map(|bytes| usize::from(u16::from_be_bytes(*bytes)))
     else {
         return false;
     };
     let expanded = compression::expand(value.slice(2..), length);
-    expanded.inspect(|it| assert_eq!(it.len(), length)).is_ok()
+    expanded
+        .inspect(|chunk| assert_eq!(chunk.len(), length))
+        .is_ok()
 }
 
 /// Returns a frame that uses the dictionary, and one with padding.
@@ -216,6 +226,7 @@ pub(super) fn keyspace_record_seeds() -> Vec<Vec<u8>> {
         peer_urls: Vec::new(),
     };
     let buckets = vec![("".into(), 1), ("key".into(), 1000)];
+
     // Any bytes are a valid record of a type that has only fixed-width numbers.
     let numbers = |bytes: usize| Bytes::from(vec![1; bytes]);
     let records = [
@@ -232,6 +243,7 @@ pub(super) fn keyspace_record_seeds() -> Vec<Vec<u8>> {
             .index(b"a\0b", REVISION)
             .slice(1..),
     ];
+
     let records = (0_u8..).zip(records);
     let seeds = records.map(|(kind, record)| [&[kind][..], &record].concat());
     seeds.collect()

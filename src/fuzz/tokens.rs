@@ -26,6 +26,7 @@ fn token(claims: &[u8]) -> String {
 pub fn jwt(input: &[u8]) -> bool {
     let jwt = Jwt::new("HS256", Some(SECRET), None, Duration::ZERO);
     let jwt = jwt.expect("any secret is valid").of_instance("one", None);
+
     let text = String::from_utf8_lossy(input);
     if jwt.caller(&text).is_some() {
         let (unsigned, _) = text.rsplit_once('.').unwrap_or_default();

@@ -58,9 +58,11 @@ impl<'a> Fixture<'a> {
         let mut endpoints = dialer.endpoints().to_vec();
         endpoints.retain(|endpoint| endpoint.url() == first.url());
         endpoints.truncate(1);
+
         let more = dialer.connect_many(&endpoints, connections as usize - 1);
         let mut clients = more.await?;
         clients.push(first);
+
         let mut fixture = Self {
             plan,
             dialer,
@@ -128,6 +130,7 @@ impl<'a> Fixture<'a> {
     pub async fn clear(&mut self) -> Result<()> {
         self.watches.clear();
         self.idle.clear();
+
         let revokes = std::mem::take(&mut self.leases);
         let revokes = revokes.into_iter().zip(self.clients.iter().cycle());
         all(revokes.map(|(id, client)| self.revoke(client, id))).await?;
@@ -152,6 +155,7 @@ impl<'a> Fixture<'a> {
         let (Some(first), Some(last)) = (found.first(), found.last()) else {
             return Ok(false);
         };
+
         let request = client.request(DeleteRangeRequest {
             key: first.key.clone(),
             range_end: after(&last.key),
@@ -176,6 +180,7 @@ impl<'a> Fixture<'a> {
         let connections = self.plan.connections;
         let idle = self.dialer.connect_many(&self.endpoints, connections);
         self.idle = idle.await?;
+
         let request = || RangeRequest {
             key: Bytes::copy_from_slice(self.plan.prefix.as_bytes()),
             ..RangeRequest::default()
@@ -208,6 +213,7 @@ impl<'a> Fixture<'a> {
             let granted = response.context("cannot grant a lease")?;
             anyhow::Ok(granted.into_inner().id)
         });
+
         let mut grants = stream::iter(grants).buffer_unordered(IN_FLIGHT);
         let mut granted = Vec::new();
         while let Some(id) = grants.next().await {
@@ -224,6 +230,7 @@ impl<'a> Fixture<'a> {
         let Some(data) = &self.plan.leased else {
             return Ok(());
         };
+
         let mut rng = SmallRng::seed_from_u64(data.seed);
         let leases = (0..).zip(leases).zip(self.clients.iter().cycle());
         let puts = leases.map(|((number, lease), client)| {

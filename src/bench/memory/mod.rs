@@ -170,7 +170,9 @@ impl ObjectKind {
             Self::Stream => plan.streams,
             Self::OwnWatcher | Self::PrefixWatcher => plan.watchers,
             Self::Lease | Self::KeyWithLease => plan.leases,
-            Self::KeyWritten | Self::KeyRead => plan.keys.as_ref().map_or(0, |it| it.keys.count()),
+            Self::KeyWritten | Self::KeyRead => {
+                plan.keys.as_ref().map_or(0, |data| data.keys.count())
+            }
         }
     }
 }
@@ -186,6 +188,7 @@ impl Plan {
         up_to("--streams", args.streams, STREAMS_MAX)?;
         up_to("--conns", args.conns as u64, CONNECTIONS_MAX as u64)?;
         up_to("--leases", args.leases, LEASES_MAX)?;
+
         if args.steady.is_zero() {
             return Err(UsageError::new("--steady must be more than 0"));
         }
@@ -194,6 +197,7 @@ impl Plan {
                 "--prefix must not be empty: everything under it is deleted",
             ));
         }
+
         Ok(Self {
             keys: data(args, "keys/", args.keys)?,
             leased: data(args, "leased/", args.leases)?,
@@ -211,7 +215,7 @@ impl Plan {
 
 /// Generates the keys for one kind of object, or returns `None` if `count` is 0.
 fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, UsageError> {
-    let of = DataArgs {
+    let data_args = DataArgs {
         prefix: format!("{}{part}", args.prefix),
         key_size: args.key_size,
         value_size: args.value_size,
@@ -221,7 +225,7 @@ fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, Usage
         seed: 1,
         prefill: true,
     };
-    let data = Data::new(&of)?;
+    let data = Data::new(&data_args)?;
     Ok((count > 0).then_some(data))
 }
 
@@ -252,10 +256,12 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
 pub async fn run(args: &MemoryArgs, guard: &QuotaGuard) -> Result<()> {
     let mut plan = Plan::new(args)?;
     ask_password(plan.servers.iter_mut().map(|(side, _)| side))?;
+
     let stop = stop_on_signals()?;
     let sides = plan.servers.iter().map(|(side, _)| side);
     let bytes = args.keys.saturating_mul(args.value_size as u64);
     guard.protect(sides, &args.prefix, bytes, &stop).await?;
+
     let mut servers = Vec::new();
     let mut outcome = Ok(());
     for (side, pid) in &plan.servers {
@@ -266,6 +272,7 @@ pub async fn run(args: &MemoryArgs, guard: &QuotaGuard) -> Result<()> {
             break;
         }
     }
+
     let report = MemoryReport {
         machine: Machine::current(),
         interrupted: stop.is_set(),
@@ -295,6 +302,7 @@ async fn measure(
     // Prefer the measurement error, since a cleanup error may only be its consequence.
     let cleared = fixture.clear().await;
     filled.and(cleared)?;
+
     if !stop.is_set()
         && let Some(report) = report
     {
@@ -324,11 +332,13 @@ async fn fill(
         is_steady: before.is_steady,
         costs: Vec::new(),
     });
+
     for kind in ObjectKind::ALL {
         let count = kind.count(plan);
         if count == 0 {
             continue;
         }
+
         let made = async {
             fixture.make(kind).await?;
             steady_memory(plan, pid, stop).await
@@ -340,6 +350,7 @@ async fn fill(
             },
             () = stop.wait() => break,
         };
+
         report.costs.push(Cost::new(kind, count, before, after));
         report.full_bytes = after.bytes;
         before = after;
@@ -349,7 +360,7 @@ async fn fill(
 
 async fn steady_memory(plan: &Plan, pid: u32, stop: &Stop) -> Result<MemoryReading> {
     tokio::select! {
-        resting = steady::read_when_stable(pid, plan.steady) => resting,
+        reading = steady::read_when_stable(pid, plan.steady) => reading,
         () = stop.wait() => Err(Interrupted.into()),
     }
 }

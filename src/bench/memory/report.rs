@@ -75,9 +75,14 @@ impl MemoryReport {
         let mut header = vec!["object".to_owned(), "count".to_owned()];
         header.extend(self.servers.iter().map(|server| server.server.clone()));
         table.set_header(header);
+
         // After a stop, the last server has fewer rows.
-        let longest = self.servers.iter().max_by_key(|it| it.costs.len());
-        for (line, cost) in longest.iter().flat_map(|it| it.costs.iter()).enumerate() {
+        let longest = self.servers.iter().max_by_key(|server| server.costs.len());
+        for (line, cost) in longest
+            .iter()
+            .flat_map(|server| server.costs.iter())
+            .enumerate()
+        {
             let mut cells = vec![cost.title.to_owned(), cost.count.to_string()];
             cells.extend(self.servers.iter().map(|server| {
                 let cost = server.costs.get(line);
@@ -87,6 +92,7 @@ impl MemoryReport {
             }));
             table.add_row(cells);
         }
+
         let mut add_total = |title: &str, of: fn(&ServerReport) -> Option<u64>| {
             let cell = |server: &ServerReport| {
                 of(server).map_or("-".to_owned(), |bytes| {
@@ -97,12 +103,14 @@ impl MemoryReport {
             cells.extend(self.servers.iter().map(cell));
             table.add_row(cells);
         };
-        add_total("total when idle", |it| Some(it.idle_bytes));
-        add_total("total with all objects", |it| Some(it.full_bytes));
-        add_total("total after cleanup", |it| it.left_bytes);
+        add_total("total when idle", |server| Some(server.idle_bytes));
+        add_total("total with all objects", |server| Some(server.full_bytes));
+        add_total("total after cleanup", |server| server.left_bytes);
+
         let mut text = table.to_string();
-        let is_unstable =
-            |it: &ServerReport| !it.is_steady || it.costs.iter().any(|it| !it.is_steady);
+        let is_unstable = |server: &ServerReport| {
+            !server.is_steady || server.costs.iter().any(|cost| !cost.is_steady)
+        };
         if self.servers.iter().any(is_unstable) {
             text.push_str("\n\n~: memory use had not stabilized");
         }

@@ -47,6 +47,7 @@ impl<'a> LargeRows<'a> {
         for server in servers {
             outcome = outcome.and(server.close().await);
         }
+
         for ((row, _), runs) in self.rows.iter().zip(runs) {
             if !runs.reports.is_empty() {
                 let names = self.meters.iter().map(|meter| meter.side.name.as_str());
@@ -60,6 +61,7 @@ impl<'a> LargeRows<'a> {
         let Some((_, largest)) = self.rows.iter().max_by_key(|(row, _)| row.keys) else {
             return Ok(());
         };
+
         let all = largest.filling(largest.data.keys.clone());
         for meter in self.meters {
             servers.push(Prepared::new(&all, self.sides, meter.side, self.stop).await?);
@@ -67,6 +69,7 @@ impl<'a> LargeRows<'a> {
         for (meter, server) in self.meters.iter().zip(&*servers) {
             self.fill(meter, server, &all, runs).await?;
         }
+
         for ((row, plan), runs) in self.rows.iter().zip(runs) {
             match row.setup {
                 _ if self.stop.is_set() => break,
@@ -89,6 +92,7 @@ impl<'a> LargeRows<'a> {
         let keys = &all.data.keys;
         let order = keys.shuffled(all.data.seed);
         let before = meter.read(self.stop).await?;
+
         let (mut filled, mut earlier) = (0, None::<Record>);
         for ((row, plan), runs) in self.rows.iter().zip(runs) {
             if row.setup != Setup::Fill || self.stop.is_set() {
@@ -102,6 +106,7 @@ impl<'a> LargeRows<'a> {
             (filled, earlier) = (row.keys, Some(measured.record.clone()));
             self.add(meter, plan, measured, &before, runs).await?;
         }
+
         if filled == keys.count() || self.stop.is_set() {
             return Ok(());
         }
@@ -120,9 +125,11 @@ impl<'a> LargeRows<'a> {
         for meter in self.meters {
             readings.push(meter.read(self.stop).await?);
         }
+
         let servers = self.meters.iter().map(|meter| meter.side).zip(servers);
         let reports = &mut runs.reports;
         alternate(plan, servers.collect(), self.sides, self.stop, reports).await?;
+
         for (meter, before) in self.meters.iter().zip(&readings) {
             let after = meter.read(self.stop).await?;
             runs.storage.push(after.since(before, &meter.side.name, 0));
@@ -160,6 +167,7 @@ impl<'a> LargeRows<'a> {
         let after = meter.read(self.stop).await?;
         measured.usage = before.server.zip(after.server);
         measured.others = after.others_since(before);
+
         let report = Report::new(name, plan, &measured, interrupted);
         let value_bytes = report.operations * plan.data.values.value_bytes() as u64;
         runs.storage.push(after.since(before, name, value_bytes));

@@ -110,17 +110,18 @@ type RowResult<'a> = (&'a Row, Comparison, Vec<Storage>);
 /// Runs the selected rows.
 pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
     let mut sides = BenchServers::new(&args.sides, &args.client)?;
-    if let Some(raw) = sides
+    if let Some(baseline) = sides
         .all
         .iter()
         .find(|side| side.is_fdb_baseline() || side.is_shard())
     {
         return Err(UsageError::new(format!(
             "bench all measures only servers: measure {} with bench put",
-            raw.name
+            baseline.name
         ))
         .into());
     }
+
     let (large, small): (Vec<_>, Vec<_>) = plans(args, &sides)?
         .into_iter()
         .partition(|(row, _)| row.is_large());
@@ -128,6 +129,7 @@ pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
     ask_password(&mut sides.all)?;
     let mut meters = args.storage.meters(&sides)?;
     meters.retain(|meter| meter.side.target.is_none());
+
     let stop = stop_on_signals()?;
     let written = small
         .iter()
@@ -137,6 +139,7 @@ pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
     guard
         .protect(&sides.all, &args.prefix, bytes, &stop)
         .await?;
+
     let mut results = Vec::new();
     let mut outcome = run_small(args, &sides, &small, &stop, &mut results).await;
     if outcome.is_ok() && !stop.is_set() {
@@ -149,6 +152,7 @@ pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
         };
         outcome = rows.run(&mut results).await;
     }
+
     let mut report = SuiteReport {
         machine: Machine::current(),
         interrupted: false,
@@ -167,12 +171,14 @@ pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
         plots.add(&format!("{}: {}", row.name, row.title), &comparison.runs);
         report.rows.push(row.report(comparison, storage, &sides));
     }
+
     report.interrupted = stop.is_set();
     // Print the completed rows even after a failure, because they are slow to obtain.
     if !report.rows.is_empty() {
         args.output.print(&report, SuiteReport::text)?;
         plots.write()?;
     }
+
     outcome?;
     match slow {
         Some(row) if !stop.is_set() => bail!("{row} is below --fail-below"),
@@ -207,6 +213,7 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
     bounded("--large-keys", args.large_keys, LARGE_KEYS_MAX)?;
     bounded("--list-keys", args.list_keys, LARGE_KEYS_MAX)?;
     bounded("--steady-keys", args.steady_keys, LARGE_KEYS_MAX)?;
+
     let mut all = rows(args.keys);
     all.extend(large_rows(
         args.large_keys,
@@ -216,6 +223,7 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
     let mut rows = chosen(all, &args.only)?;
     // The large rows exceed etcd's default quota and discard history, so they must be asked for.
     rows.retain(|row| !(row.is_large() && args.only.is_empty()));
+
     // The built-in baselines have no storage to measure.
     let is_baseline = sides.all[0].target.is_some();
     let fills = rows.iter().filter(|row| row.setup == Setup::Fill);
@@ -236,14 +244,15 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
 
 fn chosen(mut rows: Vec<Row>, only: &[String]) -> Result<Vec<Row>, UsageError> {
     let selects = |name: &str, row: &Row| row.name == name || (name == LARGE && row.is_large());
-    let known = |name: &String| rows.iter().any(|row| selects(name, row));
-    if let Some(name) = only.iter().find(|name| !known(name)) {
+    let is_known = |name: &String| rows.iter().any(|row| selects(name, row));
+    if let Some(name) = only.iter().find(|name| !is_known(name)) {
         let names: Vec<_> = rows.iter().map(|row| row.name).collect();
         return Err(UsageError::new(format!(
             "unknown row {name}: the rows are {}",
             names.join(", ")
         )));
     }
+
     rows.retain(|row| only.is_empty() || only.iter().any(|name| selects(name, row)));
     Ok(rows)
 }
@@ -267,6 +276,7 @@ impl Row {
             duration,
             warmup,
         };
+
         let data = DataArgs {
             prefix: format!("{}{}/", args.prefix, self.data),
             key_size: KEY_BYTES.max(args.prefix.len() + KEY_BYTES / 2),
@@ -305,6 +315,7 @@ impl Row {
             let goals = goals.filter(move |goal| Some(goal.noop) == noop);
             goals.map(|goal| goal.verdict(self.metric, ratio))
         });
+
         RowReport {
             row: self.name,
             title: self.title,
@@ -332,14 +343,17 @@ impl SuiteReport {
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN);
         let servers = self.servers();
+
         let mut header = vec!["row".to_owned(), "work".to_owned()];
         header.extend(servers.iter().map(|&server| server.to_owned()));
         header.extend(servers.iter().skip(1).map(|server| format!("/ {server}")));
         header.push("goals".to_owned());
         table.set_header(header);
+
         for row in &self.rows {
             table.add_row(row.cells(&servers));
         }
+
         let mut text = format!("{table}\n\n{}", self.cost_table());
         if self.rows.iter().any(|row| !row.storage.is_empty()) {
             text += &format!("\n\n{}", self.storage_table());
@@ -359,6 +373,7 @@ impl SuiteReport {
             ]
             .concat(),
         );
+
         for row in &self.rows {
             for storage in &row.storage {
                 let mut cells = vec![
@@ -381,11 +396,13 @@ impl SuiteReport {
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN);
         let servers = self.servers();
+
         let mut header = vec!["row".to_owned()];
         for what in ["spread", "CPU/op", "memory"] {
             header.extend(servers.iter().map(|server| format!("{server} {what}")));
         }
         table.set_header(header);
+
         for row in &self.rows {
             let spread = |side: &ServerSummary| {
                 let percent = side.operations_per_second.spread_percent();
@@ -393,6 +410,7 @@ impl SuiteReport {
             };
             let cpu = |side: &ServerSummary| Some(time(side.cpu_ms_per_operation? * 1000.0));
             let memory = |side: &ServerSummary| side.resident_bytes.map(bytes);
+
             let sides = servers.iter().map(|server| row.side(server));
             let mut cells = vec![row.row.to_owned()];
             cells.extend(sides.clone().map(|side| or_dash(side.and_then(spread))));
@@ -421,7 +439,9 @@ impl RowReport {
         let sides = servers.iter().map(|server| self.side(server));
         cells.extend(sides.map(|side| or_dash(side.map(|side| side_text(self.metric, side)))));
         let ratios = servers.iter().skip(1).map(|server| self.ratio(server));
-        cells.extend(ratios.map(|ratio| or_dash(ratio.map(|it| format!("{}x", round(it, 3))))));
+        cells.extend(
+            ratios.map(|ratio| or_dash(ratio.map(|value| format!("{}x", round(value, 3))))),
+        );
         let goals: Vec<_> = self.goals.iter().map(Verdict::text).collect();
         cells.push(goals.join("; "));
         cells
