@@ -17,12 +17,8 @@ pub fn certificate_chain(mut input: &[u8]) -> bool {
 /// Returns a chain with every extension that is parsed, and its first certificate alone.
 pub(super) fn certificate_chain_seeds() -> Vec<Vec<u8>> {
     let chain = crate::pem::certificates(include_bytes!("testdata/chain.pem"));
-    let framed = |der: &[u8]| [&(der.len() as u16).to_be_bytes(), der].concat();
-    let framed = Vec::from_iter(
-        chain
-            .expect("the file is valid")
-            .iter()
-            .map(|der| framed(der)),
-    );
+    let chain = chain.expect("the file is valid");
+    let frame = |der: &[u8]| [&(der.len() as u16).to_be_bytes(), der].concat();
+    let framed = Vec::from_iter(chain.iter().map(|der| frame(der)));
     vec![framed.concat(), framed[0].repeat(2)]
 }

@@ -27,7 +27,8 @@ pub fn bbolt(input: &[u8]) -> bool {
             let bucket = database.bucket(&name)?.expect("a listed bucket exists");
             let mut last = None;
             bucket.walk(|key, _, _| {
-                assert!(last.replace(key.to_vec()).as_deref() < Some(key));
+                let previous = last.replace(key.to_vec());
+                assert!(previous.as_deref() < Some(key));
                 Ok::<_, BoltError>(())
             })?;
         }
@@ -120,8 +121,12 @@ pub(super) fn raft_entry_seeds() -> Vec<Vec<u8>> {
     let guards = [None, Some(guard(None)), Some(guard(Some("v".into())))];
 
     let entry = |guard| {
-        let (id, ops) = (BatchId::NOBODY, ops.clone());
-        raft::encode(&Batch { id, guard, ops }).to_vec()
+        let batch = Batch {
+            id: BatchId::NOBODY,
+            guard,
+            ops: ops.clone(),
+        };
+        raft::encode(&batch).to_vec()
     };
     guards.map(entry).into()
 }
@@ -162,16 +167,15 @@ pub(super) fn compressed_chunk(input: &[u8]) -> bool {
     let again = compression::expand(compression::compress(value.clone()), value.len());
     assert_eq!(again.as_ref(), Ok(&value));
 
-    let Some(length) = input
-        .first_chunk()
-        .map(|bytes| usize::from(u16::from_be_bytes(*bytes)))
-    else {
+    let Some(length) = input.first_chunk() else {
         return false;
     };
-    let expanded = compression::expand(value.slice(2..), length);
-    expanded
-        .inspect(|chunk| assert_eq!(chunk.len(), length))
-        .is_ok()
+    let length = usize::from(u16::from_be_bytes(*length));
+    let Ok(expanded) = compression::expand(value.slice(2..), length) else {
+        return false;
+    };
+    assert_eq!(expanded.len(), length);
+    true
 }
 
 /// Returns a frame that uses the dictionary, and one with padding.

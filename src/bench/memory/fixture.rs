@@ -274,10 +274,10 @@ impl<'a> Fixture<'a> {
             });
             let response = client.kv.clone().range(request).await;
             let page = response.context("cannot list the keys")?.into_inner();
-            let Some(last) = page.kvs.last().filter(|_| page.more) else {
-                return Ok(());
-            };
-            from = after(&last.key);
+            match page.kvs.last() {
+                Some(last) if page.more => from = after(&last.key),
+                _ => return Ok(()),
+            }
         }
     }
 }

@@ -226,7 +226,10 @@ fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, Usage
         prefill: true,
     };
     let data = Data::new(&data_args)?;
-    Ok((count > 0).then_some(data))
+    if count == 0 {
+        return Ok(None);
+    }
+    Ok(Some(data))
 }
 
 fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {

@@ -71,8 +71,10 @@ impl<'a> LargeRows<'a> {
         }
 
         for ((row, plan), runs) in self.rows.iter().zip(runs) {
+            if self.stop.is_set() {
+                break;
+            }
             match row.setup {
-                _ if self.stop.is_set() => break,
                 Setup::Fill => {}
                 Setup::Compact => self.update(plan, servers, runs).await?,
                 _ => self.read(plan, servers, runs).await?,
@@ -93,7 +95,8 @@ impl<'a> LargeRows<'a> {
         let order = keys.shuffled(all.data.seed);
         let before = meter.read(self.stop).await?;
 
-        let (mut filled, mut earlier) = (0, None::<Record>);
+        let mut filled = 0;
+        let mut earlier: Option<Record> = None;
         for ((row, plan), runs) in self.rows.iter().zip(runs) {
             if row.setup != Setup::Fill || self.stop.is_set() {
                 break;
@@ -103,7 +106,8 @@ impl<'a> LargeRows<'a> {
             if let Some(earlier) = earlier {
                 measured.record.prepend(earlier);
             }
-            (filled, earlier) = (row.keys, Some(measured.record.clone()));
+            filled = row.keys;
+            earlier = Some(measured.record.clone());
             self.add(meter, plan, measured, &before, runs).await?;
         }
 
@@ -143,9 +147,12 @@ impl<'a> LargeRows<'a> {
             if self.stop.is_set() {
                 break;
             }
-            let (name, interval) = (&meter.side.name, self.args.compact_interval);
+            let name = &meter.side.name;
+            let interval = self.args.compact_interval;
             let before = meter.read(self.stop).await?;
-            let (client, key) = (meter.connect().await?, plan.data.keys.prefix());
+            let client = meter.connect().await?;
+            let key = plan.data.keys.prefix();
+
             let running = server.run(plan, name, self.stop);
             let (measured, compacted) = compact_during(client, key, interval, running).await;
             self.add(meter, plan, measured?, &before, runs).await?;
@@ -163,7 +170,8 @@ impl<'a> LargeRows<'a> {
         before: &Reading,
         runs: &mut Runs,
     ) -> Result<()> {
-        let (name, interrupted) = (&meter.side.name, self.stop.is_set());
+        let name = &meter.side.name;
+        let interrupted = self.stop.is_set();
         let after = meter.read(self.stop).await?;
         measured.usage = before.server.zip(after.server);
         measured.others = after.others_since(before);
@@ -181,8 +189,10 @@ impl Plan {
     fn filling(&self, keys: Arc<Keys>) -> Self {
         let mut plan = self.clone();
         plan.workload = Workload::Put;
-        (plan.load.limit, plan.load.warmup) = (Limit::Total(keys.count()), Duration::ZERO);
-        (plan.data.keys, plan.data.sequential) = (keys, true);
+        plan.load.limit = Limit::Total(keys.count());
+        plan.load.warmup = Duration::ZERO;
+        plan.data.keys = keys;
+        plan.data.sequential = true;
         plan
     }
 }

@@ -226,20 +226,28 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
 
     // The built-in baselines have no storage to measure.
     let is_baseline = sides.all[0].target.is_some();
+    if is_baseline && rows.iter().any(Row::is_large) {
+        return Err(UsageError::new(
+            "the large rows need the address of a server instead of --target",
+        ));
+    }
     let fills = rows.iter().filter(|row| row.setup == Setup::Fill);
-    let problem = if is_baseline && rows.iter().any(Row::is_large) {
-        "the large rows need the address of a server instead of --target"
-    } else if !fills.is_sorted_by(|start, whole| start.keys < whole.keys) {
-        "--list-keys must be less than --large-keys, because large-fill continues large-fill-start"
-    } else if args.steady_duration.is_zero() {
-        "--steady-duration must be more than 0"
-    } else if args.steady_keys < LARGE_CLIENTS {
-        "--steady-keys must be at least 64, because each client has its own keys"
-    } else {
-        let with_plan = |row: Row| row.plan(args).map(|plan| (row, Arc::new(plan)));
-        return rows.into_iter().map(with_plan).collect();
-    };
-    Err(UsageError::new(problem))
+    if !fills.is_sorted_by(|start, whole| start.keys < whole.keys) {
+        return Err(UsageError::new(
+            "--list-keys must be less than --large-keys, because large-fill continues large-fill-start",
+        ));
+    }
+    if args.steady_duration.is_zero() {
+        return Err(UsageError::new("--steady-duration must be more than 0"));
+    }
+    if args.steady_keys < LARGE_CLIENTS {
+        return Err(UsageError::new(
+            "--steady-keys must be at least 64, because each client has its own keys",
+        ));
+    }
+
+    let with_plan = |row: Row| row.plan(args).map(|plan| (row, Arc::new(plan)));
+    rows.into_iter().map(with_plan).collect()
 }
 
 fn chosen(mut rows: Vec<Row>, only: &[String]) -> Result<Vec<Row>, UsageError> {
@@ -304,23 +312,23 @@ impl Row {
             let side = sides.all.iter().find(|side| side.name == name);
             side.and_then(|side| side.target)
         };
-        let verdicts = comparison.ratios.iter().flat_map(|ratio| {
-            let noop = match target(&ratio.against) {
-                None => Some(false),
-                Some(Target::Noop) => Some(true),
+        let mut verdicts = Vec::new();
+        for ratio in &comparison.ratios {
+            let is_noop = match target(&ratio.against) {
+                None => false,
+                Some(Target::Noop) => true,
                 // No goals are defined against the other baselines.
-                Some(_) => None,
+                Some(_) => continue,
             };
-            let goals = self.goals.iter();
-            let goals = goals.filter(move |goal| Some(goal.noop) == noop);
-            goals.map(|goal| goal.verdict(self.metric, ratio))
-        });
+            let goals = self.goals.iter().filter(|goal| goal.noop == is_noop);
+            verdicts.extend(goals.map(|goal| goal.verdict(self.metric, ratio)));
+        }
 
         RowReport {
             row: self.name,
             title: self.title,
             metric: self.metric,
-            goals: verdicts.collect(),
+            goals: verdicts,
             sides: comparison.sides,
             ratios: comparison.ratios,
             keys: self.keys,
@@ -365,14 +373,10 @@ impl SuiteReport {
     fn storage_table(&self) -> Table {
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN);
-        table.set_header(
-            [
-                &["row", "keys", "server"][..],
-                &Storage::COLUMNS[..],
-                &["other CPU/op"],
-            ]
-            .concat(),
-        );
+        let mut header = vec!["row", "keys", "server"];
+        header.extend(Storage::COLUMNS);
+        header.push("other CPU/op");
+        table.set_header(header);
 
         for row in &self.rows {
             for storage in &row.storage {

@@ -30,9 +30,10 @@ pub(crate) struct Allocator;
 fn count(bytes: usize) {
     if bytes >= LARGE_BYTES {
         let allocated = ALLOCATED_BYTES.take() + bytes;
-        match allocated < COLLECT_BYTES {
-            true => ALLOCATED_BYTES.set(allocated),
-            false => mi_collect(false),
+        if allocated < COLLECT_BYTES {
+            ALLOCATED_BYTES.set(allocated);
+        } else {
+            mi_collect(false);
         }
     }
 }
