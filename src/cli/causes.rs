@@ -25,10 +25,13 @@ pub(super) async fn warn_early() {
 /// Adds the cause to an error that shows only a symptom.
 pub(super) async fn explain(outcome: Result<()>) -> Result<()> {
     let Err(error) = outcome else { return Ok(()) };
-    let is_full = |it: &Status| Error::relayed(it.code(), it.message()) == Error::NoSpace;
+
+    let is_full =
+        |status: &Status| Error::relayed(status.code(), status.message()) == Error::NoSpace;
     if error.downcast_ref().is_some_and(is_full) {
         return Err(error.context("the cluster is full (NOSPACE), and `kvtool doctor` shows why"));
     }
+
     if is_unavailable(&error)
         && let Some(cause) = cause(true).await
     {

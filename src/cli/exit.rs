@@ -61,10 +61,12 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
             _ => None,
         };
     }
+
     if let Some(error) = cause.downcast_ref::<io::Error>() {
         // The reader closed the pipe, as `head` does. That is not a failure.
         return (error.kind() == io::ErrorKind::BrokenPipe).then_some(0);
     }
+
     if let Some(status) = cause.downcast_ref::<Status>() {
         // etcd returns some rejections with the code Unknown.
         let is_refusal = status.message().starts_with("etcdserver: ");
@@ -75,6 +77,7 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
             code => error::exit_code(code),
         });
     }
+
     if let Some(error) = cause.downcast_ref::<error::Error>() {
         return Some(error.exit_code());
     }
@@ -82,6 +85,7 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
     if let Some(error) = cause.downcast_ref::<crate::backup::ArchiveError>() {
         return Some(error.exit_code());
     }
+
     if cause.is::<UsageError>() {
         return Some(EXIT_USAGE);
     }

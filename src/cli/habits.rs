@@ -30,15 +30,21 @@ const ETCDCTL_ENV_VARIABLE: &str = "KVTOOL_ETCDCTL_ENV";
 
 /// Adds the aliases and the extra connection flags to `command` and its subcommands.
 pub(super) fn extend(command: Command) -> Command {
-    let has = |long| command.get_arguments().any(|a| a.get_long() == Some(long));
+    let has = |long| {
+        command
+            .get_arguments()
+            .any(|arg| arg.get_long() == Some(long))
+    };
     let (has_rev, has_revision) = (has("rev"), has("revision"));
     let connects = has("endpoints") && has(PASSWORD);
+
     let command = command.mut_args(|arg| match arg.get_long() {
         Some("output") => arg.visible_short_alias('w').alias("write-out"),
         Some("rev") if !has_revision => arg.visible_alias("revision"),
         Some("revision") if !has_rev => arg.visible_alias("rev"),
         _ => arg,
     });
+
     let opens_archive = command
         .get_positionals()
         .any(|arg| arg.get_id() == "archive");
@@ -62,19 +68,23 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
     if let Some((_, inner)) = matches.subcommand() {
         return connection_flags(inner);
     }
+
     let mut flags = Vec::new();
     for id in ["endpoints", "cacert", "cert", "key", TENANT, PASSWORD_FILE] {
-        if source(matches, id).is_some_and(|it| it != ValueSource::DefaultValue) {
+        if source(matches, id).is_some_and(|origin| origin != ValueSource::DefaultValue) {
             let values = matches.get_raw(id).into_iter().flatten();
             let values = Vec::from_iter(values.map(OsStr::to_string_lossy));
             flags.push(format!("--{id}={}", shell_word(&values.join(","))));
         }
     }
-    // As a flag, the user's name would override a variable that also has the password.
+
+    // A user from a variable is left out. That variable may also have the password, which a flag
+    // with only the name would override.
     if source(matches, "user") == Some(ValueSource::CommandLine) {
-        let name = value::<String>(matches, "user").and_then(|it| it.split(':').next());
+        let name = value::<String>(matches, "user").and_then(|user| user.split(':').next());
         flags.extend(name.map(|name| format!("--user={}", shell_word(name))));
     }
+
     for id in ["insecure_skip_tls_verify", ETCDCTL_ENV] {
         if value::<bool>(matches, id) == Some(&true) {
             flags.push(format!("--{}", id.replace('_', "-")));
@@ -87,6 +97,7 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
 fn with_connection_flags(command: Command) -> Command {
     let is_global = |arg: &Arg| arg.get_id() == PASSWORD && arg.is_global_set();
     let is_global = command.get_arguments().any(is_global);
+
     let password_file = Arg::new(PASSWORD_FILE)
         .long(PASSWORD_FILE)
         .value_name("FILE")
@@ -95,6 +106,7 @@ fn with_connection_flags(command: Command) -> Command {
         .requires("user")
         .conflicts_with(PASSWORD)
         .help("File whose first line is the password for --user");
+
     let etcdctl_env = Arg::new(ETCDCTL_ENV)
         .long(ETCDCTL_ENV)
         .env(ETCDCTL_ENV_VARIABLE)
@@ -106,6 +118,7 @@ fn with_connection_flags(command: Command) -> Command {
             "Also read etcdctl's ETCDCTL_* connection variables\n\nFlags and KVTOOL_* variables \
              take precedence.",
         );
+
     let tenant = Arg::new(TENANT)
         .long(TENANT)
         .value_name("NAME")
@@ -115,6 +128,7 @@ fn with_connection_flags(command: Command) -> Command {
             "Use this instance of a server that has tenants\n\nThe certificate must be in the \
              server's --instances-operators. In an archive, this selects the archive of that instance.",
         );
+
     let node = Arg::new(NODE)
         .long(NODE)
         .value_name("KIND")
@@ -122,6 +136,7 @@ fn with_connection_flags(command: Command) -> Command {
         .require_equals(true)
         .value_parser(node::DISTRIBUTIONS)
         .help("Find the endpoint and certificates on this Kubernetes node");
+
     let flags = [node, password_file, etcdctl_env, tenant];
     command.args(flags.map(|arg| arg.help_heading("Connection").global(is_global)))
 }
@@ -198,6 +213,7 @@ pub(super) fn with_etcdctl_variables(mut command: Command, args: &[OsString]) ->
     if !is_wanted {
         return command;
     }
+
     for (own, etcdctl) in unused_etcdctl_variables() {
         // clap keeps the name for the life of the process.
         let etcdctl: &'static str = etcdctl.leak();
@@ -216,7 +232,9 @@ pub(super) fn with_etcdctl_variables(mut command: Command, args: &[OsString]) ->
 /// etcdctl's.
 fn unused_etcdctl_variables() -> Vec<(String, String)> {
     let flags = ClientArgs::augment_args(Command::new("connection"));
-    let names = flags.get_arguments().filter_map(|a| a.get_env()?.to_str());
+    let names = flags
+        .get_arguments()
+        .filter_map(|arg| arg.get_env()?.to_str());
     names
         .map(|own| (own.to_owned(), own.replacen("KVTOOL_", "ETCDCTL_", 1)))
         .filter(|(own, etcdctl)| variable(own).is_none() && variable(etcdctl).is_some())
@@ -239,6 +257,7 @@ pub(super) fn expand_node(
     if source(matches, NODE).is_none() {
         return Ok(false);
     }
+
     let end = args.iter().take_while(|arg| *arg != "--").count();
     for (flag, value) in node::flags(value::<String>(matches, NODE).map(String::as_str))? {
         if source(matches, flag) != Some(ValueSource::CommandLine) {
@@ -261,6 +280,7 @@ pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageE
     else {
         return Ok(());
     };
+
     let used = variable("KVTOOL_ENDPOINTS").or_else(|| value(matches, "endpoints").cloned());
     let used = used.unwrap_or_default();
     if source == ValueSource::CommandLine
@@ -269,6 +289,7 @@ pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageE
     {
         return Ok(());
     }
+
     let message = format!(
         "ETCDCTL_ENDPOINTS is ignored, and the endpoint is {used}: add --{ETCDCTL_ENV} to use \
          etcdctl's variables, or give --endpoints"
@@ -291,7 +312,7 @@ fn source(matches: &ArgMatches, id: &str) -> Option<ValueSource> {
         Some((_, inner)) => source(inner, id),
         None => matches
             .ids()
-            .find(|it| *it == id)
+            .find(|known| *known == id)
             .and_then(|_| matches.value_source(id)),
     }
 }
@@ -302,6 +323,7 @@ pub(super) fn connection_hint(matches: &ArgMatches) -> Option<String> {
     if value::<bool>(matches, ETCDCTL_ENV) != Some(&false) {
         return None;
     }
+
     let unused = unused_etcdctl_variables().into_iter();
     let names: Vec<_> = unused.map(|(_, etcdctl)| etcdctl).collect();
     (!names.is_empty()).then(|| {
@@ -323,6 +345,7 @@ pub(super) fn password(matches: &ArgMatches) -> Result<Option<String>, UsageErro
             UsageError::new(format!("--{PASSWORD_FILE} {}: {error}", path.display()))
         });
     }
+
     let applies = value::<bool>(matches, ETCDCTL_ENV) == Some(&true)
         && value::<String>(matches, "user").is_some_and(|user| !user.contains(':'))
         && variable("KVTOOL_PASSWORD").is_none();

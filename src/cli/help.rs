@@ -30,6 +30,7 @@ Which command to use:
 pub(super) fn group(root: Command) -> Command {
     let style = root.get_styles().get_header();
     let mut template = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
+
     for (job, names) in JOBS {
         template += &format!("\n{style}{job}:{style:#}\n");
         for command in names
@@ -40,6 +41,7 @@ pub(super) fn group(root: Command) -> Command {
             template += &format!("  {:18}  {about}\n", command.get_name());
         }
     }
+
     template += &format!("\n{{before-help}}{style}Options:{style:#}\n{{options}}{{after-help}}");
     root.before_help(WHICH_COMMAND).help_template(template)
 }
@@ -52,12 +54,14 @@ pub(super) fn arrange(mut command: Command) -> Command {
     if let Some((examples, notes)) = command.get_after_long_help().and_then(split) {
         command = command.before_long_help(examples).after_long_help(notes);
     }
+
     let flags = command.get_arguments();
-    let shared = flags.filter(|it| it.get_help_heading() == Some("Connection"));
-    for id in Vec::from_iter(shared.map(|it| it.get_id().clone())) {
+    let shared = flags.filter(|flag| flag.get_help_heading() == Some("Connection"));
+    for id in Vec::from_iter(shared.map(|flag| flag.get_id().clone())) {
         // This moves the flag to the end, and headings appear in the order of their first flags.
         command = command.mut_arg(id, |flag| flag);
     }
+
     command.help_template(TEMPLATE).mut_subcommands(arrange)
 }
 
@@ -65,7 +69,10 @@ pub(super) fn arrange(mut command: Command) -> Command {
 fn split(notes: &StyledStr) -> Option<(String, Resettable<StyledStr>)> {
     let notes = notes.to_string();
     let mut paragraphs = Vec::from_iter(notes.split("\n\n"));
-    let at = paragraphs.iter().position(|it| it.starts_with("Example"))?;
+    let at = paragraphs
+        .iter()
+        .position(|text| text.starts_with("Example"))?;
+
     let examples = paragraphs.remove(at).to_owned();
     let rest = (!paragraphs.is_empty()).then(|| StyledStr::from(paragraphs.join("\n\n")));
     Some((examples, rest.into()))

@@ -111,6 +111,7 @@ pub fn main() -> ExitCode {
     if name == Some(etcd_compat::NAME) {
         return etcd_compat::main(args.map(|arg| arg.to_string_lossy().into_owned()));
     }
+
     match STANDALONE.into_iter().find(|known| name == Some(known)) {
         Some(program) => main_for(program),
         None => execute(std::env::args_os()),
@@ -136,12 +137,14 @@ fn prepare(
 fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError> {
     let (command, mut args) = prepare(command(), args)?;
     let mut matches = command.clone().get_matches_from(&args);
+
     if habits::expand_node(&matches, &mut args)? {
         matches = command.clone().get_matches_from(&args);
     }
     if let Some(password) = habits::password(&matches)? {
         matches = habits::with_password(command, password).get_matches_from(&args);
     }
+
     habits::check_ignored_endpoints(&matches)?;
     Ok(matches)
 }
@@ -152,10 +155,12 @@ fn execute(args: impl Iterator<Item = OsString>) -> ExitCode {
         Ok(matches) => matches,
         Err(error) => return exit::report(Err(error.into())),
     };
+
     crate::client::tenant::select(habits::tenant(&matches));
     let outcome = run(&matches);
     let is_unavailable = outcome.as_ref().is_err_and(exit::is_unavailable);
     let code = exit::report(outcome);
+
     if is_unavailable && let Some(hint) = habits::connection_hint(&matches) {
         // The write fails if the terminal is gone, and there is nowhere to report that.
         let _ = writeln!(io::stderr(), "kvtool: {hint}");
@@ -192,6 +197,7 @@ pub fn main_for(program: &'static str) -> ExitCode {
             .long_version(env!("KVTOOL_LONG_VERSION"))
             .get_matches_from(args);
     }
+
     let prefix: [OsString; 2] = ["kvtool".into(), subcommand.into()];
     execute(prefix.into_iter().chain(args()))
 }
@@ -202,6 +208,7 @@ fn runtime() -> Result<Runtime> {
     // benchmark measurably faster (ADR 8). The error from a kernel without huge pages is harmless.
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
+
     // A restore or a migration often runs in the same small container as the server.
     if let Some(limit_bytes) = crate::server::memory_limit::detect() {
         crate::store::local::fit_memtables(limit_bytes);
@@ -212,12 +219,14 @@ fn runtime() -> Result<Runtime> {
 fn run(matches: &ArgMatches) -> Result<()> {
     let Cli { subcommand } = Cli::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     let runtime = runtime()?;
+
     let is_server = matches!(subcommand, CliCommand::Serve(_));
     let reports_health = matches!(
         subcommand,
         CliCommand::Doctor(_) | CliCommand::Status(_) | CliCommand::Top(_) | CliCommand::Shard(_)
     );
     let warning = (!is_server && !reports_health).then(|| runtime.spawn(causes::warn_early()));
+
     let mut outcome = runtime.block_on(async {
         match subcommand {
             CliCommand::Serve(args) => serve::run(*args).await,
@@ -263,6 +272,7 @@ fn run(matches: &ArgMatches) -> Result<()> {
             CliCommand::Completions(args) => completions::run(&args),
         }
     });
+
     if let Some(warning) = warning {
         warning.abort();
     }
@@ -296,12 +306,14 @@ async fn interrupted<T>(grace: Duration) -> Result<T> {
             () = signals.next() => {}
             Some(_) = OptionFuture::from(hangup.as_mut().map(Signal::recv)) => {}
         }
+
         // Force the exit, because the subcommand may block its thread, for example on a full pipe.
         crate::task::spawn(async move {
             tokio::time::sleep(grace).await;
             std::process::exit(i32::from(EXIT_INTERRUPTED));
         });
     });
+
     signalled.await.context("cannot wait for signals")?;
     Err(Interrupted.into())
 }

@@ -18,12 +18,13 @@ pub(super) fn flags(wanted: Option<&str>) -> Result<Flags, UsageError> {
     let mut found = Vec::new();
     for name in DISTRIBUTIONS {
         let flags = match name {
-            _ if wanted.is_some_and(|it| it != name) => None,
+            _ if wanted.is_some_and(|wanted| wanted != name) => None,
             "kubeadm" => kubeadm()?,
             _ => rancher(name)?,
         };
         found.extend(flags.map(|flags| (name, flags)));
     }
+
     match &found[..] {
         [(_, flags)] => Ok(flags.clone()),
         [] => Err(UsageError::new(
@@ -54,18 +55,24 @@ fn kubeadm() -> Result<Option<Flags>, UsageError> {
         let flags = local_member("/etc/kubernetes/pki/etcd", "ca", "healthcheck-client");
         return Ok(exists("/etc/kubernetes/manifests/etcd.yaml")?.then_some(flags));
     }
-    let pod = Document::read(Path::new(MANIFEST)).and_then(|it| it.deserialize(PhantomData));
+
+    let pod =
+        Document::read(Path::new(MANIFEST)).and_then(|manifest| manifest.deserialize(PhantomData));
     let pod: Value =
         pod.map_err(|error| UsageError::new(format!("--node: {MANIFEST}: {error}")))?;
+
     let lists = ["command", "args"].map(|list| pod["spec"]["containers"][0][list].as_array());
     let value = |(flag, name)| {
         let (words, start) = (
             lists.into_iter().flatten().flatten(),
             format!("--etcd-{name}="),
         );
-        let value = words.rev().find_map(|it| it.as_str()?.strip_prefix(&start));
+        let value = words
+            .rev()
+            .find_map(|word| word.as_str()?.strip_prefix(&start));
         Some((flag, value?.to_owned()))
     };
+
     let names = ["servers", "cafile", "certfile", "keyfile"];
     let flags = Vec::from_iter(FLAGS.into_iter().zip(names).filter_map(value));
     Ok(Some(flags).filter(|flags| flags.iter().any(|it| it.0 == "endpoints")))
@@ -78,6 +85,7 @@ fn rancher(name: &str) -> Result<Option<Flags>, UsageError> {
         let directory = format!("{server}/tls/etcd");
         return Ok(Some(local_member(&directory, "server-ca", "client")));
     }
+
     let socket = format!("{server}/kine.sock");
     Ok(exists(&socket)?.then(|| vec![("endpoints", format!("unix://{socket}"))]))
 }

@@ -42,6 +42,7 @@ impl DiscoveryFlags {
                  --discovery-endpoints and --discovery-srv"
             );
         }
+
         let (name, cluster) = (name.clone(), self.text("discovery-srv-name").to_owned());
         Ok(Some(Discovery::Dns(Domain { name, cluster })))
     }
@@ -57,6 +58,7 @@ impl DiscoveryFlags {
                  --discovery-endpoints"
             );
         }
+
         let token = self.text(DISCOVERY_TOKEN);
         let endpoints = self.text(DISCOVERY_ENDPOINTS);
         if token.is_empty() || endpoints.is_empty() {
@@ -66,25 +68,29 @@ impl DiscoveryFlags {
         if endpoints.contains(&"") {
             bail!("--discovery-endpoints must not contain empty endpoints");
         }
+
         let word = |name| Some(self.text(name).to_owned()).filter(|word| !word.is_empty());
         let file = |name| word(name).map(PathBuf::from);
         let (cert, key) = (file("discovery-cert"), file("discovery-key"));
         if cert.is_some() != key.is_some() {
             bail!("--discovery-cert and --discovery-key must be set together");
         }
-        let skips = self.text("discovery-insecure-skip-tls-verify") == "true";
-        let is_encrypted = skips || self.text("discovery-insecure-transport") == "false";
+
+        let skips_verification = self.text("discovery-insecure-skip-tls-verify") == "true";
+        let is_encrypted =
+            skips_verification || self.text("discovery-insecure-transport") == "false";
         // An explicit scheme overrides these flags.
         let url = |endpoint: &str| match is_encrypted && !endpoint.contains("://") {
             true => format!("https://{endpoint}"),
             false => endpoint.to_owned(),
         };
+
         let servers = ClientArgs {
             endpoints: endpoints.into_iter().map(url).collect(),
             cacert: file("discovery-cacert"),
             cert,
             key,
-            insecure_skip_tls_verify: skips,
+            insecure_skip_tls_verify: skips_verification,
             user: word("discovery-user"),
             password: word("discovery-password"),
             dial_timeout: self.time("discovery-dial-timeout")?,

@@ -65,7 +65,9 @@ impl Kind {
     pub(super) fn respell(self, text: String) -> String {
         let respelled = match self {
             Self::Switch => spelling::boolean(&text).map(|value| value.to_string()),
-            Self::Unsigned | Self::Signed => spelling::integer(&text).map(|it| it.to_string()),
+            Self::Unsigned | Self::Signed => {
+                spelling::integer(&text).map(|number| number.to_string())
+            }
             Self::Duration => spelling::integer(&text).map(|number| format!("{number}ns")),
             _ => None,
         };
@@ -107,12 +109,14 @@ fn check_integer(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static
         },
         _ => (10, lower.as_str()),
     };
+
     // Reject the forms that Rust would accept and Go does not.
     let has_sign_again = digits.starts_with(['+', '-']);
     let separates = !digits.ends_with('_') && !digits.contains("__") && !lower.starts_with('_');
     if has_sign_again || !separates {
         return Err(PARSE);
     }
+
     let sign = if text.starts_with('-') { -1 } else { 1 };
     match i128::from_str_radix(&digits.replace('_', ""), radix) {
         Ok(number) if range.contains(&(sign * number)) => Ok(()),

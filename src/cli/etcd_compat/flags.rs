@@ -387,6 +387,7 @@ pub(crate) fn kind(name: &str) -> Kind {
     if SWITCHES.contains(&name) {
         return Kind::Switch;
     }
+
     let mut tables = IGNORED_FLAGS.iter().chain(DISCOVERY);
     let found = tables.find(|(flag, ..)| *flag == name);
     found.map_or(Kind::Text, |(_, kind, _)| *kind)
@@ -430,6 +431,7 @@ pub(crate) fn parse(
         if flag.starts_with(['-', '=']) {
             return Err(Invalid::Syntax(arg));
         }
+
         let (name, value) = match flag.split_once('=') {
             Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
             None => (flag.to_owned(), None),
@@ -438,6 +440,7 @@ pub(crate) fn parse(
         if !is_ours && meaning(&name).is_none() {
             return Err(Invalid::Undefined(name));
         }
+
         let kind = kind(&name);
         let value = match value {
             Some(value) => value,
@@ -450,6 +453,7 @@ pub(crate) fn parse(
                 _ => Invalid::Value(name, value, wrong),
             });
         }
+
         let value = as_flag(&name, value);
         given.push((name, value));
     }

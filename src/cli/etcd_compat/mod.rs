@@ -89,6 +89,7 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
         eprintln!("kvtool does not provide etcd's {proxy} subcommand");
         return ExitCode::from(EXIT_USAGE);
     }
+
     let given = match flags::parse(args) {
         Ok(given) => given,
         Err(error) => {
@@ -101,6 +102,7 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
             });
         }
     };
+
     let is_given = |name| {
         given
             .iter()
@@ -114,6 +116,7 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
         print!("{}", version());
         return ExitCode::SUCCESS;
     }
+
     let (given, layers) = match prepare(given) {
         Ok(prepared) => prepared,
         Err(error) => {
@@ -139,6 +142,7 @@ fn prepare(flags: Vec<(String, String)>) -> Result<(EtcdConfig, Layers)> {
     let mut given = EtcdConfig::collect(flags, variables(&flags::variable(""))?)?;
     let own = variables(&variable(""))?;
     let layers = given.layers(|name| own.get(name).cloned());
+
     let rotation = given
         .rotates_log
         .then(|| given.rotation.parse::<Rotation>());
@@ -212,6 +216,7 @@ impl EtcdConfig {
         environment.retain(|_, text| !text.is_empty());
         let mut given = Self::default();
         let mut flags: BTreeMap<_, _> = flags.into_iter().collect();
+
         let path = flags.remove(CONFIG_FILE).filter(|path| !path.is_empty());
         if let Some(path) = path
             .as_ref()
@@ -225,6 +230,7 @@ impl EtcdConfig {
             }
             return Ok(given);
         }
+
         for (variable, text) in environment {
             let name = variable[prefix.len()..].replace('_', "-").to_lowercase();
             if flags.contains_key(&name) {
@@ -239,6 +245,7 @@ impl EtcdConfig {
         for (name, text) in flags {
             given.apply(&name, text, Source::Flag, &name)?;
         }
+
         if given.settings.contains_key("listen-client-urls")
             && !given.settings.contains_key("advertise-client-urls")
         {
@@ -258,6 +265,7 @@ impl EtcdConfig {
             true => kind.respell(text),
             false => text,
         };
+
         let is_used = matches!(meaning, Some(Meaning::Setting(_) | Meaning::Registry(..)));
         let checked = match source {
             // Variables such as the ETCD_VERSION of container images are not settings, so any value
@@ -272,6 +280,7 @@ impl EtcdConfig {
             Source::File(_) => kind.check_in_file(&text),
         };
         checked.map_err(|wrong| anyhow!("invalid value \"{text}\" for {origin}: {wrong}"))?;
+
         let text = flags::as_flag(name, text);
         match meaning {
             Some(Meaning::Setting(key))
@@ -326,7 +335,8 @@ impl EtcdConfig {
                 self.default_of(key)
             }
             "watch-progress-notify-interval"
-                if duration::parse(&text).is_ok_and(|it| it < WATCH_PROGRESS_INTERVAL_MIN) =>
+                if duration::parse(&text)
+                    .is_ok_and(|interval| interval < WATCH_PROGRESS_INTERVAL_MIN) =>
             {
                 format!("{}ms", WATCH_PROGRESS_INTERVAL_MIN.as_millis())
             }
@@ -353,6 +363,7 @@ impl EtcdConfig {
         if supported.is_empty() {
             return names.to_owned();
         }
+
         let reason = "the TLS library does not support this cipher suite";
         let unsupported = unsupported.into_iter();
         self.ignored
@@ -368,6 +379,7 @@ impl EtcdConfig {
         let Some(value) = flag_type::parse_bool(value.trim()) else {
             return Err(anyhow!("{origin}: invalid value of {gate}"));
         };
+
         let (name, value) = (name.trim(), value.to_string());
         match flags::GATES.iter().find(|(gate, _)| *gate == name) {
             Some((_, key)) => {
@@ -390,7 +402,8 @@ impl EtcdConfig {
         self.prefer_certificate_files();
         self.count_retention_in_revisions();
         self.advertise_own_address();
-        let is_etcd_flag = |key: &str| flags::supported().any(|(taken, _)| *taken == key);
+
+        let is_etcd_flag = |key: &str| flags::supported().any(|(flag, _)| *flag == key);
         Layers::of(|key| {
             if !is_etcd_flag(key) {
                 return self.settings.get(key).cloned().or_else(|| own(key));
@@ -409,6 +422,7 @@ impl EtcdConfig {
             "local" => CLUSTER_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
             _ => key == "data-dir" || CLUSTER_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
         };
+
         let Self {
             settings,
             ignored,
@@ -425,6 +439,7 @@ impl EtcdConfig {
             // Do not log the values, because one is a password.
             ignored.extend(given.map(|name| (name.to_owned(), "...".to_owned(), reason)));
         }
+
         settings.retain(|key, (text, _)| {
             if is_ignored(key) {
                 ignored.push(((*key).to_owned(), text.clone(), NO_USE));
@@ -435,12 +450,12 @@ impl EtcdConfig {
 
     /// Ignores auto-TLS if a certificate file is set, as etcd does.
     fn prefer_certificate_files(&mut self) {
-        for (key, issued) in AUTO_TLS_SETTINGS {
+        for (key, certificate_key) in AUTO_TLS_SETTINGS {
             let text = |key: &str| {
                 let given = self.settings.get(key);
                 given.map_or("", |(text, _)| text.as_str())
             };
-            if text(key) == "true" && !text(issued).is_empty() {
+            if text(key) == "true" && !text(certificate_key).is_empty() {
                 self.settings.remove(key);
                 let (key, value) = (key.to_owned(), "true".to_owned());
                 self.ignored.push((key, value, "a certificate file is set"));
@@ -474,6 +489,7 @@ impl EtcdConfig {
             Some((text, _)) => text.clone(),
             None => self.default_of(key),
         };
+
         let listening = text("listen-client-urls");
         let first = listening.split(',').next().unwrap_or_default();
         if let Some((scheme, port)) = first.trim().split_once("://0.0.0.0:")
@@ -492,8 +508,8 @@ impl EtcdConfig {
                 .get("name")
                 .map_or("default", |(name, _)| name)
         };
-        let etcds = DEFAULTS.iter().find(|(name, _)| *name == key);
-        match etcds.or_else(|| flags::supported().find(|(taken, _)| *taken == key)) {
+        let etcd_default = DEFAULTS.iter().find(|(name, _)| *name == key);
+        match etcd_default.or_else(|| flags::supported().find(|(flag, _)| *flag == key)) {
             _ if key == "data-dir" => format!("{}.etcd", name()),
             Some((_, default)) => (*default).to_owned(),
             None => String::new(),
@@ -522,13 +538,14 @@ impl EtcdConfig {
                 .trim_start_matches("ETCD_")
                 .replace('_', "-")
                 .to_lowercase();
-            let is_own = layers.all().iter().any(|it| it.key == key);
+            let is_own = layers.all().iter().any(|setting| setting.key == key);
             let instead = is_own.then(|| variable(&key));
             tracing::warn!(setting = origin, instead, "ignoring unknown etcd setting");
         }
         for warning in &self.warnings {
             tracing::warn!(problem = warning, "check the configuration");
         }
+
         let mut settings = Settings::validate(layers)?;
         let mut extras = Extras::validate(layers, &settings)?;
         if extras.membership.is_some() {
@@ -538,6 +555,7 @@ impl EtcdConfig {
         let discovery = self
             .discovery
             .validate(&layers.get("initial-cluster").text)?;
+
         let runtime = super::runtime()?;
         let name = &settings.options.name;
         let cluster = settings.group.as_ref();
@@ -557,11 +575,13 @@ impl EtcdConfig {
                 settings.options.quota_bytes,
             ))?;
         }
+
         if let Backend::Fdb(_) = settings.home {
             let given = self.data_dir();
-            let brought = takeover::check_migrated(&given, &settings.home, &settings.instance);
-            runtime.block_on(brought)?;
+            let migrated = takeover::check_migrated(&given, &settings.home, &settings.instance);
+            runtime.block_on(migrated)?;
         }
+
         let force = Force {
             raise_revision: Some(raise_revision),
             term: recovery_term(),
@@ -579,6 +599,7 @@ impl EtcdConfig {
                  removed members"
             );
         }
+
         runtime.block_on(server::serve(&settings, discovery.as_ref(), None, extras))
     }
 }
