@@ -21,101 +21,218 @@ const DASHES: [char; 7] = [
 ///
 /// # Errors
 ///
-/// Fails if a positional argument may have been meant for the flag before it, or if a switch is
-/// both on and off.
+/// A stray word does the most harm in `del`, where a second positional argument turns the delete of
+/// one key into that of a range. So there are two levels of suspicion:
+///
+/// - Every command refuses a word that is probably meant for a flag, a known flag that begins with
+///   another character than a hyphen, and a switch that is both on and off.
+/// - A word that is only doubtful is refused if the command would delete a range, unless `--range`
+///   confirms that.
+///
+/// [`classify`] has the rules for the word after a flag.
 pub(super) fn attach(
-    mut command: &Command,
+    command: &Command,
     args: impl IntoIterator<Item = OsString>,
 ) -> Result<Vec<OsString>, UsageError> {
     let shared = shared_flags();
-    let mut scopes = vec![&shared, command];
     let mut args = Vec::from_iter(args).into_iter();
-    let mut attached = Vec::from_iter(args.next());
-    // The flag directly before the current word, and whether it has got a value.
-    let mut previous: Option<(&Arg, bool)> = None;
-    let mut positionals = 0;
-    let mut switches = HashMap::new();
-    // The error for a word that may turn the delete of one key into that of a range.
-    let mut stray = None;
+    let mut line = Line {
+        command,
+        scopes: vec![&shared, command],
+        words: Vec::from_iter(args.next()),
+        positionals: 0,
+        switches: HashMap::new(),
+        doubt: None,
+    };
+
+    let mut previous_flag = None;
     while let Some(arg) = args.next() {
         let word = arg.to_string_lossy().into_owned();
-        attached.push(arg);
+        let flag_before = previous_flag.take();
+        line.words.push(arg);
+
         if word.starts_with('-') && word != "-" {
-            let mut scopes = scopes.iter().rev();
             // Nothing after `--` is a flag, and clap reports an unknown one.
-            let Some((flag, has_value)) = scopes.find_map(|scope| find_flag(scope, &word)) else {
+            let Some(flag) = line.find_flag(&word) else {
                 break;
             };
-            if needs_next_word(flag) && !has_value {
-                attached.extend(args.next());
+            previous_flag = Some(line.read_flag(flag, &word, &mut args)?);
+        } else if let Some(subcommand) = line.command.find_subcommand(&word) {
+            line.command = subcommand;
+            line.scopes.push(subcommand);
+        } else {
+            line.check_dashes(&word)?;
+            line.read_word(&word, flag_before)?;
+        }
+    }
+
+    if line.words.last().is_some_and(|last| last == "--") {
+        line.positionals += args.len();
+    }
+    line.words.extend(args);
+
+    if line.deletes_unconfirmed_range()
+        && let Some(doubt) = line.doubt
+    {
+        return Err(doubt);
+    }
+    Ok(line.words)
+}
+
+/// The part of a command line that has been read. The current word is the last of `words`.
+struct Line<'a> {
+    /// The innermost subcommand so far.
+    command: &'a Command,
+    /// The commands whose flags are allowed here, innermost last.
+    scopes: Vec<&'a Command>,
+    /// The words that clap will get.
+    words: Vec<OsString>,
+    /// The number of positional arguments.
+    positionals: usize,
+    /// Whether each switch that was given in its long form is on.
+    switches: HashMap<&'a str, bool>,
+    /// The error for the last doubtful word.
+    doubt: Option<UsageError>,
+}
+
+/// A flag on the command line.
+#[derive(Clone, Copy)]
+struct Flag<'a> {
+    arg: &'a Arg,
+    has_value: bool,
+}
+
+impl<'a> Line<'a> {
+    fn find_flag(&self, word: &str) -> Option<Flag<'a>> {
+        let mut scopes = self.scopes.iter().rev();
+        let (arg, has_value) = scopes.find_map(|scope| find_flag(scope, word))?;
+        Some(Flag { arg, has_value })
+    }
+
+    /// Takes the value of a flag from `rest` if clap would do so, and resolves a switch.
+    fn read_flag(
+        &mut self,
+        mut flag: Flag<'a>,
+        word: &str,
+        rest: &mut impl Iterator<Item = OsString>,
+    ) -> Result<Flag<'a>, UsageError> {
+        if needs_next_word(flag.arg) && !flag.has_value {
+            self.words.extend(rest.next());
+            flag.has_value = true;
+        }
+
+        if let Some((name, is_on)) = switch(flag.arg, word)? {
+            if self.switches.insert(name, is_on) == Some(!is_on) {
+                let message = format!("--{name} is both true and false: give it only once");
+                return Err(UsageError::new(message));
             }
-            if let Some((name, is_on)) = switch(flag, &word)? {
-                if switches.insert(name, is_on) == Some(!is_on) {
-                    let message = format!("--{name} is both true and false: give it only once");
-                    return Err(UsageError::new(message));
+            // clap accepts no value for a switch, so one that is off is left out.
+            self.words.pop();
+            if is_on {
+                self.words.push(format!("--{name}").into());
+            }
+        }
+        Ok(flag)
+    }
+
+    /// Checks for a flag that was copied from a page, and now begins with a dash or a no-break
+    /// space. A known flag is refused. Any other such word is doubtful.
+    fn check_dashes(&mut self, word: &str) -> Result<(), UsageError> {
+        let with_hyphens = word.trim_start().replace(DASHES, "-");
+        if !with_hyphens.starts_with('-') || with_hyphens == word {
+            return Ok(());
+        }
+
+        let error = UsageError::new(format!(
+            "{} looks like a flag, but begins with another character than a hyphen: type it again \
+             or, if it is an argument of the command, put it after --",
+            shell_word(word)
+        ));
+        let long_form = format!("--{}", with_hyphens.trim_start_matches('-'));
+        if self.find_flag(&long_form).is_some() {
+            return Err(error);
+        }
+        self.doubt = Some(error);
+        Ok(())
+    }
+
+    /// Reads a word that is neither a flag nor a subcommand.
+    fn read_word(&mut self, word: &str, flag_before: Option<Flag<'_>>) -> Result<(), UsageError> {
+        if let Some(flag) = flag_before {
+            match classify(word, flag, self.positionals) {
+                WordAfterFlag::Value => {
+                    // One word replaces the flag and its value.
+                    let name = flag.arg.get_long().unwrap_or_default();
+                    self.words.truncate(self.words.len() - 2);
+                    self.words.push(format!("--{name}={word}").into());
+                    return Ok(());
                 }
-                attached.pop();
-                attached.extend(is_on.then(|| format!("--{name}").into()));
-            }
-            previous = Some((flag, has_value || needs_next_word(flag)));
-            continue;
-        }
-        let before = previous.take();
-        if let Some(subcommand) = command.find_subcommand(&word) {
-            command = subcommand;
-            scopes.push(subcommand);
-            continue;
-        }
-        // A command that was copied from a page may also have a no-break space before a flag.
-        let typed = word.trim_start().replace(DASHES, "-");
-        if typed.starts_with('-') && typed != word {
-            let meant = format!("--{}", typed.trim_start_matches('-'));
-            let error = UsageError::new(format!(
-                "{} looks like a flag, but begins with another character than a hyphen: type it \
-                 again or, if it is an argument of the command, put it after --",
-                shell_word(&word)
-            ));
-            if scopes
-                .iter()
-                .any(|scope| find_flag(scope, &meant).is_some())
-            {
-                return Err(error);
-            }
-            stray = Some(error);
-        }
-        if let Some((flag, has_value)) = before {
-            let name = flag.get_long().unwrap_or_default();
-            let values = flag.get_possible_values();
-            let is_open = flag.is_require_equals_set() && !has_value;
-            if is_open && values.iter().any(|value| value.matches(&word, true)) {
-                attached.truncate(attached.len() - 2);
-                attached.push(format!("--{name}={word}").into());
-                continue;
-            }
-            // `--range` excuses other doubtful words, but not what may be its own value.
-            let is_boolean = word.to_lowercase().parse::<bool>().is_ok()
-                || name == "range" && boolean(word.trim_start_matches('=')).is_some();
-            if is_boolean && !has_value || is_open && positionals > 0 {
-                return Err(ambiguous(&word, flag));
-            }
-            if is_open
-                || positionals > 0
-                || !has_value && boolean(word.trim_start_matches('=')).is_some()
-            {
-                stray = Some(ambiguous(&word, flag));
+                WordAfterFlag::Refused => return Err(ambiguous(word, flag.arg)),
+                WordAfterFlag::Doubtful => self.doubt = Some(ambiguous(word, flag.arg)),
+                WordAfterFlag::Positional => {}
             }
         }
-        positionals += 1;
+        self.positionals += 1;
+        Ok(())
     }
-    if attached.last().is_some_and(|last| last == "--") {
-        positionals += args.len();
+
+    /// Returns whether this is a `del` with the end of a range, but without `--range`.
+    fn deletes_unconfirmed_range(&self) -> bool {
+        let deletes_range = self.positionals > 1 && find_flag(self.command, "--range").is_some();
+        deletes_range && self.switches.get("range") != Some(&true)
     }
-    let deletes_range = positionals > 1 && find_flag(command, "--range").is_some();
-    attached.extend(args);
-    match stray {
-        Some(error) if deletes_range && switches.get("range") != Some(&true) => Err(error),
-        _ => Ok(attached),
+}
+
+/// How to treat a word that follows a flag, and that clap would take for a positional argument.
+enum WordAfterFlag {
+    /// It is the optional value of the flag.
+    Value,
+    /// It is probably meant for the flag.
+    Refused,
+    /// It is a positional argument, but may be meant for the flag.
+    Doubtful,
+    Positional,
+}
+
+/// Classifies the word after a flag, given the number of positional arguments before it. The first
+/// row that applies decides.
+///
+/// | The flag | The word | Result | Example |
+/// |---|---|---|---|
+/// | lacks its optional value | is a possible value | value | `del a --node k3s` |
+/// | has no value | is `true` or `false` | refused | `del a --prefix true` |
+/// | is `--range` without a value | is any boolean | refused | `del a --range no` |
+/// | lacks its optional value | is a later argument | refused | `put a --node k0s` |
+/// | lacks its optional value | is the first argument | doubtful | `del --node host z` |
+/// | has no value | is any boolean | doubtful | `del --force yes z` |
+/// | is any flag | is a later argument | doubtful | `del a --user root secret` |
+fn classify(word: &str, flag: Flag<'_>, positionals_before: usize) -> WordAfterFlag {
+    let lacks_optional_value = flag.arg.is_require_equals_set() && !flag.has_value;
+    let values = flag.arg.get_possible_values();
+    if lacks_optional_value && values.iter().any(|value| value.matches(word, true)) {
+        return WordAfterFlag::Value;
     }
+
+    let is_true_or_false = word.to_lowercase().parse::<bool>().is_ok();
+    if !flag.has_value && is_true_or_false {
+        return WordAfterFlag::Refused;
+    }
+
+    // `--range` excuses doubtful words, so a word that may be its own value must be refused here.
+    let may_be_boolean_value = !flag.has_value && boolean(word.trim_start_matches('=')).is_some();
+    if may_be_boolean_value && flag.arg.get_long() == Some("range") {
+        return WordAfterFlag::Refused;
+    }
+
+    let is_later_argument = positionals_before > 0;
+    if lacks_optional_value && is_later_argument {
+        return WordAfterFlag::Refused;
+    }
+
+    if lacks_optional_value || may_be_boolean_value || is_later_argument {
+        return WordAfterFlag::Doubtful;
+    }
+    WordAfterFlag::Positional
 }
 
 /// Returns the name and the value of `flag`, if it is a switch and `word` has its long form.
@@ -123,6 +240,7 @@ fn switch<'a>(flag: &'a Arg, word: &str) -> Result<Option<(&'a str, bool)>, Usag
     if !matches!(flag.get_action(), ArgAction::SetTrue) || !word.starts_with("--") {
         return Ok(None);
     }
+
     let name = flag.get_long().unwrap_or_default();
     let value = word.split_once('=').map_or("true", |(_, value)| value);
     let problem = match (boolean(value), enabling_variable(flag)) {
@@ -144,6 +262,7 @@ fn ambiguous(word: &str, flag: &Arg) -> UsageError {
     } else {
         "only one word".to_owned()
     };
+
     UsageError::new(format!(
         "{} follows --{}, which takes {takes}: leave it out or, if it is an argument of the \
          command, put all arguments before the flags",

@@ -35,7 +35,8 @@ pub(super) fn extend(command: Command) -> Command {
             .get_arguments()
             .any(|arg| arg.get_long() == Some(long))
     };
-    let (has_rev, has_revision) = (has("rev"), has("revision"));
+    let has_rev = has("rev");
+    let has_revision = has("revision");
     let connects = has("endpoints") && has(PASSWORD);
 
     let command = command.mut_args(|arg| match arg.get_long() {
@@ -48,13 +49,15 @@ pub(super) fn extend(command: Command) -> Command {
     let opens_archive = command
         .get_positionals()
         .any(|arg| arg.get_id() == "archive");
-    let in_archive = Arg::new(TENANT).long(TENANT).value_name("NAME");
-    match connects {
-        true => with_connection_flags(command),
-        false if opens_archive => command.arg(in_archive.help("Use the archive of this instance")),
-        false => command,
-    }
-    .mut_subcommands(extend)
+    let command = if connects {
+        with_connection_flags(command)
+    } else if opens_archive {
+        let tenant = Arg::new(TENANT).long(TENANT).value_name("NAME");
+        command.arg(tenant.help("Use the archive of this instance"))
+    } else {
+        command
+    };
+    command.mut_subcommands(extend)
 }
 
 /// Returns the value of `--tenant`.
@@ -143,6 +146,13 @@ fn with_connection_flags(command: Command) -> Command {
 
 /// Moves the connection and output flags that precede a subcommand of `command` behind it. The
 /// first argument is the program name.
+///
+/// - A flag moves together with its value, so that the value cannot become a positional argument.
+///   `flag_values::attach` must already have joined each optional value to its flag.
+/// - The search ends at the innermost subcommand, or at the first word that is neither a subcommand
+///   nor such a flag. The words from there on keep their order.
+/// - If a required subcommand is missing or unknown, the flags are dropped, so that clap reports
+///   the subcommand instead of them.
 pub(super) fn reorder(
     mut command: &Command,
     args: impl IntoIterator<Item = OsString>,
@@ -150,24 +160,28 @@ pub(super) fn reorder(
     let shared = shared_flags();
     let mut args = args.into_iter().peekable();
     let mut ordered = Vec::from_iter(args.next());
-    let mut early = Vec::new();
+
+    let mut early_flags = Vec::new();
     while command.has_subcommands()
         && let Some(arg) = args.peek()
     {
-        let text = arg.to_string_lossy().into_owned();
-        if let Some(subcommand) = command.find_subcommand(&text) {
+        let word = arg.to_string_lossy().into_owned();
+        if let Some(subcommand) = command.find_subcommand(&word) {
             command = subcommand;
             ordered.extend(args.next());
-        } else if let Some((flag, has_value)) = find_flag(&shared, &text) {
-            let count = 1 + usize::from(needs_next_word(flag) && !has_value);
-            early.extend(args.by_ref().take(count));
+        } else if let Some((flag, has_value)) = find_flag(&shared, &word) {
+            early_flags.extend(args.next());
+            if needs_next_word(flag) && !has_value {
+                early_flags.extend(args.next());
+            }
         } else {
             break;
         }
     }
-    // If the subcommand is missing or unknown, clap should report that instead of these flags.
-    if !command.has_subcommands() || command.get_arguments().next().is_some() {
-        ordered.extend(early);
+
+    let needs_subcommand = command.has_subcommands() && command.get_arguments().next().is_none();
+    if !needs_subcommand {
+        ordered.extend(early_flags);
     }
     ordered.extend(args);
     ordered
@@ -182,20 +196,17 @@ pub(super) fn shared_flags() -> Command {
 /// Returns the flag of `command` that the word `text` names, and whether the word has its value too.
 pub(super) fn find_flag<'a>(command: &'a Command, text: &str) -> Option<(&'a Arg, bool)> {
     let mut flags = command.get_arguments();
-    Some(match text.strip_prefix("--") {
-        Some(long) => {
-            let name = long.split('=').next()?;
-            let is_alias = |flag: &Arg| flag.get_all_aliases().unwrap_or_default().contains(&name);
-            let flag = flags.find(|flag| flag.get_long() == Some(name) || is_alias(flag))?;
-            (flag, long.contains('='))
-        }
-        None => {
-            let short = text.strip_prefix('-')?.chars().next()?;
-            let shorts = |flag: &Arg| flag.get_short_and_visible_aliases().unwrap_or_default();
-            let flag = flags.find(|flag| shorts(flag).contains(&short))?;
-            (flag, text.len() > 2)
-        }
-    })
+    if let Some(long) = text.strip_prefix("--") {
+        let name = long.split('=').next()?;
+        let is_alias = |flag: &Arg| flag.get_all_aliases().unwrap_or_default().contains(&name);
+        let flag = flags.find(|flag| flag.get_long() == Some(name) || is_alias(flag))?;
+        return Some((flag, long.contains('=')));
+    }
+
+    let short = text.strip_prefix('-')?.chars().next()?;
+    let shorts = |flag: &Arg| flag.get_short_and_visible_aliases().unwrap_or_default();
+    let flag = flags.find(|flag| shorts(flag).contains(&short))?;
+    Some((flag, text.len() > 2))
 }
 
 /// Returns whether clap takes the word after a flag without `=` for its value.
@@ -217,13 +228,13 @@ pub(super) fn with_etcdctl_variables(mut command: Command, args: &[OsString]) ->
     for (own, etcdctl) in unused_etcdctl_variables() {
         // clap keeps the name for the life of the process.
         let etcdctl: &'static str = etcdctl.leak();
-        command = mut_all_args(
-            command,
-            &|arg| match arg.get_env().is_some_and(|name| *name == *own) {
-                true => arg.env(etcdctl),
-                false => arg,
-            },
-        );
+        command = mut_all_args(command, &|arg| {
+            if arg.get_env().is_some_and(|name| *name == *own) {
+                arg.env(etcdctl)
+            } else {
+                arg
+            }
+        });
     }
     command
 }
@@ -275,18 +286,18 @@ pub(super) fn expand_node(
 pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageError> {
     const OTHER_SOURCES: [&str; 4] = ["snapshot", "data_dir", "store", "backup"];
     let is_given = |id| source(matches, id) == Some(ValueSource::CommandLine);
-    let (Some(ignored), Some(source)) =
-        (variable("ETCDCTL_ENDPOINTS"), source(matches, "endpoints"))
-    else {
+    let Some(ignored) = variable("ETCDCTL_ENDPOINTS") else {
+        return Ok(());
+    };
+    let Some(source) = source(matches, "endpoints") else {
         return Ok(());
     };
 
     let used = variable("KVTOOL_ENDPOINTS").or_else(|| value(matches, "endpoints").cloned());
     let used = used.unwrap_or_default();
-    if source == ValueSource::CommandLine
-        || value::<bool>(matches, ETCDCTL_ENV) != Some(&false)
-        || ignored.replace("http://", "") == used.replace("http://", "")
-    {
+    let ignores_etcdctl = value::<bool>(matches, ETCDCTL_ENV) == Some(&false);
+    let is_same_server = ignored.replace("http://", "") == used.replace("http://", "");
+    if source == ValueSource::CommandLine || !ignores_etcdctl || is_same_server {
         return Ok(());
     }
 
@@ -308,13 +319,13 @@ pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageE
 
 /// Returns where the innermost subcommand has got the value of a flag from.
 fn source(matches: &ArgMatches, id: &str) -> Option<ValueSource> {
-    match matches.subcommand() {
-        Some((_, inner)) => source(inner, id),
-        None => matches
-            .ids()
-            .find(|known| *known == id)
-            .and_then(|_| matches.value_source(id)),
+    if let Some((_, inner)) = matches.subcommand() {
+        return source(inner, id);
     }
+    if !matches.ids().any(|known| known == id) {
+        return None;
+    }
+    matches.value_source(id)
 }
 
 /// Returns the hint to print after a failed connection, if etcdctl's variables are set and were not
@@ -326,12 +337,13 @@ pub(super) fn connection_hint(matches: &ArgMatches) -> Option<String> {
 
     let unused = unused_etcdctl_variables().into_iter();
     let names: Vec<_> = unused.map(|(_, etcdctl)| etcdctl).collect();
-    (!names.is_empty()).then(|| {
-        format!(
-            "to use {}, add --{ETCDCTL_ENV} or set {ETCDCTL_ENV_VARIABLE}=1",
-            names.join(", ")
-        )
-    })
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "to use {}, add --{ETCDCTL_ENV} or set {ETCDCTL_ENV_VARIABLE}=1",
+        names.join(", ")
+    ))
 }
 
 /// Returns the password from `--password-file` or `ETCDCTL_PASSWORD`, if either applies.
@@ -349,16 +361,22 @@ pub(super) fn password(matches: &ArgMatches) -> Result<Option<String>, UsageErro
     let applies = value::<bool>(matches, ETCDCTL_ENV) == Some(&true)
         && value::<String>(matches, "user").is_some_and(|user| !user.contains(':'))
         && variable("KVTOOL_PASSWORD").is_none();
-    Ok(variable("ETCDCTL_PASSWORD").filter(|_| applies))
+    if !applies {
+        return Ok(None);
+    }
+    Ok(variable("ETCDCTL_PASSWORD"))
 }
 
 /// Makes `password` the value of `--password` unless that flag is given.
 pub(super) fn with_password(command: Command, password: String) -> Command {
     // clap keeps the value for the life of the process.
     let password: &'static str = password.leak();
-    mut_all_args(command, &|arg| match arg.get_id() == PASSWORD {
-        true => arg.default_value(password),
-        false => arg,
+    mut_all_args(command, &|arg| {
+        if arg.get_id() == PASSWORD {
+            arg.default_value(password)
+        } else {
+            arg
+        }
     })
 }
 

@@ -74,6 +74,8 @@ fn split(notes: &StyledStr) -> Option<(String, Resettable<StyledStr>)> {
         .position(|text| text.starts_with("Example"))?;
 
     let examples = paragraphs.remove(at).to_owned();
-    let rest = (!paragraphs.is_empty()).then(|| StyledStr::from(paragraphs.join("\n\n")));
-    Some((examples, rest.into()))
+    if paragraphs.is_empty() {
+        return Some((examples, Resettable::Reset));
+    }
+    Some((examples, Resettable::Value(paragraphs.join("\n\n").into())))
 }

@@ -171,9 +171,10 @@ fn execute(args: impl Iterator<Item = OsString>) -> ExitCode {
 /// Treats an empty environment variable as unset, as etcd does.
 fn without_empty_variable(arg: Arg) -> Arg {
     let value = arg.get_env().and_then(std::env::var_os);
-    match value.is_some_and(|value| value.is_empty()) {
-        true => arg.env(None::<&'static str>),
-        false => arg,
+    if value.is_some_and(|value| value.is_empty()) {
+        arg.env(None::<&'static str>)
+    } else {
+        arg
     }
 }
 
@@ -187,8 +188,8 @@ pub fn main_for(program: &'static str) -> ExitCode {
     let args = || std::env::args_os().skip(1);
     if let Some(command) = command().find_subcommand(subcommand) {
         let command = command.clone().name(program).bin_name(program);
-        let (command, args) = match prepare(command, std::iter::once(program.into()).chain(args()))
-        {
+        let words = std::iter::once(program.into()).chain(args());
+        let (command, args) = match prepare(command, words) {
             Ok(prepared) => prepared,
             Err(error) => return exit::report(Err(error.into())),
         };

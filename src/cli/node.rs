@@ -17,8 +17,10 @@ type Flags = Vec<(&'static str, String)>;
 pub(super) fn flags(wanted: Option<&str>) -> Result<Flags, UsageError> {
     let mut found = Vec::new();
     for name in DISTRIBUTIONS {
+        if wanted.is_some_and(|wanted| wanted != name) {
+            continue;
+        }
         let flags = match name {
-            _ if wanted.is_some_and(|wanted| wanted != name) => None,
             "kubeadm" => kubeadm()?,
             _ => rancher(name)?,
         };
@@ -62,20 +64,21 @@ fn kubeadm() -> Result<Option<Flags>, UsageError> {
         pod.map_err(|error| UsageError::new(format!("--node: {MANIFEST}: {error}")))?;
 
     let lists = ["command", "args"].map(|list| pod["spec"]["containers"][0][list].as_array());
-    let value = |(flag, name)| {
-        let (words, start) = (
-            lists.into_iter().flatten().flatten(),
-            format!("--etcd-{name}="),
-        );
-        let value = words
+    let names = ["servers", "cafile", "certfile", "keyfile"];
+    let mut flags = Flags::new();
+    for (flag, name) in FLAGS.into_iter().zip(names) {
+        let start = format!("--etcd-{name}=");
+        let words = lists.into_iter().flatten().flatten();
+        let last = words
             .rev()
             .find_map(|word| word.as_str()?.strip_prefix(&start));
-        Some((flag, value?.to_owned()))
-    };
+        if let Some(value) = last {
+            flags.push((flag, value.to_owned()));
+        }
+    }
 
-    let names = ["servers", "cafile", "certfile", "keyfile"];
-    let flags = Vec::from_iter(FLAGS.into_iter().zip(names).filter_map(value));
-    Ok(Some(flags).filter(|flags| flags.iter().any(|it| it.0 == "endpoints")))
+    let has_endpoints = flags.iter().any(|(flag, _)| *flag == "endpoints");
+    Ok(has_endpoints.then_some(flags))
 }
 
 /// k3s and RKE2 run either etcd or kine.

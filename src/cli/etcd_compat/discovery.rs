@@ -31,10 +31,8 @@ impl DiscoveryFlags {
     /// Returns where to find the initial members, or `None` if they are listed statically.
     pub(super) fn validate(&self, initial_cluster: &str) -> Result<Option<Discovery>> {
         let Some(name) = self.0.get(DISCOVERY_SRV) else {
-            return Ok(self
-                .registry(initial_cluster)?
-                .map(Box::new)
-                .map(Discovery::Registry));
+            let registry = self.registry(initial_cluster)?;
+            return Ok(registry.map(|registry| Discovery::Registry(Box::new(registry))));
         };
         if !initial_cluster.is_empty() || self.has_registry() {
             bail!(
@@ -43,8 +41,10 @@ impl DiscoveryFlags {
             );
         }
 
-        let (name, cluster) = (name.clone(), self.text("discovery-srv-name").to_owned());
-        Ok(Some(Discovery::Dns(Domain { name, cluster })))
+        Ok(Some(Discovery::Dns(Domain {
+            name: name.clone(),
+            cluster: self.text("discovery-srv-name").to_owned(),
+        })))
     }
 
     /// Returns the discovery registry, or `None` if there is none.
@@ -71,7 +71,8 @@ impl DiscoveryFlags {
 
         let word = |name| Some(self.text(name).to_owned()).filter(|word| !word.is_empty());
         let file = |name| word(name).map(PathBuf::from);
-        let (cert, key) = (file("discovery-cert"), file("discovery-key"));
+        let cert = file("discovery-cert");
+        let key = file("discovery-key");
         if cert.is_some() != key.is_some() {
             bail!("--discovery-cert and --discovery-key must be set together");
         }
@@ -80,9 +81,12 @@ impl DiscoveryFlags {
         let is_encrypted =
             skips_verification || self.text("discovery-insecure-transport") == "false";
         // An explicit scheme overrides these flags.
-        let url = |endpoint: &str| match is_encrypted && !endpoint.contains("://") {
-            true => format!("https://{endpoint}"),
-            false => endpoint.to_owned(),
+        let url = |endpoint: &str| {
+            if is_encrypted && !endpoint.contains("://") {
+                format!("https://{endpoint}")
+            } else {
+                endpoint.to_owned()
+            }
         };
 
         let servers = ClientArgs {

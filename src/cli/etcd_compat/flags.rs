@@ -52,8 +52,8 @@ pub(super) fn meaning(name: &str) -> Option<Meaning> {
     if let Some((key, _)) = supported().find(|(key, _)| *key == name) {
         return Some(Meaning::Setting(key));
     }
-    if let Some(key) = GATES.iter().find(|(_, key)| *key == name) {
-        return Some(Meaning::Setting(key.1));
+    if let Some((_, key)) = GATES.iter().find(|(_, key)| *key == name) {
+        return Some(Meaning::Setting(key));
     }
     if let Some((name, description)) = STARTUP_FLAGS.iter().find(|(startup, _)| *startup == name) {
         return Some(Meaning::Startup(name, description));
@@ -424,9 +424,10 @@ pub(crate) fn parse(
         let flag = flag.strip_prefix('-').unwrap_or(flag);
         if flag.is_empty() {
             // `--` ends the flags, and etcd accepts no positional arguments.
-            return args
-                .next()
-                .map_or(Ok(given), |arg| Err(Invalid::NoFlag(arg)));
+            return match args.next() {
+                Some(positional) => Err(Invalid::NoFlag(positional)),
+                None => Ok(given),
+            };
         }
         if flag.starts_with(['-', '=']) {
             return Err(Invalid::Syntax(arg));

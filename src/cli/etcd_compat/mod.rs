@@ -94,11 +94,9 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
         Ok(given) => given,
         Err(error) => {
             eprintln!("{error}\n{USAGE}");
-            let is_positional = matches!(error, Invalid::NoFlag(_));
-            return ExitCode::from(if is_positional {
-                EXIT_FAILURE
-            } else {
-                EXIT_USAGE
+            return ExitCode::from(match error {
+                Invalid::NoFlag(_) => EXIT_FAILURE,
+                _ => EXIT_USAGE,
             });
         }
     };
@@ -218,10 +216,8 @@ impl EtcdConfig {
         let mut flags: BTreeMap<_, _> = flags.into_iter().collect();
 
         let path = flags.remove(CONFIG_FILE).filter(|path| !path.is_empty());
-        if let Some(path) = path
-            .as_ref()
-            .or(environment.get(&flags::variable(CONFIG_FILE)))
-        {
+        let path_variable = environment.get(&flags::variable(CONFIG_FILE));
+        if let Some(path) = path.as_ref().or(path_variable) {
             let path = PathBuf::from(path);
             let file = file::read_etcd(&path)?;
             given.warnings = file.warnings;
@@ -261,10 +257,7 @@ impl EtcdConfig {
         let kind = flags::kind(name);
         let meaning = flags::meaning(name);
         let is_in_file = matches!(source, Source::File(_));
-        let text = match is_in_file {
-            true => kind.respell(text),
-            false => text,
-        };
+        let text = if is_in_file { kind.respell(text) } else { text };
 
         let is_used = matches!(meaning, Some(Meaning::Setting(_) | Meaning::Registry(..)));
         let checked = match source {
@@ -300,7 +293,7 @@ impl EtcdConfig {
                 }
             }
             // zap is the only logger that etcd accepts.
-            Some(Meaning::Startup(..)) if text == "zap" || is_in_file && text.is_empty() => {}
+            Some(Meaning::Startup(..)) if text == "zap" || (is_in_file && text.is_empty()) => {}
             Some(Meaning::Startup(..)) => {
                 return Err(anyhow!(
                     "{origin}: unknown logger option \"{text}\": the logger is zap"
@@ -365,9 +358,10 @@ impl EtcdConfig {
         }
 
         let reason = "the TLS library does not support this cipher suite";
-        let unsupported = unsupported.into_iter();
-        self.ignored
-            .extend(unsupported.map(|name| (origin.to_owned(), name.to_owned(), reason)));
+        for name in unsupported {
+            self.ignored
+                .push((origin.to_owned(), name.to_owned(), reason));
+        }
         supported
     }
 
@@ -380,7 +374,8 @@ impl EtcdConfig {
             return Err(anyhow!("{origin}: invalid value of {gate}"));
         };
 
-        let (name, value) = (name.trim(), value.to_string());
+        let name = name.trim();
+        let value = value.to_string();
         match flags::GATES.iter().find(|(gate, _)| *gate == name) {
             Some((_, key)) => {
                 self.settings.insert(key, (value, source));
@@ -457,8 +452,9 @@ impl EtcdConfig {
             };
             if text(key) == "true" && !text(certificate_key).is_empty() {
                 self.settings.remove(key);
-                let (key, value) = (key.to_owned(), "true".to_owned());
-                self.ignored.push((key, value, "a certificate file is set"));
+                let reason = "a certificate file is set";
+                self.ignored
+                    .push((key.to_owned(), "true".to_owned(), reason));
             }
         }
     }
@@ -503,14 +499,16 @@ impl EtcdConfig {
 
     /// Returns etcd's default for a setting.
     fn default_of(&self, key: &str) -> String {
-        let name = || {
-            self.settings
+        if key == "data-dir" {
+            let name = self
+                .settings
                 .get("name")
-                .map_or("default", |(name, _)| name)
-        };
+                .map_or("default", |(name, _)| name);
+            return format!("{name}.etcd");
+        }
+
         let etcd_default = DEFAULTS.iter().find(|(name, _)| *name == key);
         match etcd_default.or_else(|| flags::supported().find(|(flag, _)| *flag == key)) {
-            _ if key == "data-dir" => format!("{}.etcd", name()),
             Some((_, default)) => (*default).to_owned(),
             None => String::new(),
         }
@@ -524,7 +522,8 @@ impl EtcdConfig {
         path.unwrap_or_else(|| self.default_of(KEY)).into()
     }
 
-    fn run(&self, layers: &Layers) -> Result<()> {
+    /// Logs the settings that are ignored, unknown or probably mistaken.
+    fn log_warnings(&self, layers: &Layers) {
         for (origin, value, reason) in &self.ignored {
             tracing::warn!(
                 flag = origin,
@@ -545,6 +544,10 @@ impl EtcdConfig {
         for warning in &self.warnings {
             tracing::warn!(problem = warning, "check the configuration");
         }
+    }
+
+    fn run(&self, layers: &Layers) -> Result<()> {
+        self.log_warnings(layers);
 
         let mut settings = Settings::validate(layers)?;
         let mut extras = Extras::validate(layers, &settings)?;
