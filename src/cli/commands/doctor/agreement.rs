@@ -35,6 +35,7 @@ pub async fn compare(
         report.difference = Some(Difference::Revisions([earlier.clone(), later.clone()]));
         return;
     }
+
     let unchecked = "whether the members have the same data: see `kvtool check`".to_owned();
     if reads.len() < 2 * servers.len() {
         return report.not_checked.push(unchecked);
@@ -42,22 +43,24 @@ pub async fn compare(
     let (Some(limit), Some(&(_, revision))) = (hash_time, reads.first()) else {
         return;
     };
+
     let mut hashes = Vec::new();
-    let mut basis = None;
+    let mut first_basis = None;
     // The members take turns, because each reads all of its data.
     for (name, server) in servers {
         let Ok(Ok(found)) = timeout(limit, hash(server, revision)).await else {
             return report.not_checked.push(unchecked);
         };
-        let own = (found.compact_revision, &server.status.version);
-        // A compacted revision may have been hashed as the latest one.
+        let basis = (found.compact_revision, &server.status.version);
+        // If the revision is compacted, the member may have hashed its latest one instead.
         let has_moved = found.compact_revision >= revision
             && found.header.unwrap_or_default().revision != revision;
-        if has_moved || *basis.get_or_insert(own) != own {
+        if has_moved || *first_basis.get_or_insert(basis) != basis {
             return report.not_checked.push(unchecked);
         }
         hashes.push((name.clone(), found.hash));
     }
+
     if hashes.iter().any(|(_, hash)| *hash != hashes[0].1) {
         report.difference = Some(Difference::Hashes(revision, hashes));
     }

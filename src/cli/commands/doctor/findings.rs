@@ -88,7 +88,10 @@ impl Finding {
     pub fn add_flags(&mut self, flags: &[String]) {
         if !flags.is_empty() {
             let flags = flags.join(" ");
-            let commands = self.command.split(" && ").map(|it| format!("{it} {flags}"));
+            let commands = self
+                .command
+                .split(" && ")
+                .map(|command| format!("{command} {flags}"));
             self.command = Vec::from_iter(commands).join(" && ");
         }
     }
@@ -106,7 +109,8 @@ pub fn finding(kind: Kind, evidence: String, (advice, command): Remedy<'_>) -> F
 
 pub fn judge(report: &Report) -> Vec<Finding> {
     let mut found = health::judge(report);
-    // A compaction could reach the wrong side, and `alarm disarm` would clear CORRUPT too.
+    // While the members' data is in doubt, no space may be freed. A compaction could reach the
+    // wrong side of a split cluster, and `alarm disarm` would clear the CORRUPT alarm too.
     let doubts = [
         Kind::NoQuorum,
         Kind::TwoLeaders,
@@ -115,6 +119,7 @@ pub fn judge(report: &Report) -> Vec<Finding> {
     ];
     let is_in_doubt = found.iter().any(|found| doubts.contains(&found.kind));
     found.extend(space(report, is_in_doubt));
+
     for certificate in &report.certificates {
         let state = match certificate.expires_in_seconds as f64 / DAY_SECONDS {
             days @ ..0.0 => format!("expired {:.1} days ago", -days),
@@ -124,6 +129,7 @@ pub fn judge(report: &Report) -> Vec<Finding> {
         let evidence = format!("The certificate of {} {state}.", certificate.name);
         found.push(finding(Kind::Certificate, evidence, RENEW));
     }
+
     found.sort_by_key(|found| found.kind);
     found
 }

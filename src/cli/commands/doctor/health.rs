@@ -15,9 +15,10 @@ const SYNC_P50_MS_MAX: f64 = 10.0;
 const HEARTBEAT_MS: f64 = 100.0;
 /// A rolling restart or defragmentation can cause this many.
 const LEADER_CHANGES_MAX: u64 = 3;
-/// Fewer slow or failed requests of other clients than this, or than one in twenty, are outliers.
+/// Failed or slow requests of other clients are outliers if there are fewer than this.
 const REQUESTS_MIN: f64 = 3.0;
-/// Lists are expensive from this many bytes for each range, and for each second.
+/// Lists are expensive if a member sends more than this for each range, and also more than
+/// `LIST_RATE_MIN` bytes per second.
 const LIST_BYTES_MIN: f64 = 65_536.0;
 const LIST_RATE_MIN: f64 = 8e6;
 const LEADERLESS: State = State::Up(Role::Leaderless);
@@ -138,7 +139,8 @@ fn two_leaders(members: &[Member]) -> Option<Finding> {
         .iter()
         .filter(|member| member.kept_leading && member.probes.reads.succeed());
     let one = leaders.next()?;
-    let other = leaders.find(|it| it.id != one.id)?;
+    let other = leaders.find(|leader| leader.id != one.id)?;
+
     let evidence = format!(
         "{} and {} both lead, so clients see two histories.",
         one.name, other.name
@@ -204,6 +206,7 @@ fn reports(member: &Member) -> Vec<Finding> {
             ));
         }
     }
+
     for warning in &member.probes.warnings {
         found.push(finding(
             Kind::MemberWarning,
@@ -219,6 +222,7 @@ fn causes(member: &Member, is_steady: bool) -> Vec<Finding> {
     let recent = &measures.recent;
     let mut found = Vec::new();
     let mut add = |kind, evidence, remedy| found.push(finding(kind, evidence, remedy));
+
     if let Some(store) = &member.probes.foundationdb
         && let Some(problem) = store.problem(member.state == LEADERLESS)
     {
@@ -228,6 +232,7 @@ fn causes(member: &Member, is_steady: bool) -> Vec<Finding> {
             ASK_FOUNDATIONDB,
         );
     }
+
     if recent.is_defragmenting {
         add(
             Kind::Defragmenting,
@@ -253,6 +258,7 @@ fn causes(member: &Member, is_steady: bool) -> Vec<Finding> {
             FASTER_DISK,
         );
     }
+
     // The histogram may be old, but each linearizable read takes a round trip too.
     if let Some(slow) = slow_round_trips(member)
         && is_steady
@@ -260,6 +266,7 @@ fn causes(member: &Member, is_steady: bool) -> Vec<Finding> {
     {
         add(Kind::SlowNetwork, slow, FASTER_LINK);
     }
+
     let least = (LIST_RATE_MIN * recent.seconds).max(LIST_BYTES_MIN * recent.ranges);
     let has_readers = recent.ranges > member.probes.reads.ms.len() as f64;
     if let Some(symptom) = symptom(member).filter(|_| has_readers && recent.range_bytes > least) {
@@ -281,6 +288,7 @@ fn symptom(member: &Member) -> Option<Finding> {
     let recent = &member.measures.recent;
     let found = |kind, evidence| Some(finding(kind, evidence, FIND_LOAD));
     let is_many = |count: f64| count >= REQUESTS_MIN.max(recent.requests / 20.0);
+
     let own = [
         (Kind::SlowReads, "Linearizable reads", &probes.reads),
         (Kind::SlowRequests, "Writes to the log", &probes.writes),
@@ -293,6 +301,7 @@ fn symptom(member: &Member) -> Option<Finding> {
             );
         }
     }
+
     if is_many(recent.failed_requests) {
         let evidence = format!(
             "{} of {} requests on {name} have failed.",
@@ -300,6 +309,7 @@ fn symptom(member: &Member) -> Option<Finding> {
         );
         return found(Kind::FailingRequests, evidence);
     }
+
     if let Some(checks) = &probes.unready {
         return Some(finding(
             Kind::NotReady,
@@ -307,12 +317,14 @@ fn symptom(member: &Member) -> Option<Finding> {
             READ_LOG,
         ));
     }
+
     if let Some(lag @ 1..) = member.lag_revisions {
         return found(
             Kind::Lag,
             format!("{name} lacks {lag} revisions that are older than the interval."),
         );
     }
+
     let medians = own.into_iter().filter_map(|(kind, what, requests)| {
         Some((
             kind,
@@ -329,6 +341,7 @@ fn symptom(member: &Member) -> Option<Finding> {
             format!("{what} on {name} took {} (median).", time(ms * 1e3)),
         );
     }
+
     if recent.slow_applies >= REQUESTS_MIN.max(recent.seconds) {
         return found(
             Kind::SlowRequests,
@@ -338,6 +351,7 @@ fn symptom(member: &Member) -> Option<Finding> {
             ),
         );
     }
+
     // A median may rest on the first few round trips of a member that was busy starting.
     let is_sure =
         member.measures.round_trip?.p99_ms.is_some() || member.read_ms? > HEARTBEAT_MS / 4.0;

@@ -74,10 +74,12 @@ impl Measures {
                 growth,
             )
         };
+
         let changes =
             |page: &Metrics| Some(page.sum("etcd_server_leader_changes_seen_total")? as u64);
         // The counter includes the first leader.
         let leader_changes = changes(all).map(|count| count.saturating_sub(1));
+
         let gauge = |name| all.sum(name).unwrap_or_default();
         let calls =
             |methods: &[&str]| sum(growth, "grpc_server_handled_total", "grpc_method", methods);
@@ -92,6 +94,7 @@ impl Measures {
             .filter(|method| calls(&[method]) >= MEDIAN_COUNT_MIN);
         let medians =
             called.filter_map(|method| Some((method, requests::latency(growth, method, 0.5)?)));
+
         Self {
             sync: latency("etcd_disk_wal_fsync_duration_seconds", None, all, growth),
             round_trip: active_peers(all)
@@ -137,8 +140,11 @@ fn sum(page: &Metrics, name: &str, label: &str, values: &[&str]) -> f64 {
     series.map(|(_, value)| value).sum()
 }
 
-/// etcd answers no heartbeat while it waits for a sync. A member that is cut off receives none, and
-/// one that only misses entries answers them.
+/// Returns whether an etcd has had work for its log, but has not completed a sync.
+///
+/// A member that waits for a sync receives heartbeats and does not respond, so it receives much
+/// more than it sends. In contrast, a member that is cut off receives none, and one that only misses
+/// entries responds to them.
 fn is_log_stuck(all: &Metrics, growth: &Metrics) -> bool {
     const SYNCS: &str = "etcd_disk_wal_fsync_duration_seconds_count";
     let peer_bytes = |way| growth.sum(&format!("etcd_network_peer_{way}_bytes_total"));
@@ -164,6 +170,7 @@ fn range_bytes(growth: &Metrics) -> f64 {
     {
         return 0.0;
     }
+
     let total = |name| growth.sum(name).unwrap_or_default();
     let written = total("etcd_network_client_grpc_received_bytes_total")
         + total("etcd_network_peer_received_bytes_total");
@@ -179,11 +186,12 @@ fn latency(name: &str, to: Option<&String>, all: &Metrics, recent: &Metrics) -> 
     let quantile = |metrics: &Metrics, quantile, least| {
         metrics
             .series(&counter)
-            .find(|(it, count)| it.get("To") == to && *count >= least)?;
+            .find(|(labels, count)| labels.get("To") == to && *count >= least)?;
         metrics
-            .quantile(name, quantile, |it| it.get("To") == to)
+            .quantile(name, quantile, |labels| labels.get("To") == to)
             .map(milliseconds)
     };
+
     let periods = [("during the interval", recent), ("since its start", all)];
     periods.into_iter().find_map(|(period, metrics)| {
         let stall = quantile(metrics, 0.5, 1.0).filter(|ms| *ms > STALL_MS);

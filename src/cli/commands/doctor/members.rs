@@ -35,7 +35,7 @@ pub struct Member {
     #[serde(rename = "role")]
     pub(crate) state: State,
     pub errors: Vec<String>,
-    /// How much it lacks at the end of the interval of what another member had at the start.
+    /// How far its revision at the end of the interval is behind the highest one at the start.
     pub lag_revisions: Option<i64>,
     /// The fastest linearizable read, or the timeout if none has succeeded.
     pub read_ms: Option<f64>,
@@ -206,12 +206,14 @@ async fn state(args: &ClientArgs, endpoint: &Endpoint, last: &Sample) -> (State,
         Err(error) if error.is::<Problem>() => return (State::Unreachable, None),
         Err(error) => error,
     };
+
     let is_failure = |status| !broken_connection(status) && !is_denial(status);
     if (error.is::<Late>() || error.downcast_ref().is_some_and(is_failure))
         && let Ok(Ok(_)) = timeout(STEP_TIMEOUT, endpoint.stream()).await
     {
         return (State::Unresponsive, None);
     }
+
     // This connection ends after its handshake, so the unverified server gets no secret.
     let mut trusting = args.clone();
     trusting.insecure_skip_tls_verify = true;
@@ -243,6 +245,7 @@ impl Member {
                 "the requests to {name}, which has only just begun to serve"
             ));
         }
+
         self.kept_leading = [first.role(), last.role()] == [Some(Role::Leader); 2];
         if let Some((before, all)) = first.metrics.as_ref().zip(last.metrics.as_ref()) {
             self.measures = Measures::new(before, all, last.at - first.at);
@@ -256,11 +259,14 @@ impl Member {
                 "the syncs, round trips, elections and load of {name}: see --metrics-urls"
             ));
         }
+
         let server = match &last.server {
             Ok(server) => server,
             Err(error) => return self.errors.push(error_message(error)),
         };
-        // Without a quorum, only this list has the alarms, as `memberID:1 alarm:NOSPACE`.
+
+        // Without a quorum, the alarms cannot be listed. They still appear among the errors of the
+        // status, in the form `memberID:1 alarm:NOSPACE`.
         for error in server
             .status
             .errors
@@ -272,6 +278,7 @@ impl Member {
                 _ => self.errors.push(error.clone()),
             }
         }
+
         report.add_database(self, server, last.metrics.as_ref());
     }
 }
@@ -300,6 +307,7 @@ impl Report {
             .ok()
             .filter(|quota| *quota > 0);
         let measured = metrics.and_then(Metrics::quota_bytes);
+
         let mut database = Database::default();
         let is_quota_unknown = if member.probes.is_kvtool {
             // kvtool returns free space by itself, and does not count it against its quota.
@@ -315,12 +323,14 @@ impl Report {
             database.quota_bytes = measured.or(reported);
             metrics.is_none() && status.db_size_quota == 0 && server.id.cluster != 0
         };
+
         if is_quota_unknown {
             let name = &member.name;
             self.not_checked.push(format!(
                 "the quota of {name}: compare DB SIZE with its --quota-backend-bytes"
             ));
         }
+
         if used > 0 {
             database.free_bytes = database.size_bytes.saturating_sub(used);
         }
@@ -334,10 +344,11 @@ fn add_own_certificates(args: &ClientArgs, report: &mut Report) {
         // A pipe cannot be read again.
         let file = path
             .as_ref()
-            .filter(|it| it.is_file())
-            .and_then(|it| std::fs::read(it).ok());
+            .filter(|path| path.is_file())
+            .and_then(|path| std::fs::read(path).ok());
         let all = pem::certificates(&file.unwrap_or_default()).unwrap_or_default();
-        all.into_iter().filter_map(|it| tls::expiry(&it))
+        all.into_iter()
+            .filter_map(|certificate| tls::expiry(&certificate))
     };
     add_certificate("--cert".to_owned(), expiries(&args.cert).min(), report);
     // During a rotation, the bundle still has the old CA.

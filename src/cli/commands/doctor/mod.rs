@@ -113,6 +113,7 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         source: location.to_string(),
         ..Report::default()
     };
+
     let is_running = matches!(source, Source::Server(_));
     let mut client = None;
     if let Source::Server(server) = &source {
@@ -120,10 +121,13 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         client = Box::pin(members::observe(server, &args, &mut report)).await?;
     } else if let Source::Snapshot(snapshot) = &source {
         let alarms = snapshot.reader.alarms()?;
-        report
-            .alarms
-            .extend(alarms.iter().map(|it| it.alarm().as_str_name().to_owned()));
+        report.alarms.extend(
+            alarms
+                .iter()
+                .map(|member| member.alarm().as_str_name().to_owned()),
+        );
     }
+
     if !args.no_keys && is_running && client.is_none() {
         report
             .not_checked
@@ -137,12 +141,14 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
                 .push(format!("the keys: {}", error_message(&error))),
         }
     }
+
     // etcd updates its size in use only when it writes, so a full one misses a compaction.
-    if let Some((size_bytes, used)) = report.space.as_ref().and_then(|it| it.page_bytes) {
+    if let Some((size_bytes, used)) = report.space.as_ref().and_then(|space| space.page_bytes) {
         let database = report.database.get_or_insert_default();
         database.size_bytes = database.size_bytes.max(size_bytes);
         database.free_bytes = database.size_bytes.saturating_sub(used);
     }
+
     report.findings = findings::judge(&report);
     // A pasted command must not compact whichever server has the default endpoint. A file does not
     // say where its cluster is, so its commands get a placeholder that a shell rejects.
@@ -154,6 +160,7 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
     for finding in &mut report.findings {
         finding.add_flags(&flags);
     }
+
     // If no server has accepted this client, its flags may be wrong, and the cluster healthy.
     let is_unreached = |member: &members::Member| member.state == members::State::Unreachable;
     let printed = if is_running && report.members.iter().all(is_unreached) {
@@ -161,6 +168,7 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
     } else {
         args.output.print(&report, text::draw)
     };
+
     let is_up = |member: &members::Member| match member.state {
         members::State::Up(_) => true,
         members::State::Unresponsive => member.probes.foundationdb.is_some(),
@@ -173,6 +181,7 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
             .map(|member| format!("{}: {}", member.name, member.errors.join("; ")));
         return Err(ConnectError::new(Vec::from_iter(errors).join("; ")).into());
     }
+
     let mut kinds = Vec::from_iter(report.findings.iter().map(|found| found.kind.to_string()));
     kinds.dedup();
     ensure!(kinds.is_empty(), "found: {}", kinds.join(", "));

@@ -14,10 +14,11 @@ use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 use tonic::{Code, Status};
 
-/// The number of rounds of requests during the interval, and the fewest that give a median.
+/// The number of rounds of requests during the interval.
 const ROUNDS: u32 = 5;
+/// The fewest rounds that give a median.
 const ROUNDS_MIN: usize = 3;
-/// The metrics show the causes, and a sick member is slow to serve them.
+/// This limit is long, because a sick member is slow to serve the metrics that show what is wrong.
 const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What a member reports at the start or the end of the interval.
@@ -40,6 +41,7 @@ impl Sample {
             .await;
             (page.ok().and_then(Result::ok), Instant::now())
         };
+
         let (server, (metrics, at)) = tokio::join!(in_time(target.reach(dialer)), metrics);
         Self {
             server,
@@ -97,6 +99,7 @@ impl Requests {
             }
             sleep(interval / ROUNDS).await;
         }
+
         all.ms.sort_by(f64::total_cmp);
         all
     }
@@ -141,6 +144,7 @@ impl Probes {
         let Some(client) = &target.client else {
             return found;
         };
+
         let standby = timeout(STEP_TIMEOUT, client.standby_status()).await;
         found.is_kvtool = match &first.metrics {
             Some(page) => page.sum("kvtool_build_info").is_some(),
@@ -149,6 +153,7 @@ impl Probes {
         if let Ok(Ok(Some(standby))) = standby {
             found.standby_errors = standby.errors;
         }
+
         let requests = async {
             if let Some(Role::Learner | Role::Leaderless) = first.role() {
                 return sleep(interval).await;
@@ -182,6 +187,7 @@ impl Probes {
         };
         let store = State::ask(client.transport.clone());
         (found.foundationdb, found.warnings, ()) = tokio::join!(store, warnings(client), requests);
+
         let round_trip = found.pings.ms.first().copied().unwrap_or_default();
         for ms in found.reads.ms.iter_mut().chain(&mut found.writes.ms) {
             *ms = (*ms - round_trip).max(0.0);

@@ -111,7 +111,7 @@ fn writer(value: &[u8]) -> Option<String> {
         return None;
     };
     let entries = object["metadata"]["managedFields"].as_array()?;
-    let last = entries.iter().max_by_key(|it| it["time"].as_str())?;
+    let last = entries.iter().max_by_key(|entry| entry["time"].as_str())?;
     Some(printable(
         last["manager"].as_str()?.as_bytes(),
         NAME_CHARS_MAX,
@@ -136,6 +136,7 @@ impl Tally<'_> {
             self.sizes.hasher().hash_one(&kv.key),
             self.bytes / SAMPLE_DIVISOR,
         );
+
         let known = self.sizes.get(&hash).copied();
         let (live, total) = known.unwrap_or_default();
         if known.is_some() || self.sizes.len() < KEYS_MAX {
@@ -181,9 +182,14 @@ impl Tally<'_> {
 
     /// Reads the file in its own order, which needs no index of the keys. This blocks.
     fn read_snapshot(mut self, Snapshot { reader, file, .. }: &Snapshot) -> Result<Space> {
-        let last = self.args.rev.map(|it| reader.resolve(it)).transpose()?;
+        let last = self
+            .args
+            .rev
+            .map(|revision| reader.resolve(revision))
+            .transpose()?;
         let (bar, mut revision) = (progress::sized("reading"), reader.compacted.max(1));
         bar.set_length(file.metadata()?.len());
+
         let mut packing = Packing::default();
         reader.changes::<Error>(|change| {
             let change = change?;
@@ -197,6 +203,7 @@ impl Tally<'_> {
             }
             Ok(())
         })?;
+
         let mut space = self.finish(revision, reader.database.usage());
         space.packed_bytes = Some(packing.bytes + packing.leaf_bytes);
         Ok(space)
@@ -208,6 +215,7 @@ impl Tally<'_> {
                 "beyond the first {KEYS_MAX} keys, old versions count as live"
             ));
         }
+
         let largest = |mut rows: Vec<(Vec<u8>, Row)>| {
             rows.sort_by_key(|(_, row)| Reverse(row.bytes()));
             rows.truncate(self.args.top.into());
@@ -223,7 +231,8 @@ impl Tally<'_> {
                 }
             }))
         };
-        let live_bytes = self.resources.values().map(|it| it.live_bytes).sum();
+
+        let live_bytes = self.resources.values().map(|row| row.live_bytes).sum();
         Space {
             revision,
             live_bytes,
@@ -253,6 +262,7 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
             .await
             .is_ok_and(|it| it.0.header.unwrap_or_default().cluster_id == 0)
     };
+
     let mut records = match (source, client) {
         (Source::Snapshot(snapshot), _) => return tally.read_snapshot(snapshot),
         (_, Some(client)) if is_kine(client).await => source.keys(query).await?,
@@ -261,6 +271,7 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
         }
         _ => source.history(query).await?,
     };
+
     let bar = progress::sized("reading");
     progress::without_length(&bar);
     while let Some(batch) = records.next().await? {

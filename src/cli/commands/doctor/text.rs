@@ -21,10 +21,15 @@ pub fn draw(report: &Report) -> String {
         members.add_row([
             shown(&member.name),
             <&str>::from(member.state).to_owned(),
-            latency(member.measures.sync.map(|it| it.p50_ms)),
-            latency(member.measures.round_trip.map(|it| it.p50_ms)),
-            or_dash(member.lag_revisions.map(|it| it.to_string())),
-            or_dash(member.measures.leader_changes.map(|it| it.to_string())),
+            latency(member.measures.sync.map(|latency| latency.p50_ms)),
+            latency(member.measures.round_trip.map(|latency| latency.p50_ms)),
+            or_dash(member.lag_revisions.map(|lag| lag.to_string())),
+            or_dash(
+                member
+                    .measures
+                    .leader_changes
+                    .map(|changes| changes.to_string()),
+            ),
         ]);
     }
     parts.extend((!report.members.is_empty()).then(|| members.draw()));
@@ -32,29 +37,31 @@ pub fn draw(report: &Report) -> String {
     let (database, space) = (report.database, report.space.as_ref());
     let columns = ["QUOTA", "DB SIZE", "LIVE", "HISTORY", "FREE", "OVERHEAD"];
     let sizes = [
-        database.and_then(|it| it.quota_bytes),
-        database.map(|it| it.size_bytes),
-        space.map(|it| it.live_bytes),
-        space.map(|it| it.history_bytes),
-        database.map(|it| it.free_bytes),
-        database.zip(space).and_then(|(all, it)| {
-            all.size_bytes
-                .checked_sub(all.free_bytes + it.live_bytes + it.history_bytes)
+        database.and_then(|database| database.quota_bytes),
+        database.map(|database| database.size_bytes),
+        space.map(|space| space.live_bytes),
+        space.map(|space| space.history_bytes),
+        database.map(|database| database.free_bytes),
+        database.zip(space).and_then(|(database, space)| {
+            database
+                .size_bytes
+                .checked_sub(database.free_bytes + space.live_bytes + space.history_bytes)
         }),
     ];
     parts.push(
         table(&columns, &[])
-            .add_row(sizes.map(|it| or_dash(it.map(bytes))))
+            .add_row(sizes.map(|size| or_dash(size.map(bytes))))
             .draw(),
     );
+
     let rankings = space
         .into_iter()
-        .flat_map(|it| [("RESOURCE", &it.resources), ("KEY", &it.keys)]);
+        .flat_map(|space| [("RESOURCE", &space.resources), ("KEY", &space.keys)]);
     for (title, rows) in rankings.filter(|(_, rows)| !rows.is_empty()) {
         // A table would turn into blocks of lines if one name were too long for the terminal.
         let width = rows
             .iter()
-            .flat_map(|it| &it.writer)
+            .flat_map(|row| &row.writer)
             .map(String::len)
             .fold(6, usize::max);
         let mut text = format!("      LIVE     HISTORY  {:width$}  {title}", "WRITER");
@@ -65,11 +72,12 @@ pub fn draw(report: &Report) -> String {
         }
         parts.push(text);
     }
+
     parts.extend(
         report
             .not_checked
             .iter()
-            .map(|it| format!("not checked: {}", shown(it))),
+            .map(|what| format!("not checked: {}", shown(what))),
     );
     for alike in report
         .findings
@@ -83,6 +91,7 @@ pub fn draw(report: &Report) -> String {
             first.kind, first.advice, first.command
         ));
     }
+
     match report.not_checked.len() {
         0 => parts.extend(report.findings.is_empty().then(|| "no findings".to_owned())),
         1 => parts.push("incomplete: 1 item was not checked".to_owned()),
