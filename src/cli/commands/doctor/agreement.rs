@@ -25,13 +25,13 @@ pub async fn compare(
     let mut reads = Vec::<(String, i64)>::new();
     for (name, server) in servers.iter().chain(servers) {
         let read = timeout(STEP_TIMEOUT, header(&mut server.client.clone(), HEALTH_KEY)).await;
-        reads.extend(
-            read.into_iter()
-                .flatten()
-                .map(|header| (name.clone(), header.revision)),
-        );
+        if let Ok(Ok(header)) = read {
+            reads.push((name.clone(), header.revision));
+        }
     }
-    if let Some([earlier, later]) = reads.windows(2).find(|pair| pair[1].1 < pair[0].1) {
+    let goes_back =
+        |pair: &&[(String, i64)]| matches!(pair, [(_, earlier), (_, later)] if later < earlier);
+    if let Some([earlier, later]) = reads.windows(2).find(goes_back) {
         report.difference = Some(Difference::Revisions([earlier.clone(), later.clone()]));
         return;
     }

@@ -1,6 +1,7 @@
 //! Turns the facts of a report into findings. `health` judges the members, and this module the rest.
 
-use super::space::Space;
+use super::members::Certificate;
+use super::space::{Row, Space};
 use super::{Report, health};
 use crate::advice::save_snapshot;
 use crate::output::bytes;
@@ -27,6 +28,18 @@ const FIND_WRITER: Remedy<'_> = (
 const REPAIR_FIRST: Remedy<'_> = (
     "Resolve the findings above before you free any space, and then check again.",
     "kvtool doctor",
+);
+const DEFRAGMENT: Remedy<'_> = (
+    "Return that space to the file system, which also clears NOSPACE.",
+    "kvtool defrag",
+);
+const DISARM: Remedy<'_> = (
+    "If the disks have room and no switch to a standby is in progress, clear the alarm.",
+    "kvtool alarm disarm",
+);
+const RAISE_QUOTA: Remedy<'_> = (
+    "Raise --quota-backend-bytes, or save a snapshot and delete what you do not need.",
+    INSPECT,
 );
 const RENEW: Remedy<'_> = (
     "Renew it, on kubeadm with `kubeadm certs renew`, and check again.",
@@ -98,12 +111,11 @@ impl Finding {
 }
 
 pub fn finding(kind: Kind, evidence: String, (advice, command): Remedy<'_>) -> Finding {
-    let command = command.to_owned();
     Finding {
         kind,
         evidence: vec![evidence],
         advice,
-        command,
+        command: command.to_owned(),
     }
 }
 
@@ -118,110 +130,176 @@ pub fn judge(report: &Report) -> Vec<Finding> {
         Kind::Corrupt,
     ];
     let is_in_doubt = found.iter().any(|found| doubts.contains(&found.kind));
-    found.extend(space(report, is_in_doubt));
-
-    for certificate in &report.certificates {
-        let state = match certificate.expires_in_seconds as f64 / DAY_SECONDS {
-            days @ ..0.0 => format!("expired {:.1} days ago", -days),
-            days @ ..CERTIFICATE_DAYS_MIN => format!("has {days:.1} days left"),
-            _ => continue,
-        };
-        let evidence = format!("The certificate of {} {state}.", certificate.name);
-        found.push(finding(Kind::Certificate, evidence, RENEW));
+    if let Some(mut finding) = space(report) {
+        if is_in_doubt {
+            let (advice, command) = REPAIR_FIRST;
+            finding.advice = advice;
+            finding.command = command.to_owned();
+        }
+        found.push(finding);
     }
 
+    found.extend(report.certificates.iter().filter_map(expiry));
     found.sort_by_key(|found| found.kind);
     found
 }
 
-/// Returns the most urgent finding about space. Its remedy is that for the largest part.
-fn space(report: &Report, is_in_doubt: bool) -> Option<Finding> {
-    let (database, space) = (report.database.unwrap_or_default(), report.space.as_ref());
-    let (live, history) = space.map_or((0, 0), |it| (it.live_bytes, it.history_bytes));
-    let (size, free, percent) = (
-        database.size_bytes,
-        database.free_bytes,
-        database.quota_percent(),
-    );
-    let waste_min = WASTE_BYTES_MIN.min(database.quota_bytes.unwrap_or(u64::MAX) / 4);
-    let hot_key = space.and_then(|it| {
-        it.keys
-            .iter()
-            .find(|it| it.history_bytes > (live + history) / 2)
-    });
-    let is_mostly_free = free > size / 2;
-    let (kind, mut evidence) = match percent {
-        _ if report.alarms.contains("NOSPACE") => (
-            Kind::Nospace,
-            vec!["The NOSPACE alarm blocks all puts.".to_owned()],
-        ),
-        Some(percent @ QUOTA_PERCENT_MAX..) => (
-            Kind::Quota,
-            vec![format!("The database takes {percent}% of its quota.")],
-        ),
-        _ if is_mostly_free && free >= waste_min => (Kind::Fragmentation, Vec::new()),
-        _ if history >= waste_min.max(3 * live)
-            || hot_key.is_some_and(|it| it.history_bytes >= KEY_HISTORY_BYTES_MIN) =>
-        {
-            (Kind::History, Vec::new())
-        }
+/// Returns a finding if a certificate has expired or will soon.
+fn expiry(certificate: &Certificate) -> Option<Finding> {
+    let state = match certificate.expires_in_seconds as f64 / DAY_SECONDS {
+        days @ ..0.0 => format!("expired {:.1} days ago", -days),
+        days @ ..CERTIFICATE_DAYS_MIN => format!("has {days:.1} days left"),
         _ => return None,
     };
-    let compact = space.map(|Space { revision, .. }| {
-        let save = save_snapshot!();
-        format!("{save} && kvtool compact --revision {revision} && kvtool defrag")
-    });
-    let mut shares = vec![format!(
-        "History takes {}, and live data {}.",
-        bytes(history),
-        bytes(live)
-    )];
-    shares.extend(hot_key.map(|key| format!("Most of it is old versions of {}.", key.name)));
-    // etcd counts partly empty pages as in use, but a defragmentation fills them.
-    let packed = space.and_then(|space| space.packed_bytes).unwrap_or(size);
-    let free = free.max(size.saturating_sub(packed));
-    // A quarter of the data is enough to get well below the quota without deleting any key.
-    let compact = compact.filter(|_| history + free > live / 3);
-    let remedy = if kind == Kind::History {
-        // The history may be the only copy of deleted keys, and nothing shows a lack of space.
-        evidence.extend(shares);
-        FIND_WRITER
-    } else if free > size / 3 || (compact.is_some() && history < free / 4) {
-        evidence.push(format!(
-            "Free and partly empty pages waste {} of {}.",
-            bytes(free),
-            bytes(size)
-        ));
-        (
-            "Return that space to the file system, which also clears NOSPACE.",
-            "kvtool defrag",
-        )
-    } else if percent.is_some_and(|percent| percent < ROOM_PERCENT_MAX) {
-        evidence.push("The database is well below its quota now.".to_owned());
-        (
-            "If the disks have room and no switch to a standby is in progress, clear the alarm.",
-            "kvtool alarm disarm",
-        )
-    } else if let Some(compact) = compact.as_deref() {
-        evidence.extend(shares);
-        (
-            "Save a snapshot, and discard the history, which cannot be undone. Then slow its writer down.",
-            compact,
-        )
-    } else {
-        evidence.push(format!("{} are in use.", bytes(size - free)));
-        (
-            "Raise --quota-backend-bytes, or save a snapshot and delete what you do not need.",
-            INSPECT,
-        )
-    };
-    let (advice, command) = if is_in_doubt { REPAIR_FIRST } else { remedy };
+    let evidence = format!("The certificate of {} {state}.", certificate.name);
+    Some(finding(Kind::Certificate, evidence, RENEW))
+}
+
+/// Returns the most urgent finding about space. Its remedy is that for the largest part.
+fn space(report: &Report) -> Option<Finding> {
+    let usage = Usage::of(report);
+    let (kind, mut evidence) = usage.problem()?;
+
+    let (advice, command) = usage.remedy(kind, &mut evidence);
     Some(Finding {
         kind,
         evidence,
         advice,
-        command: command.to_owned(),
+        command,
     })
+}
+
+/// What fills the database. Sizes are in bytes, and are 0 if they are unknown.
+struct Usage<'a> {
+    has_alarm: bool,
+    size: u64,
+    free: u64,
+    /// The free pages, and the unused parts of other pages if those are known.
+    reclaimable: u64,
+    live: u64,
+    history: u64,
+    quota: Option<u64>,
+    quota_percent: Option<u64>,
+    /// The key whose old versions are more than half of all data.
+    hot_key: Option<&'a Row>,
+    /// The revision at which the keys were read, if they were.
+    revision: Option<i64>,
+}
+
+impl<'a> Usage<'a> {
+    fn of(report: &'a Report) -> Self {
+        let database = report.database.unwrap_or_default();
+        let size = database.size_bytes;
+        let space = report.space.as_ref();
+        let live = space.map_or(0, |space| space.live_bytes);
+        let history = space.map_or(0, |space| space.history_bytes);
+        let is_hot = |key: &&Row| key.history_bytes > (live + history) / 2;
+
+        // etcd counts partly empty pages as in use, but a defragmentation fills them.
+        let packed = space.and_then(|space| space.packed_bytes).unwrap_or(size);
+        Self {
+            has_alarm: report.alarms.contains("NOSPACE"),
+            size,
+            free: database.free_bytes,
+            reclaimable: database.free_bytes.max(size.saturating_sub(packed)),
+            live,
+            history,
+            quota: database.quota_bytes,
+            quota_percent: database.quota_percent(),
+            hot_key: space.and_then(|space| space.keys.iter().find(is_hot)),
+            revision: space.map(|Space { revision, .. }| *revision),
+        }
+    }
+
+    /// Returns the first of these problems that applies, with its evidence:
+    ///
+    /// 1. The NOSPACE alarm is active.
+    /// 2. The database is close to its quota.
+    /// 3. Most of the database is free pages.
+    /// 4. The history is much larger than the live data, or one key has much of it.
+    fn problem(&self) -> Option<(Kind, Vec<String>)> {
+        if self.has_alarm {
+            let evidence = "The NOSPACE alarm blocks all puts.".to_owned();
+            return Some((Kind::Nospace, vec![evidence]));
+        }
+        if let Some(percent @ QUOTA_PERCENT_MAX..) = self.quota_percent {
+            let evidence = format!("The database takes {percent}% of its quota.");
+            return Some((Kind::Quota, vec![evidence]));
+        }
+
+        let waste_min = WASTE_BYTES_MIN.min(self.quota.unwrap_or(u64::MAX) / 4);
+        let is_mostly_free = self.free > self.size / 2;
+        if is_mostly_free && self.free >= waste_min {
+            return Some((Kind::Fragmentation, Vec::new()));
+        }
+
+        let is_mostly_history = self.history >= waste_min.max(3 * self.live);
+        let is_large = |key: &Row| key.history_bytes >= KEY_HISTORY_BYTES_MIN;
+        if is_mostly_history || self.hot_key.is_some_and(is_large) {
+            return Some((Kind::History, Vec::new()));
+        }
+        None
+    }
+
+    /// Returns the advice and the next command, and adds the reason for them to `evidence`. The
+    /// first remedy that applies is chosen, so that those that discard data come last:
+    ///
+    /// 1. If there is only much history, find its writer.
+    /// 2. If unused pages are a third of the database, or most of what can be freed, defragment.
+    /// 3. If the database is well below its quota, clear the alarm that is left over.
+    /// 4. If discarding the history would free enough, compact.
+    /// 5. Otherwise, raise the quota or delete keys.
+    fn remedy(&self, kind: Kind, evidence: &mut Vec<String>) -> (&'static str, String) {
+        let owned = |(advice, command): Remedy<'_>| (advice, command.to_owned());
+
+        // The history may be the only copy of deleted keys, and nothing shows a lack of space.
+        if kind == Kind::History {
+            self.describe_history(evidence);
+            return owned(FIND_WRITER);
+        }
+
+        // A quarter of the data is enough to get well below the quota without deleting any key.
+        let can_free_enough = self.history + self.reclaimable > self.live / 3;
+        let can_compact = self.revision.is_some() && can_free_enough;
+        let has_little_history = self.history < self.reclaimable / 4;
+        if self.reclaimable > self.size / 3 || (can_compact && has_little_history) {
+            evidence.push(format!(
+                "Free and partly empty pages waste {} of {}.",
+                bytes(self.reclaimable),
+                bytes(self.size)
+            ));
+            return owned(DEFRAGMENT);
+        }
+
+        if let Some(..ROOM_PERCENT_MAX) = self.quota_percent {
+            evidence.push("The database is well below its quota now.".to_owned());
+            return owned(DISARM);
+        }
+
+        if can_free_enough && let Some(revision) = self.revision {
+            self.describe_history(evidence);
+            let save = save_snapshot!();
+            return (
+                "Save a snapshot, and discard the history, which cannot be undone. Then slow its writer down.",
+                format!("{save} && kvtool compact --revision {revision} && kvtool defrag"),
+            );
+        }
+
+        let in_use = self.size - self.reclaimable;
+        evidence.push(format!("{} are in use.", bytes(in_use)));
+        owned(RAISE_QUOTA)
+    }
+
+    fn describe_history(&self, evidence: &mut Vec<String>) {
+        evidence.push(format!(
+            "History takes {}, and live data {}.",
+            bytes(self.history),
+            bytes(self.live)
+        ));
+        if let Some(key) = self.hot_key {
+            evidence.push(format!("Most of it is old versions of {}.", key.name));
+        }
+    }
 }
 
 #[cfg(test)]

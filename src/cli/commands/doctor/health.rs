@@ -5,6 +5,7 @@ use super::agreement::Difference;
 use super::findings::{Finding, Kind, Remedy, finding};
 use super::measures::Latency;
 use super::members::{Member, State};
+use super::probe::Requests;
 use crate::advice::save_snapshot;
 use crate::client::survey::Role;
 use crate::error::Error;
@@ -75,62 +76,89 @@ const WAIT: Remedy<'_> = (
     STATUS,
 );
 
+/// Returns the findings about the cluster as a whole, and about each member.
+///
+/// - A cause, such as a slow disk, is always reported. So is what a member says about itself.
+/// - A member without a cause gets at most one more finding: its absence or its worst symptom.
+/// - That symptom is left out if a CORRUPT alarm or a cause on other members explains it.
+/// - Without a quorum, absences, symptoms and elections are left out.
 pub fn judge(report: &Report) -> Vec<Finding> {
     let members = &report.members;
     let mut found = Vec::from_iter(quorum(members));
     let has_quorum = found.is_empty();
     found.extend(two_leaders(members).or_else(|| report.difference.as_ref().map(divergence)));
+
     let is_corrupt = report.alarms.contains("CORRUPT");
     if is_corrupt {
         let evidence =
             "The CORRUPT alarm is active. A switch to a standby also sets it on purpose.";
         found.push(finding(Kind::Corrupt, evidence.to_owned(), COMPARE));
     }
-    // A member that lacks CPU time lengthens the round trips too, but it also delays some pings.
-    let is_steady = members.iter().all(|member| {
-        let pings = &member.probes.pings;
-        let upper_quartile = pings.ms.get(pings.ms.len() * 3 / 4);
-        pings.failures.is_empty()
-            && upper_quartile.is_none_or(|ms| ms - pings.ms[0] < HEARTBEAT_MS / 2.0)
-    });
+
+    let is_steady = members.iter().all(has_steady_pings);
     let causes = Vec::from_iter(members.iter().map(|member| causes(member, is_steady)));
-    let sick = || {
-        members
-            .iter()
-            .zip(&causes)
-            .filter(|(_, causes)| !causes.is_empty())
+    let explains_all = is_corrupt || delays_all_requests(members, &causes);
+    let is_explained = |symptom: &Finding| {
+        // The revisions of members that differ say nothing about their lag.
+        explains_all || (symptom.kind == Kind::Lag && report.difference.is_some())
     };
-    // All requests wait for the leader and for a quorum. A former leader may not know of the next.
-    let leaders = members.iter().filter(|member| member.kept_leading).count();
-    let delays_all = 2 * sick().count() >= members.len()
-        || (leaders == 1 && sick().any(|(member, _)| member.kept_leading));
     for (member, causes) in members.iter().zip(causes) {
-        let reports = reports(member);
         if has_quorum && causes.is_empty() {
-            // The revisions of members that differ say nothing about their lag.
-            let is_explained = |kind: Kind| {
-                delays_all || is_corrupt || (kind == Kind::Lag && report.difference.is_some())
-            };
-            let symptom = symptom(member).filter(|symptom| !is_explained(symptom.kind));
+            let symptom = symptom(member).filter(|symptom| !is_explained(symptom));
             found.extend(absence(member).or(symptom));
         }
-        found.extend(causes.into_iter().chain(reports));
+        found.extend(causes);
+        found.extend(reports(member));
     }
-    found.extend(elections(members).filter(|_| has_quorum));
+
+    if has_quorum {
+        found.extend(elections(members));
+    }
     found
 }
 
+/// Returns whether a member has responded to all pings in about the same time. A member that lacks
+/// CPU time lengthens the round trips as a slow network does, but it also delays some pings.
+fn has_steady_pings(member: &Member) -> bool {
+    let pings = &member.probes.pings;
+    let upper_quartile = pings.ms.get(pings.ms.len() * 3 / 4);
+    pings.failures.is_empty()
+        && upper_quartile.is_none_or(|ms| ms - pings.ms[0] < HEARTBEAT_MS / 2.0)
+}
+
+/// Returns whether the members that have `causes` delay the requests on the others too. All
+/// requests wait for a quorum and for the leader.
+fn delays_all_requests(members: &[Member], causes: &[Vec<Finding>]) -> bool {
+    let mut sick = Vec::new();
+    for (member, causes) in members.iter().zip(causes) {
+        if !causes.is_empty() {
+            sick.push(member);
+        }
+    }
+    let every_quorum_is_sick = 2 * sick.len() >= members.len();
+
+    // If several members claim to lead, the sick one may have been replaced without noticing.
+    let leaders = members.iter().filter(|member| member.kept_leading).count();
+    let leader_is_sick = leaders == 1 && sick.iter().any(|member| member.kept_leading);
+    every_quorum_is_sick || leader_is_sick
+}
+
+/// Returns a finding if some members respond, but none has a leader. Servers on FoundationDB need
+/// no quorum of their own.
 fn quorum(members: &[Member]) -> Option<Finding> {
-    let mut up = members
-        .iter()
-        .filter(|member| matches!(member.state, State::Up(_)))
-        .peekable();
-    let is_lost = up.peek().is_some()
-        && up.all(|member| member.state == LEADERLESS && member.probes.foundationdb.is_none());
+    let is_up = |member: &&Member| matches!(member.state, State::Up(_));
+    let lacks_quorum =
+        |member: &Member| member.state == LEADERLESS && member.probes.foundationdb.is_none();
+    let mut up = members.iter().filter(is_up).peekable();
+    let is_lost = up.peek().is_some() && up.all(lacks_quorum);
+    if !is_lost {
+        return None;
+    }
+
     let state = |member: &Member| format!("{}: {}", member.name, <&str>::from(member.state));
     let states = Vec::from_iter(members.iter().map(state)).join(", ");
     let evidence = format!("No member that responds has a leader ({states}).");
-    is_lost.then(|| finding(Kind::NoQuorum, evidence, RESTORE_QUORUM))
+    Some(finding(Kind::NoQuorum, evidence, RESTORE_QUORUM))
 }
 
 fn two_leaders(members: &[Member]) -> Option<Finding> {
@@ -199,166 +227,197 @@ fn reports(member: &Member) -> Vec<Finding> {
     let mut found = Vec::new();
     for error in &member.errors {
         if matches!(member.state, State::Up(_)) && *error != Error::NoLeader.to_string() {
-            found.push(finding(
-                Kind::MemberError,
-                format!("{name} reports: {error}."),
-                FOLLOW_ADVICE,
-            ));
+            let evidence = format!("{name} reports: {error}.");
+            found.push(finding(Kind::MemberError, evidence, FOLLOW_ADVICE));
         }
     }
 
     for warning in &member.probes.warnings {
-        found.push(finding(
-            Kind::MemberWarning,
-            format!("{name} warns: {warning}."),
-            FOLLOW_ADVICE,
-        ));
+        let evidence = format!("{name} warns: {warning}.");
+        found.push(finding(Kind::MemberWarning, evidence, FOLLOW_ADVICE));
     }
     found
 }
 
+/// Returns the causes of slowness or failures for which a member shows evidence. `is_steady` says
+/// whether all members have [steady pings](has_steady_pings).
 fn causes(member: &Member, is_steady: bool) -> Vec<Finding> {
+    let mut found = Vec::from_iter(foundationdb_problem(member));
+    found.extend(disk_problem(member));
+    if is_steady {
+        found.extend(slow_network(member));
+    }
+    found.extend(expensive_lists(member));
+    found
+}
+
+fn foundationdb_problem(member: &Member) -> Option<Finding> {
+    let store = member.probes.foundationdb.as_ref()?;
+    let problem = store.problem(member.state == LEADERLESS)?;
+    let evidence = format!("{} reports that {problem}.", member.name);
+    Some(finding(Kind::FoundationDb, evidence, ASK_FOUNDATIONDB))
+}
+
+/// Returns the first that applies: a defragmentation, a stalled disk, slow syncs, or the member's
+/// own report of a slow disk.
+fn disk_problem(member: &Member) -> Option<Finding> {
     let Member { name, measures, .. } = member;
     let recent = &measures.recent;
-    let mut found = Vec::new();
-    let mut add = |kind, evidence, remedy| found.push(finding(kind, evidence, remedy));
-
-    if let Some(store) = &member.probes.foundationdb
-        && let Some(problem) = store.problem(member.state == LEADERLESS)
-    {
-        add(
-            Kind::FoundationDb,
-            format!("{name} reports that {problem}."),
-            ASK_FOUNDATIONDB,
-        );
+    if recent.is_defragmenting {
+        let evidence = format!("{name} serves no requests while it defragments.");
+        return Some(finding(Kind::Defragmenting, evidence, WAIT));
     }
 
-    if recent.is_defragmenting {
-        add(
-            Kind::Defragmenting,
-            format!("{name} serves no requests while it defragments."),
-            WAIT,
-        );
-    } else if member.has_stalled() {
-        let evidence = format!(
+    let evidence = if member.has_stalled() {
+        format!(
             "The disk of {name} has stalled: its log has work, but no sync has ended in {:.0} s.",
             recent.seconds
-        );
-        add(Kind::SlowDisk, evidence, FASTER_DISK);
+        )
     } else if let Some(slow) = excess(measures.sync, SYNC_P50_MS_MAX) {
-        add(
-            Kind::SlowDisk,
-            format!("The syncs of {name} took {slow}."),
-            FASTER_DISK,
-        );
+        format!("The syncs of {name} took {slow}.")
     } else if recent.reports_slow_disk {
-        add(
-            Kind::SlowDisk,
-            format!("{name} reports a slow or stalled disk."),
-            FASTER_DISK,
-        );
+        format!("{name} reports a slow or stalled disk.")
+    } else {
+        return None;
+    };
+    Some(finding(Kind::SlowDisk, evidence, FASTER_DISK))
+}
+
+/// The histogram of round trips may be old. Each linearizable read takes a round trip too, so the
+/// network is blamed only if even the fastest read was slow.
+fn slow_network(member: &Member) -> Option<Finding> {
+    let evidence = slow_round_trips(member)?;
+    let fastest_read_ms = *member.probes.reads.ms.first()?;
+    let is_still_slow = fastest_read_ms > HEARTBEAT_MS / 4.0;
+    is_still_slow.then(|| finding(Kind::SlowNetwork, evidence, FASTER_LINK))
+}
+
+/// Lists are blamed only if the member has a symptom, and sends much data to other clients.
+fn expensive_lists(member: &Member) -> Option<Finding> {
+    let symptom = symptom(member)?;
+
+    let recent = &member.measures.recent;
+    let has_other_readers = recent.ranges > member.probes.reads.ms.len() as f64;
+    let bytes_min = (LIST_RATE_MIN * recent.seconds).max(LIST_BYTES_MIN * recent.ranges);
+    let is_expensive = has_other_readers && recent.range_bytes > bytes_min;
+    if !is_expensive {
+        return None;
     }
 
-    // The histogram may be old, but each linearizable read takes a round trip too.
-    if let Some(slow) = slow_round_trips(member)
-        && is_steady
-        && member.probes.reads.ms.first() > Some(&(HEARTBEAT_MS / 4.0))
-    {
-        add(Kind::SlowNetwork, slow, FASTER_LINK);
-    }
-
-    let least = (LIST_RATE_MIN * recent.seconds).max(LIST_BYTES_MIN * recent.ranges);
-    let has_readers = recent.ranges > member.probes.reads.ms.len() as f64;
-    if let Some(symptom) = symptom(member).filter(|_| has_readers && recent.range_bytes > least) {
-        let evidence = format!(
-            "{} It sent {} for {} ranges in {:.1} s.",
-            symptom.evidence.join(" "),
-            bytes(recent.range_bytes as u64),
-            recent.ranges,
-            recent.seconds
-        );
-        add(Kind::ExpensiveLists, evidence, FIND_READER);
-    }
-    found
+    let evidence = format!(
+        "{} It sent {} for {} ranges in {:.1} s.",
+        symptom.evidence.join(" "),
+        bytes(recent.range_bytes as u64),
+        recent.ranges,
+        recent.seconds
+    );
+    Some(finding(Kind::ExpensiveLists, evidence, FIND_READER))
 }
 
 /// Returns the worst that the clients of a member notice.
 fn symptom(member: &Member) -> Option<Finding> {
-    let Member { name, probes, .. } = member;
-    let recent = &member.measures.recent;
-    let found = |kind, evidence| Some(finding(kind, evidence, FIND_LOAD));
-    let is_many = |count: f64| count >= REQUESTS_MIN.max(recent.requests / 20.0);
+    failing_requests(member)
+        .or_else(|| not_ready(member))
+        .or_else(|| lag(member))
+        .or_else(|| slow_median(member))
+        .or_else(|| slow_applies(member))
+        .or_else(|| unexplained_round_trips(member))
+}
 
-    let own = [
+/// Returns the requests that this command has sent, each with the kind of finding if they are slow,
+/// and their name in messages.
+fn own_requests(member: &Member) -> [(Kind, &'static str, &Requests); 2] {
+    let probes = &member.probes;
+    [
         (Kind::SlowReads, "Linearizable reads", &probes.reads),
         (Kind::SlowRequests, "Writes to the log", &probes.writes),
-    ];
-    for (_, what, requests) in own {
+    ]
+}
+
+/// One failure of this command's own requests counts. Of all clients' requests, one in twenty must
+/// have failed.
+fn failing_requests(member: &Member) -> Option<Finding> {
+    let name = &member.name;
+    for (_, what, requests) in own_requests(member) {
         if let Some(error) = requests.failures.last() {
-            return found(
-                Kind::FailingRequests,
-                format!("{what} on {name} have failed: {error}."),
-            );
+            let evidence = format!("{what} on {name} have failed: {error}.");
+            return Some(finding(Kind::FailingRequests, evidence, FIND_LOAD));
         }
     }
 
-    if is_many(recent.failed_requests) {
+    let recent = &member.measures.recent;
+    if recent.failed_requests >= REQUESTS_MIN.max(recent.requests / 20.0) {
         let evidence = format!(
             "{} of {} requests on {name} have failed.",
             recent.failed_requests, recent.requests
         );
-        return found(Kind::FailingRequests, evidence);
+        return Some(finding(Kind::FailingRequests, evidence, FIND_LOAD));
+    }
+    None
+}
+
+fn not_ready(member: &Member) -> Option<Finding> {
+    let checks = member.probes.unready.as_ref()?;
+    let evidence = format!("{} fails /readyz: {checks}.", member.name);
+    Some(finding(Kind::NotReady, evidence, READ_LOG))
+}
+
+fn lag(member: &Member) -> Option<Finding> {
+    let lag = member.lag_revisions.filter(|lag| *lag > 0)?;
+    let name = &member.name;
+    let evidence = format!("{name} lacks {lag} revisions that are older than the interval.");
+    Some(finding(Kind::Lag, evidence, FIND_LOAD))
+}
+
+/// Returns a finding for the first kind of request whose median exceeds a heartbeat interval. This
+/// command's own requests come before those of other clients.
+fn slow_median(member: &Member) -> Option<Finding> {
+    let mut medians = Vec::new();
+    for (kind, what, requests) in own_requests(member) {
+        if let Some(ms) = requests.ms.get(requests.ms.len() / 2) {
+            medians.push((kind, what.to_owned(), *ms));
+        }
+    }
+    if let Some((method, ms)) = member.measures.recent.slowest {
+        medians.push((Kind::SlowRequests, format!("{method} requests"), ms));
     }
 
-    if let Some(checks) = &probes.unready {
-        return Some(finding(
-            Kind::NotReady,
-            format!("{name} fails /readyz: {checks}."),
-            READ_LOG,
-        ));
-    }
+    let (kind, what, ms) = medians.into_iter().find(|(_, _, ms)| *ms > HEARTBEAT_MS)?;
+    let evidence = format!(
+        "{what} on {} took {} (median).",
+        member.name,
+        time(ms * 1e3)
+    );
+    Some(finding(kind, evidence, FIND_LOAD))
+}
 
-    if let Some(lag @ 1..) = member.lag_revisions {
-        return found(
-            Kind::Lag,
-            format!("{name} lacks {lag} revisions that are older than the interval."),
-        );
-    }
-
-    let medians = own.into_iter().filter_map(|(kind, what, requests)| {
-        Some((
-            kind,
-            what.to_owned(),
-            *requests.ms.get(requests.ms.len() / 2)?,
-        ))
-    });
-    let others = recent
-        .slowest
-        .map(|(method, ms)| (Kind::SlowRequests, format!("{method} requests"), ms));
-    if let Some((kind, what, ms)) = medians.chain(others).find(|(_, _, ms)| *ms > HEARTBEAT_MS) {
-        return found(
-            kind,
-            format!("{what} on {name} took {} (median).", time(ms * 1e3)),
-        );
-    }
-
+/// Returns a finding if etcd has logged at least one slow request per second.
+fn slow_applies(member: &Member) -> Option<Finding> {
+    let recent = &member.measures.recent;
     if recent.slow_applies >= REQUESTS_MIN.max(recent.seconds) {
-        return found(
-            Kind::SlowRequests,
-            format!(
-                "{name} has logged that {} requests took too long.",
-                recent.slow_applies
-            ),
+        let evidence = format!(
+            "{} has logged that {} requests took too long.",
+            member.name, recent.slow_applies
         );
+        return Some(finding(Kind::SlowRequests, evidence, FIND_LOAD));
     }
+    None
+}
 
-    // A median may rest on the first few round trips of a member that was busy starting.
-    let is_sure =
-        member.measures.round_trip?.p99_ms.is_some() || member.read_ms? > HEARTBEAT_MS / 4.0;
-    found(
+/// Reports slow round trips as a symptom, without blaming the network.
+fn unexplained_round_trips(member: &Member) -> Option<Finding> {
+    // A median may rest on the first few round trips of a member that was busy starting. It counts
+    // only if there are enough of them for a 99th percentile, or if reads are slow now.
+    let has_many_samples = member.measures.round_trip?.p99_ms.is_some();
+    let has_slow_reads = member.read_ms.is_some_and(|ms| ms > HEARTBEAT_MS / 4.0);
+    if !has_many_samples && !has_slow_reads {
+        return None;
+    }
+    Some(finding(
         Kind::SlowRequests,
-        slow_round_trips(member).filter(|_| is_sure)?,
-    )
+        slow_round_trips(member)?,
+        FIND_LOAD,
+    ))
 }
 
 fn slow_round_trips(member: &Member) -> Option<String> {
@@ -372,27 +431,38 @@ fn slow_round_trips(member: &Member) -> Option<String> {
 /// Describes a latency whose median is above `limit_ms`, or its 99th percentile above ten times that.
 fn excess(latency: Option<Latency>, limit_ms: f64) -> Option<String> {
     let latency = latency?;
-    let (ms, what, period, limit_ms) = match latency.p50_ms > limit_ms {
-        true => (latency.p50_ms, "median", latency.period, limit_ms),
-        false => (
-            latency.p99_ms?,
-            "99th percentile",
-            "since its start",
-            10.0 * limit_ms,
-        ),
+    let describe = |ms: f64, what: &str, period: &str, limit_ms: f64| {
+        format!("{} ({what} {period}, limit {limit_ms} ms)", time(ms * 1e3))
     };
-    (ms > limit_ms).then(|| format!("{} ({what} {period}, limit {limit_ms} ms)", time(ms * 1e3)))
+    if latency.p50_ms > limit_ms {
+        return Some(describe(latency.p50_ms, "median", latency.period, limit_ms));
+    }
+
+    let limit_ms = 10.0 * limit_ms;
+    let p99_ms = latency.p99_ms.filter(|ms| *ms > limit_ms)?;
+    Some(describe(
+        p99_ms,
+        "99th percentile",
+        "since its start",
+        limit_ms,
+    ))
 }
 
+/// Returns a finding for the first member that has seen more than one leader change per hour and
+/// more than restarts explain, or several during the interval.
 fn elections(members: &[Member]) -> Option<Finding> {
     members.iter().find_map(|Member { name, measures, .. }| {
         let changes = measures.leader_changes?;
         let minutes = measures.uptime_seconds?.div_ceil(60);
         let new = measures.recent.new_leaders;
         let is_frequent = changes > LEADER_CHANGES_MAX.max(minutes / 60);
+        if !is_frequent && new <= 1 {
+            return None;
+        }
+
         let evidence = format!(
             "{name} has seen {changes} leader changes in {minutes} min, {new} of them just now."
         );
-        (is_frequent || new > 1).then(|| finding(Kind::Elections, evidence, FIND_CAUSE))
+        Some(finding(Kind::Elections, evidence, FIND_CAUSE))
     })
 }

@@ -67,12 +67,8 @@ impl Measures {
     pub fn new(before: &Metrics, all: &Metrics, elapsed: Duration) -> Self {
         let growth = &all.since(before);
         let trip = |to| {
-            latency(
-                "etcd_network_peer_round_trip_time_seconds",
-                Some(to),
-                all,
-                growth,
-            )
+            let name = "etcd_network_peer_round_trip_time_seconds";
+            latency(name, Some(to), all, growth)
         };
 
         let changes =
@@ -112,7 +108,7 @@ impl Measures {
                 is_defragmenting: gauge("etcd_disk_defrag_inflight") > 0.0,
                 requests: calls(&METHODS),
                 failed_requests: failed.map(|(_, count)| count).sum(),
-                slowest: medians.max_by(|a, b| a.1.total_cmp(&b.1)),
+                slowest: medians.max_by(|(_, a), (_, b)| a.total_cmp(b)),
                 slow_applies: growth
                     .sum("etcd_server_slow_apply_total")
                     .unwrap_or_default(),
@@ -126,7 +122,9 @@ impl Measures {
 /// Returns the IDs of the members to which this one is connected.
 pub fn active_peers(page: &Metrics) -> impl Iterator<Item = &String> {
     let peers = page.series("etcd_network_active_peers");
-    peers.filter_map(|(labels, up)| labels.get("Remote").filter(|_| up > 0.0))
+    peers
+        .filter(|(_, up)| *up > 0.0)
+        .filter_map(|(labels, _)| labels.get("Remote"))
 }
 
 fn is_among(value: Option<&String>, values: &[&str]) -> bool {
@@ -143,8 +141,8 @@ fn sum(page: &Metrics, name: &str, label: &str, values: &[&str]) -> f64 {
 /// Returns whether an etcd has had work for its log, but has not completed a sync.
 ///
 /// A member that waits for a sync receives heartbeats and does not respond, so it receives much
-/// more than it sends. In contrast, a member that is cut off receives none, and one that only misses
-/// entries responds to them.
+/// more than it sends. In contrast, a member that is cut off receives none, and one that only
+/// misses entries responds to them.
 fn is_log_stuck(all: &Metrics, growth: &Metrics) -> bool {
     const SYNCS: &str = "etcd_disk_wal_fsync_duration_seconds_count";
     let peer_bytes = |way| growth.sum(&format!("etcd_network_peer_{way}_bytes_total"));
@@ -161,13 +159,13 @@ fn is_log_stuck(all: &Metrics, growth: &Metrics) -> bool {
 }
 
 fn range_bytes(growth: &Metrics) -> f64 {
-    if sum(
+    let snapshot_messages = sum(
         growth,
         "grpc_server_msg_sent_total",
         "grpc_method",
         &["Snapshot"],
-    ) > 0.0
-    {
+    );
+    if snapshot_messages > 0.0 {
         return 0.0;
     }
 

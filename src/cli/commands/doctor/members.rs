@@ -6,11 +6,11 @@ use super::{Database, DoctorArgs, Report, agreement};
 use crate::api::tls;
 use crate::cli::commands::top::member::{Late, STEP_TIMEOUT, discover, milliseconds};
 use crate::cli::commands::top::metrics_endpoints;
-use crate::client::Client;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
-use crate::client::survey::{Problem, Reached, Role};
+use crate::client::survey::{Problem, Reached, Role, Survey, Target};
+use crate::client::{Client, Dialer};
 use crate::error::UsageError;
 use crate::output::{progress, round};
 use crate::pem;
@@ -21,6 +21,7 @@ use futures_util::future::join_all;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::time::Duration;
 use tokio::time::timeout;
 
 /// etcd's default quota, which the status of kvtool also has if there is no quota.
@@ -86,115 +87,181 @@ pub async fn observe(
     let urls = metrics_endpoints(&server.args, &args.metrics_urls)?;
     let survey = discover(dialer, &dialer.connect().await?).await;
     let mut targets = survey.targets(dialer, urls);
-    let first = join_all(
-        targets
-            .iter_mut()
-            .map(|target| Sample::take(dialer, target)),
-    )
-    .await;
-    let clusters = first
-        .iter()
-        .flat_map(|sample| &sample.server)
-        .map(|server| server.id.cluster);
+
+    let observations = observe_targets(server, &mut targets, args.interval).await?;
+    let mut readers = add_members(observations, &survey, dialer, report);
+    report.members.sort_by(|a, b| a.name.cmp(&b.name));
+    add_own_certificates(&server.args, report);
+
+    // The servers of kine, and those on FoundationDB, share one copy of the data, so there is
+    // nothing to compare.
+    readers.usable.dedup_by_key(|(_, server)| server.id);
+    let has_own_data = |member: &Member| member.probes.foundationdb.is_none();
+    if readers.usable.len() > 1 && report.members.iter().all(has_own_data) {
+        let hash_time = (!args.no_keys).then_some(server.args.command_timeout);
+        agreement::compare(&readers.usable, hash_time, report).await;
+    }
+    Ok(readers.best())
+}
+
+/// What one endpoint has shown at the start of the interval, during it, and at its end.
+struct Observation<'a> {
+    target: &'a Target,
+    first: Sample,
+    probes: Probes,
+    last: Sample,
+    state: State,
+    certificate_expiry: Option<i64>,
+}
+
+/// The members from which the keys could be read.
+#[derive(Default)]
+struct Readers {
+    /// The members whose linearizable reads have succeeded, with their names.
+    usable: Vec<(String, Reached)>,
+    /// The first other member that responds, has its own copy of the data, and has not stalled.
+    fallback: Option<Reached>,
+}
+
+impl Readers {
+    fn add(&mut self, member: &Member, server: &Reached) {
+        if member.probes.reads.succeed() {
+            self.usable.push((member.name.clone(), server.clone()));
+        } else if member.probes.foundationdb.is_none() && !member.has_stalled() {
+            self.fallback.get_or_insert_with(|| server.clone());
+        }
+    }
+
+    fn best(&self) -> Option<Client> {
+        let usable = self.usable.first().map(|(_, server)| server);
+        Some(usable.or(self.fallback.as_ref())?.client.clone())
+    }
+}
+
+/// Samples all targets, sends requests to them for `interval`, and samples them again.
+async fn observe_targets<'a>(
+    server: &Server,
+    targets: &'a mut [Target],
+    interval: Duration,
+) -> Result<Vec<Observation<'a>>> {
+    let first = sample_all(&server.dialer, targets).await;
+    let reached = first.iter().flat_map(|sample| &sample.server);
+    let clusters = BTreeSet::from_iter(reached.map(|server| server.id.cluster));
     ensure!(
-        BTreeSet::from_iter(clusters).len() < 2,
+        clusters.len() < 2,
         UsageError::new("--endpoints has members of separate clusters: give those of one")
     );
-    let probes = targets
-        .iter()
-        .zip(&first)
-        .map(|(target, first)| Probes::send(target, first, args.interval));
-    let probes = join_all(probes).await;
-    let last = join_all(
-        targets
-            .iter_mut()
-            .map(|target| Sample::take(dialer, target)),
-    )
-    .await;
+
+    let send = |(target, first)| Probes::send(target, first, interval);
+    let probes = join_all(targets.iter().zip(&first).map(send)).await;
+
+    let last = sample_all(&server.dialer, targets).await;
     let states = targets
         .iter()
         .zip(&last)
         .map(|(target, last)| state(&server.args, &target.endpoint, last));
     let states = join_all(states).await;
 
-    let revision = first
-        .iter()
-        .filter_map(Sample::revision)
-        .max()
-        .unwrap_or_default();
-    let mut listed = Vec::from_iter(survey.members.iter().map(|member| &member.listed));
-    let mut usable = Vec::new();
-    let mut fallback = None;
-    for (index, (target, probes)) in targets.iter().zip(probes).enumerate() {
-        let (state, expiry) = states[index];
+    let mut observations = Vec::new();
+    let samples = first.into_iter().zip(last);
+    let results = samples.zip(probes.into_iter().zip(states));
+    for (target, ((first, last), (probes, (state, expiry)))) in targets.iter().zip(results) {
+        observations.push(Observation {
+            target,
+            first,
+            probes,
+            last,
+            state,
+            certificate_expiry: expiry,
+        });
+    }
+    Ok(observations)
+}
+
+async fn sample_all(dialer: &Dialer, targets: &mut [Target]) -> Vec<Sample> {
+    let samples = targets
+        .iter_mut()
+        .map(|target| Sample::take(dialer, target));
+    join_all(samples).await
+}
+
+/// Adds a member to the report for each observation.
+///
+/// - A member is not reported as down only because this command cannot reach its advertised URL. If
+///   it has shown that it runs, that observation is skipped.
+/// - A member that the cluster lists, but that no observation covers, is reported as never started
+///   or as not checked.
+fn add_members(
+    mut observations: Vec<Observation<'_>>,
+    survey: &Survey,
+    dialer: &Dialer,
+    report: &mut Report,
+) -> Readers {
+    let first_revisions = observations.iter().filter_map(|seen| seen.first.revision());
+    let highest_revision = first_revisions.max().unwrap_or_default();
+
+    let mut uncovered = Vec::from_iter(survey.members.iter().map(|member| &member.listed));
+    let mut readers = Readers::default();
+    for index in 0..observations.len() {
+        let target = observations[index].target;
         let url = target.endpoint.url();
         let id = target.id.map(|id| id.member);
-        if state == State::Unreachable
+        if observations[index].state == State::Unreachable
             && !dialer.is_given(url)
-            && id.is_some_and(|id| is_seen(id, &last))
+            && id.is_some_and(|id| is_running(id, &observations))
         {
             continue;
         }
-        let place = listed.iter().position(|member| Some(member.id) == id);
+
+        let name = match uncovered.iter().position(|member| Some(member.id) == id) {
+            Some(position) => uncovered.remove(position).name.as_str(),
+            None => url,
+        };
+        let seen = &mut observations[index];
         let mut member = Member {
             id,
-            name: place
-                .map_or(url, |place| &listed.remove(place).name)
-                .to_owned(),
+            name: name.to_owned(),
             endpoint: url.to_owned(),
-            state,
-            lag_revisions: last[index].revision().map(|own| (revision - own).max(0)),
-            probes,
+            state: seen.state,
+            lag_revisions: seen
+                .last
+                .revision()
+                .map(|own| (highest_revision - own).max(0)),
+            probes: std::mem::take(&mut seen.probes),
             ..Member::default()
         };
-        add_certificate(url.to_owned(), expiry, report);
-        member.fill(&first[index], &last[index], report);
-        match &last[index].server {
-            Ok(server) if member.probes.reads.succeed() => {
-                usable.push((member.name.clone(), server.clone()))
-            }
-            Ok(server) if member.probes.foundationdb.is_none() && !member.has_stalled() => {
-                fallback = fallback.or(Some(server));
-            }
-            _ => {}
+        add_certificate(url.to_owned(), seen.certificate_expiry, report);
+        member.fill(&seen.first, &seen.last, report);
+
+        if let Ok(server) = &seen.last.server {
+            readers.add(&member, server);
         }
         report.members.push(member);
     }
+
     if survey.members.is_empty() {
-        report
-            .not_checked
-            .push("any other members, because the server did not list them".to_owned());
+        let unchecked = "any other members, because the server did not list them";
+        report.not_checked.push(unchecked.to_owned());
     }
-    for member in listed {
+    for member in uncovered {
         report.add_unreached(member.id, &member.client_ur_ls);
     }
-    report.members.sort_by(|a, b| a.name.cmp(&b.name));
-    add_own_certificates(&server.args, report);
-    // The servers of kine, and those on FoundationDB, share one copy of the data.
-    usable.dedup_by_key(|(_, server)| server.id);
-    if usable.len() > 1
-        && report
-            .members
-            .iter()
-            .all(|member| member.probes.foundationdb.is_none())
-    {
-        let hash_time = (!args.no_keys).then_some(server.args.command_timeout);
-        agreement::compare(&usable, hash_time, report).await;
-    }
-    let best = usable.first().map(|(_, server)| server).or(fallback);
-    Ok(best.map(|server| server.client.clone()))
+    readers
 }
 
 /// Returns whether a member has responded at any URL, or has a connection to one of its peers.
-fn is_seen(id: u64, samples: &[Sample]) -> bool {
-    samples.iter().any(|sample| {
-        let mut peers = sample.metrics.iter().flat_map(active_peers);
+fn is_running(id: u64, observations: &[Observation<'_>]) -> bool {
+    observations.iter().any(|Observation { last, .. }| {
+        let mut peers = last.metrics.iter().flat_map(active_peers);
         peers.any(|peer| *peer == format!("{id:x}"))
-            || sample.server.iter().any(|server| server.id.member == id)
+            || last.server.iter().any(|server| server.id.member == id)
     })
 }
 
 /// Returns the state of the member at `endpoint`, and when its certificate expires.
+///
+/// A member that reports no status is unresponsive if the request was late or failed on the server,
+/// and a new connection succeeds. Otherwise it is unreachable, unless its certificate has expired.
 async fn state(args: &ClientArgs, endpoint: &Endpoint, last: &Sample) -> (State, Option<i64>) {
     let expiry = async |endpoint: &Endpoint| {
         timeout(STEP_TIMEOUT, endpoint.certificate_expiry())
@@ -208,9 +275,8 @@ async fn state(args: &ClientArgs, endpoint: &Endpoint, last: &Sample) -> (State,
     };
 
     let is_failure = |status| !broken_connection(status) && !is_denial(status);
-    if (error.is::<Late>() || error.downcast_ref().is_some_and(is_failure))
-        && let Ok(Ok(_)) = timeout(STEP_TIMEOUT, endpoint.stream()).await
-    {
+    let may_be_running = error.is::<Late>() || error.downcast_ref().is_some_and(is_failure);
+    if may_be_running && let Ok(Ok(_)) = timeout(STEP_TIMEOUT, endpoint.stream()).await {
         return (State::Unresponsive, None);
     }
 
@@ -232,54 +298,67 @@ impl Member {
             && (self.state == State::Unresponsive || !self.probes.writes.failures.is_empty())
     }
 
+    /// Adds what the samples show to this member and to the report.
     fn fill(&mut self, first: &Sample, last: &Sample, report: &mut Report) {
-        let name = &self.name;
+        self.kept_leading = [first.role(), last.role()] == [Some(Role::Leader); 2];
+        self.add_read_time(report);
+        self.add_measures(first, last, report);
+
+        match &last.server {
+            Ok(server) => {
+                self.add_errors_and_alarms(server, report);
+                report.add_database(self, server, last.metrics.as_ref());
+            }
+            Err(error) => self.errors.push(error_message(error)),
+        }
+    }
+
+    fn add_read_time(&mut self, report: &mut Report) {
         let reads = &self.probes.reads;
-        let late = reads
-            .failures
-            .first()
-            .map(|_| milliseconds(STEP_TIMEOUT.as_secs_f64()));
-        self.read_ms = reads.ms.first().map(|ms| round(*ms, 3)).or(late);
-        if let (None, State::Up(Role::Leader | Role::Follower)) = (self.read_ms, self.state) {
+        if let Some(fastest) = reads.ms.first() {
+            self.read_ms = Some(round(*fastest, 3));
+        } else if !reads.failures.is_empty() {
+            self.read_ms = Some(milliseconds(STEP_TIMEOUT.as_secs_f64()));
+        } else if matches!(self.state, State::Up(Role::Leader | Role::Follower)) {
+            let name = &self.name;
             report.not_checked.push(format!(
                 "the requests to {name}, which has only just begun to serve"
             ));
         }
+    }
 
-        self.kept_leading = [first.role(), last.role()] == [Some(Role::Leader); 2];
-        if let Some((before, all)) = first.metrics.as_ref().zip(last.metrics.as_ref()) {
-            self.measures = Measures::new(before, all, last.at - first.at);
-            let own = all.series("kvtool_certificate_expiry_timestamp_seconds");
-            let own =
-                own.filter(|(labels, _)| labels.get("port").is_some_and(|port| port == "peer"));
-            let expiry = own.map(|(_, end)| end as i64).min();
-            add_certificate(format!("the peer port of {name}"), expiry, report);
-        } else if last.server.is_ok() {
-            report.not_checked.push(format!(
-                "the syncs, round trips, elections and load of {name}: see --metrics-urls"
-            ));
-        }
-
-        let server = match &last.server {
-            Ok(server) => server,
-            Err(error) => return self.errors.push(error_message(error)),
+    fn add_measures(&mut self, first: &Sample, last: &Sample, report: &mut Report) {
+        let name = &self.name;
+        let (Some(before), Some(all)) = (&first.metrics, &last.metrics) else {
+            if last.server.is_ok() {
+                report.not_checked.push(format!(
+                    "the syncs, round trips, elections and load of {name}: see --metrics-urls"
+                ));
+            }
+            return;
         };
+        self.measures = Measures::new(before, all, last.at - first.at);
 
-        // Without a quorum, the alarms cannot be listed. They still appear among the errors of the
-        // status, in the form `memberID:1 alarm:NOSPACE`.
-        for error in server
-            .status
-            .errors
-            .iter()
-            .chain(&self.probes.standby_errors)
-        {
+        let expiry = all
+            .series("kvtool_certificate_expiry_timestamp_seconds")
+            .filter(|(labels, _)| labels.get("port").is_some_and(|port| port == "peer"))
+            .map(|(_, end)| end as i64)
+            .min();
+        add_certificate(format!("the peer port of {name}"), expiry, report);
+    }
+
+    /// Without a quorum, the alarms cannot be listed. They still appear among the errors of the
+    /// status, in the form `memberID:1 alarm:NOSPACE`.
+    fn add_errors_and_alarms(&mut self, server: &Reached, report: &mut Report) {
+        let errors = &server.status.errors;
+        for error in errors.iter().chain(&self.probes.standby_errors) {
             match error.rsplit_once("alarm:").map(|(_, alarm)| alarm.trim()) {
-                Some(alarm @ ("NOSPACE" | "CORRUPT")) => report.alarms.extend([alarm.to_owned()]),
+                Some(alarm @ ("NOSPACE" | "CORRUPT")) => {
+                    report.alarms.insert(alarm.to_owned());
+                }
                 _ => self.errors.push(error.clone()),
             }
         }
-
-        report.add_database(self, server, last.metrics.as_ref());
     }
 }
 
@@ -312,12 +391,15 @@ impl Report {
         let is_quota_unknown = if member.probes.is_kvtool {
             // kvtool returns free space by itself, and does not count it against its quota.
             database.size_bytes = used;
-            // Only the status has the quota of a tenant.
-            let is_real = reported != Some(DEFAULT_QUOTA_BYTES)
+            // Only the status has the quota of a tenant. But it also shows the default if there is
+            // no quota, so the metrics or an alarm must confirm that value.
+            let is_confirmed = reported != Some(DEFAULT_QUOTA_BYTES)
                 || reported == measured
                 || self.alarms.contains("NOSPACE");
-            database.quota_bytes = reported.filter(|_| is_real);
-            !is_real && (DEFAULT_QUOTA_BYTES / 5 * 4..DEFAULT_QUOTA_BYTES).contains(&used)
+            database.quota_bytes = if is_confirmed { reported } else { None };
+            let is_near_default =
+                (DEFAULT_QUOTA_BYTES / 5 * 4..DEFAULT_QUOTA_BYTES).contains(&used);
+            !is_confirmed && is_near_default
         } else {
             database.size_bytes = status.db_size.max(0) as u64;
             database.quota_bytes = measured.or(reported);
@@ -356,11 +438,10 @@ fn add_own_certificates(args: &ClientArgs, report: &mut Report) {
 }
 
 fn add_certificate(name: String, expiry: Option<i64>, report: &mut Report) {
-    let left = expiry.map(|it| it.saturating_sub(now()));
-    report
-        .certificates
-        .extend(left.map(|expires_in_seconds| Certificate {
+    if let Some(expiry) = expiry {
+        report.certificates.push(Certificate {
             name,
-            expires_in_seconds,
-        }));
+            expires_in_seconds: expiry.saturating_sub(now()),
+        });
+    }
 }

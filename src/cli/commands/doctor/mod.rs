@@ -121,11 +121,10 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         client = Box::pin(members::observe(server, &args, &mut report)).await?;
     } else if let Source::Snapshot(snapshot) = &source {
         let alarms = snapshot.reader.alarms()?;
-        report.alarms.extend(
-            alarms
-                .iter()
-                .map(|member| member.alarm().as_str_name().to_owned()),
-        );
+        for member in &alarms {
+            let name = member.alarm().as_str_name();
+            report.alarms.insert(name.to_owned());
+        }
     }
 
     if !args.no_keys && is_running && client.is_none() {
@@ -169,21 +168,29 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         args.output.print(&report, text::draw)
     };
 
-    let is_up = |member: &members::Member| match member.state {
-        members::State::Up(_) => true,
-        members::State::Unresponsive => member.probes.foundationdb.is_some(),
-        _ => false,
-    };
-    if is_running && !report.members.iter().any(is_up) {
-        let errors = report
-            .members
-            .iter()
-            .map(|member| format!("{}: {}", member.name, member.errors.join("; ")));
-        return Err(ConnectError::new(Vec::from_iter(errors).join("; ")).into());
+    if is_running {
+        ensure_any_responds(&report.members)?;
     }
 
     let mut kinds = Vec::from_iter(report.findings.iter().map(|found| found.kind.to_string()));
     kinds.dedup();
     ensure!(kinds.is_empty(), "found: {}", kinds.join(", "));
     printed
+}
+
+/// Fails unless a member has reported its own status, or the state of FoundationDB.
+fn ensure_any_responds(members: &[members::Member]) -> Result<(), ConnectError> {
+    let is_up = |member: &members::Member| match member.state {
+        members::State::Up(_) => true,
+        members::State::Unresponsive => member.probes.foundationdb.is_some(),
+        _ => false,
+    };
+    if members.iter().any(is_up) {
+        return Ok(());
+    }
+
+    let errors = members
+        .iter()
+        .map(|member| format!("{}: {}", member.name, member.errors.join("; ")));
+    Err(ConnectError::new(Vec::from_iter(errors).join("; ")))
 }

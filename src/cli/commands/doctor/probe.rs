@@ -34,11 +34,8 @@ impl Sample {
         let url = target.metrics_url.clone();
         let id = target.id.map(|id| id.member);
         let metrics = async {
-            let page = timeout(
-                METRICS_TIMEOUT,
-                Metrics::of_member(&url, id.unwrap_or_default()),
-            )
-            .await;
+            let request = Metrics::of_member(&url, id.unwrap_or_default());
+            let page = timeout(METRICS_TIMEOUT, request).await;
             (page.ok().and_then(Result::ok), Instant::now())
         };
 
@@ -112,14 +109,11 @@ impl Requests {
 /// Returns whether an error concerns the request or its user, and not the server's health.
 pub fn is_denial(status: &Status) -> bool {
     use Code::{InvalidArgument, PermissionDenied, Unauthenticated, Unimplemented};
-    is_learner(status)
-        || [
-            InvalidArgument,
-            PermissionDenied,
-            Unauthenticated,
-            Unimplemented,
-        ]
-        .contains(&status.code())
+    let is_rejected = matches!(
+        status.code(),
+        InvalidArgument | PermissionDenied | Unauthenticated | Unimplemented
+    );
+    is_learner(status) || is_rejected
 }
 
 #[derive(Default)]
@@ -172,15 +166,12 @@ impl Probes {
                     found.writes = Requests::repeat(interval, 1, write).await;
                 }
             };
+            let read = async || header(&mut client.clone(), HEALTH_KEY).await;
             (found.pings, found.reads, found.unready, ()) = tokio::join!(
                 // A process that runs only now and then delays the first of two pings, whereas a
                 // long link delays both.
                 Requests::repeat(interval, 2, async || client.status().await),
-                Requests::repeat(interval, 1, async || header(
-                    &mut client.clone(),
-                    HEALTH_KEY
-                )
-                .await),
+                Requests::repeat(interval, 1, read),
                 unready(target),
                 writes,
             );
@@ -207,8 +198,12 @@ async fn unready(target: &Target) -> Option<String> {
     let (code, page) = in_time(metrics::get(&target.metrics_url, "/readyz"))
         .await
         .ok()?;
+    if code != StatusCode::SERVICE_UNAVAILABLE {
+        return None;
+    }
+
     let failing = page
         .lines()
         .filter(|line| !line.is_empty() && !line.starts_with("[+]"));
-    (code == StatusCode::SERVICE_UNAVAILABLE).then(|| Vec::from_iter(failing.take(5)).join("; "))
+    Some(Vec::from_iter(failing.take(5)).join("; "))
 }

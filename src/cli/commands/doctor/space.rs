@@ -91,7 +91,8 @@ impl Row {
     /// Counts a version that replaces `replaced` live bytes, and samples it once `stride` bytes are
     /// unattributed.
     fn add(&mut self, kv: &KeyValue, replaced: u64, stride: u64) {
-        let (all, live) = (self.bytes() + size(kv), live_size(kv));
+        let all = self.bytes() + size(kv);
+        let live = live_size(kv);
         self.live_bytes = (self.live_bytes + live).saturating_sub(replaced);
         self.history_bytes = all - self.live_bytes;
         if live > 0 && (self.written.is_empty() || all - self.sampled_bytes >= stride) {
@@ -132,24 +133,23 @@ impl Tally<'_> {
     /// Counts a version, or a deletion with the version 0. Those of one key must come in order.
     fn add(&mut self, kv: &KeyValue) {
         self.bytes += size(kv);
-        let (hash, stride) = (
-            self.sizes.hasher().hash_one(&kv.key),
-            self.bytes / SAMPLE_DIVISOR,
-        );
+        let stride = self.bytes / SAMPLE_DIVISOR;
+
+        let hash = self.sizes.hasher().hash_one(&kv.key);
 
         let known = self.sizes.get(&hash).copied();
         let (live, total) = known.unwrap_or_default();
         if known.is_some() || self.sizes.len() < KEYS_MAX {
-            self.sizes.insert(
-                hash,
-                (live_size(kv) as u32, total.saturating_add(size(kv) as u32)),
-            );
+            let sizes = (live_size(kv) as u32, total.saturating_add(size(kv) as u32));
+            self.sizes.insert(hash, sizes);
         }
-        let (live, total) = (u64::from(live), u64::from(total));
+        let live = u64::from(live);
+        let total = u64::from(total);
 
-        let resource = kubernetes::key::resource(&kv.key, &self.args.etcd_prefix);
-        let mut name =
-            resource.map_or_else(|| PREFIXES.group(&kv.key).into(), |it| it.0.into_bytes());
+        let mut name = match kubernetes::key::resource(&kv.key, &self.args.etcd_prefix) {
+            Some((resource, _)) => resource.into_bytes(),
+            None => PREFIXES.group(&kv.key).into(),
+        };
         name.truncate(NAME_CHARS_MAX);
         let is_full = self.resources.len() >= RESOURCES_MAX && !self.resources.contains_key(&name);
         if name.is_empty() || is_full {
@@ -166,7 +166,7 @@ impl Tally<'_> {
         } else if self
             .keys
             .get(top - 1)
-            .is_none_or(|it| it.1.bytes() < total + size(kv))
+            .is_none_or(|(_, smallest)| smallest.bytes() < total + size(kv))
         {
             let mut row = Row {
                 live_bytes: live,
@@ -187,13 +187,15 @@ impl Tally<'_> {
             .rev
             .map(|revision| reader.resolve(revision))
             .transpose()?;
-        let (bar, mut revision) = (progress::sized("reading"), reader.compacted.max(1));
+        let bar = progress::sized("reading");
         bar.set_length(file.metadata()?.len());
 
+        let mut revision = reader.compacted.max(1);
         let mut packing = Packing::default();
         reader.changes::<Error>(|change| {
             let change = change?;
-            let (mut kv, main) = (change.kv, change.at.main);
+            let mut kv = change.kv;
+            let main = change.at.main;
             packing.add(&kv);
             kv.version = i64::from(!change.is_deletion);
             if last.is_none_or(|last| main <= last) && !kv.key.is_empty() {
@@ -225,8 +227,8 @@ impl Tally<'_> {
                     writer: row
                         .written
                         .iter()
-                        .max_by_key(|it| it.1)
-                        .and_then(|it| it.0.clone()),
+                        .max_by_key(|(_, bytes)| **bytes)
+                        .and_then(|(writer, _)| writer.clone()),
                     ..row
                 }
             }))
@@ -247,20 +249,18 @@ impl Tally<'_> {
 
 /// Reads a source. For a running cluster, `client` is connected to a member that responds.
 pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -> Result<Space> {
-    let (sizes, resources, keys) = Default::default();
     let mut tally = Tally {
         args,
         bytes: 0,
-        sizes,
-        resources,
-        keys,
+        sizes: HashMap::new(),
+        resources: BTreeMap::new(),
+        keys: Vec::new(),
     };
     let query = Query::new(KeyRange::prefix(b""), args.rev, Values::Whole);
     // A request for the status needs no quorum, and only kine has no cluster ID.
-    let is_kine = async |it: &Client| {
-        it.status()
-            .await
-            .is_ok_and(|it| it.0.header.unwrap_or_default().cluster_id == 0)
+    let is_kine = async |client: &Client| {
+        let status = client.status().await;
+        status.is_ok_and(|(status, _)| status.header.unwrap_or_default().cluster_id == 0)
     };
 
     let mut records = match (source, client) {
@@ -275,7 +275,9 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
     let bar = progress::sized("reading");
     progress::without_length(&bar);
     while let Some(batch) = records.next().await? {
-        batch.iter().for_each(|kv| tally.add(kv));
+        for kv in &batch {
+            tally.add(kv);
+        }
         bar.set_position(tally.bytes);
     }
     Ok(tally.finish(records.head.revision, None))

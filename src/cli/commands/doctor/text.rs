@@ -1,6 +1,8 @@
 //! Draws the report. The findings come last, where they stay on the screen.
 
 use super::Report;
+use super::findings::Finding;
+use super::space::Row;
 use crate::output::{bytes, or_dash, table, time};
 
 /// Removes control characters from a server's text.
@@ -10,6 +12,35 @@ fn shown(text: &str) -> String {
 
 pub fn draw(report: &Report) -> String {
     let mut parts = Vec::new();
+    if !report.members.is_empty() {
+        parts.push(draw_members(report));
+    }
+
+    parts.push(draw_sizes(report));
+    if let Some(space) = &report.space {
+        for (title, rows) in [("RESOURCE", &space.resources), ("KEY", &space.keys)] {
+            if !rows.is_empty() {
+                parts.push(draw_ranking(title, rows));
+            }
+        }
+    }
+
+    for what in &report.not_checked {
+        parts.push(format!("not checked: {}", shown(what)));
+    }
+    let is_alike = |a: &Finding, b: &Finding| a.kind == b.kind && a.advice == b.advice;
+    parts.extend(report.findings.chunk_by(is_alike).map(draw_findings));
+
+    match report.not_checked.len() {
+        0 if report.findings.is_empty() => parts.push("no findings".to_owned()),
+        0 => {}
+        1 => parts.push("incomplete: 1 item was not checked".to_owned()),
+        count => parts.push(format!("incomplete: {count} items were not checked")),
+    }
+    parts.join("\n\n")
+}
+
+fn draw_members(report: &Report) -> String {
     let columns = ["MEMBER", "ROLE", "SYNC", "ROUND TRIP", "LAG", "ELECTIONS"];
     let mut members = table(&columns, &columns[2..]);
     let latency = |ms: Option<f64>| match ms {
@@ -32,9 +63,12 @@ pub fn draw(report: &Report) -> String {
             ),
         ]);
     }
-    parts.extend((!report.members.is_empty()).then(|| members.draw()));
+    members.draw()
+}
 
-    let (database, space) = (report.database, report.space.as_ref());
+fn draw_sizes(report: &Report) -> String {
+    let database = report.database;
+    let space = report.space.as_ref();
     let columns = ["QUOTA", "DB SIZE", "LIVE", "HISTORY", "FREE", "OVERHEAD"];
     let sizes = [
         database.and_then(|database| database.quota_bytes),
@@ -48,54 +82,33 @@ pub fn draw(report: &Report) -> String {
                 .checked_sub(database.free_bytes + space.live_bytes + space.history_bytes)
         }),
     ];
-    parts.push(
-        table(&columns, &[])
-            .add_row(sizes.map(|size| or_dash(size.map(bytes))))
-            .draw(),
-    );
+    let cells = sizes.map(|size| or_dash(size.map(bytes)));
+    table(&columns, &[]).add_row(cells).draw()
+}
 
-    let rankings = space
-        .into_iter()
-        .flat_map(|space| [("RESOURCE", &space.resources), ("KEY", &space.keys)]);
-    for (title, rows) in rankings.filter(|(_, rows)| !rows.is_empty()) {
-        // A table would turn into blocks of lines if one name were too long for the terminal.
-        let width = rows
-            .iter()
-            .flat_map(|row| &row.writer)
-            .map(String::len)
-            .fold(6, usize::max);
-        let mut text = format!("      LIVE     HISTORY  {:width$}  {title}", "WRITER");
-        for row in rows {
-            let [live, history] = [row.live_bytes, row.history_bytes].map(bytes);
-            let writer = or_dash(row.writer.clone());
-            text += &format!("\n{live:>10}  {history:>10}  {writer:width$}  {}", row.name);
-        }
-        parts.push(text);
-    }
+/// Aligns the columns itself, because a table would turn into blocks of lines if one name were too
+/// long for the terminal.
+fn draw_ranking(title: &str, rows: &[Row]) -> String {
+    let writers = rows.iter().flat_map(|row| &row.writer);
+    let width = writers.map(String::len).fold("WRITER".len(), usize::max);
 
-    parts.extend(
-        report
-            .not_checked
-            .iter()
-            .map(|what| format!("not checked: {}", shown(what))),
-    );
-    for alike in report
-        .findings
-        .chunk_by(|a, b| (a.kind, a.advice) == (b.kind, b.advice))
-    {
-        let lines = alike.iter().flat_map(|finding| &finding.evidence);
-        let evidence = Vec::from_iter(lines.map(|line| shown(line))).join("\n  ");
-        let first = &alike[0];
-        parts.push(format!(
-            "{}: {evidence}\n  {}\n  next: {}",
-            first.kind, first.advice, first.command
-        ));
+    let mut text = format!("      LIVE     HISTORY  {:width$}  {title}", "WRITER");
+    for row in rows {
+        let live = bytes(row.live_bytes);
+        let history = bytes(row.history_bytes);
+        let writer = or_dash(row.writer.clone());
+        text += &format!("\n{live:>10}  {history:>10}  {writer:width$}  {}", row.name);
     }
+    text
+}
 
-    match report.not_checked.len() {
-        0 => parts.extend(report.findings.is_empty().then(|| "no findings".to_owned())),
-        1 => parts.push("incomplete: 1 item was not checked".to_owned()),
-        count => parts.push(format!("incomplete: {count} items were not checked")),
-    }
-    parts.join("\n\n")
+/// Draws findings that have the same kind and advice as one.
+fn draw_findings(alike: &[Finding]) -> String {
+    let lines = alike.iter().flat_map(|finding| &finding.evidence);
+    let evidence = Vec::from_iter(lines.map(|line| shown(line))).join("\n  ");
+    let first = &alike[0];
+    format!(
+        "{}: {evidence}\n  {}\n  next: {}",
+        first.kind, first.advice, first.command
+    )
 }
