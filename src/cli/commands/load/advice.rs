@@ -32,6 +32,7 @@ pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> 
         connection,
         &format!("before-undo-{now}.db"),
     );
+
     let mut lines = Vec::from_iter((!is_kine).then_some(snapshot));
     for (key, replaced) in changes {
         let key = shell_bytes(key);
@@ -55,6 +56,7 @@ pub(super) fn source_flags(matches: &ArgMatches) -> Vec<String> {
     let matches = matches.subcommand().map_or(matches, |(_, inner)| inner);
     let client = ClientArgs::augment_args(Command::new("client"));
     let source = SourceArgs::augment_args(Command::new("source"));
+
     let mut flags = Vec::new();
     for flag in source.get_arguments() {
         let id = flag.get_id().as_str();
@@ -66,6 +68,7 @@ pub(super) fn source_flags(matches: &ArgMatches) -> Vec<String> {
         if is_unset || id == "at" || client.get_arguments().any(is_same) {
             continue;
         }
+
         let long = flag.get_long().unwrap_or(id);
         if !flag.get_action().takes_values() {
             flags.push(format!("--{long}"));

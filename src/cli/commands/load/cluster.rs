@@ -104,13 +104,16 @@ impl<'a> Cluster<'a> {
 
     /// Returns the directory of each kind that has this name. Built-in kinds take precedence.
     pub(super) async fn directories(&mut self, kind: &str) -> Result<BTreeSet<String>> {
-        let is_built_in = self.built_in.iter().any(|it| it.is_called(kind));
+        let is_built_in = self.built_in.iter().any(|known| known.is_called(kind));
         if !is_built_in && self.custom.is_none() {
             self.custom = Some(self.custom_kinds().await?);
         }
+
         let custom = self.custom.iter().flatten().filter(|_| !is_built_in);
-        let found = custom.chain(&self.built_in).filter(|it| it.is_called(kind));
-        Ok(found.map(|it| it.directory.clone()).collect())
+        let found = custom
+            .chain(&self.built_in)
+            .filter(|known| known.is_called(kind));
+        Ok(found.map(|known| known.directory.clone()).collect())
     }
 
     async fn custom_kinds(&mut self) -> Result<Vec<Kind>> {
@@ -175,7 +178,9 @@ impl<'a> Cluster<'a> {
     /// Returns the keys that the target of a reference has with and without a namespace.
     pub(super) async fn keys(&mut self, target: &Reference) -> Result<BTreeSet<Bytes>> {
         let directories = self.directories(&target.kind).await?;
-        let keys = |it: &String| [&*target.namespace, ""].map(|ns| self.key(it, ns, &target.name));
+        let keys = |directory: &String| {
+            [&*target.namespace, ""].map(|ns| self.key(directory, ns, &target.name))
+        };
         Ok(directories.iter().flat_map(keys).collect())
     }
 

@@ -59,6 +59,7 @@ fn unreadable_owners(objects: &Objects) -> Option<String> {
          written before their owners: add --encryption-config, or {STOP_CONTROLLERS}",
         describe(opaque())?
     );
+
     let may_own = |key: &[u8]| {
         let key = String::from_utf8_lossy(key);
         !RARELY_OWNERS.iter().any(|resource| key.contains(resource))
@@ -66,6 +67,7 @@ fn unreadable_owners(objects: &Objects) -> Option<String> {
     if opaque().any(|(key, _)| may_own(key)) {
         return Some(message);
     }
+
     progress::warn(format_args!(
         "{} cannot be decrypted or decoded, and the order of the writes is safe only if no such \
          object owns another: to be sure, add --encryption-config or stop \
@@ -82,6 +84,7 @@ fn terminating_in_dump(objects: &Objects) -> Option<String> {
          an older backup or --rev, or add --force",
         describe(namespaces().filter(|(_, object)| object.is_terminating))?
     );
+
     // A dump of a whole cluster may well contain a namespace that is meant to go.
     if namespaces().any(|(_, object)| !object.is_terminating) {
         progress::warn(message.trim_end_matches(", or add --force"));
@@ -94,7 +97,7 @@ fn terminating_in_dump(objects: &Objects) -> Option<String> {
 pub(super) fn warn_about_missing_owners(objects: &Objects) {
     let uids: HashSet<&String> = objects.iter().map(|(_, object)| &object.uid).collect();
     let lacks_owners = |object: &Object| {
-        !object.owners.is_empty() && !object.owners.iter().any(|it| uids.contains(&it.uid))
+        !object.owners.is_empty() && !object.owners.iter().any(|owner| uids.contains(&owner.uid))
     };
     if let Some(orphans) = describe(objects.iter().filter(|it| lacks_owners(it.1))) {
         progress::warn(format_args!(
@@ -130,14 +133,16 @@ async fn existing_namespace(
         });
         owned.extend((!object.owners.is_empty()).then_some(key));
     }
+
     for (key, owned) in namespaces.into_values() {
         let Some(mut stored) = writer.read(&key).await? else {
             continue;
         };
+
         decryption.apply(&mut stored);
         let dumped = objects.spool.index.get(&key);
-        if Object::of(&stored.value).is_some_and(|it| it.is_terminating)
-            && !dumped.is_some_and(|it| it.note.is_terminating)
+        if Object::of(&stored.value).is_some_and(|namespace| namespace.is_terminating)
+            && !dumped.is_some_and(|kept| kept.note.is_terminating)
         {
             return Ok(Some(format!(
                 "{} is being deleted, and Kubernetes would delete the loaded objects too: wait \
@@ -145,6 +150,7 @@ async fn existing_namespace(
                 quoted(&key)
             )));
         }
+
         for dependent in owned {
             if writer.read(dependent).await?.is_none() {
                 return Ok(Some(format!(

@@ -64,13 +64,14 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
     let (mut is_empty, mut is_rewritten) = (true, false);
     let mut must_match = !rules.rewrites.is_empty() && !rules.is_forced;
     let (mut held, mut held_bytes) = (Vec::new(), 0);
+
     let parsed = dump::read(input, |mut record| {
         is_empty = false;
         let mut old_key = None;
         if let Some(key) = rules
             .rewrites
             .iter()
-            .find_map(|it| it.apply(&record.kv.key))
+            .find_map(|rewrite| rewrite.apply(&record.kv.key))
         {
             let replaced = std::mem::replace(&mut record.kv.key, key.into());
             old_key = (replaced != record.kv.key).then_some(replaced);
@@ -82,9 +83,11 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
         if !rules.has_leases {
             (record.kv.lease, record.lease_ttl) = (0, None);
         }
+
         let Some(record) = objects.hold(record, old_key, &rules.decryption)? else {
             return Ok(());
         };
+
         // A transaction names each key three times.
         let size = 3 * record.kv.key.len() + record.kv.value.len();
         if batch.len() == rules.batch_keys || (!batch.is_empty() && bytes + size > BATCH_BYTES) {
@@ -92,7 +95,8 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
             held.push(std::mem::take(&mut batch));
             must_match &= held_bytes <= UNMATCHED_BYTES_MAX;
             if is_rewritten || !must_match {
-                held.drain(..).try_for_each(|it| out.blocking_send(it))?;
+                held.drain(..)
+                    .try_for_each(|batch| out.blocking_send(batch))?;
             }
             bytes = 0;
         }
@@ -100,6 +104,7 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
         bytes += size;
         Ok(())
     });
+
     if must_match && !is_rewritten && !is_empty {
         parsed?;
         bail!(UsageError::new(
@@ -107,9 +112,12 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
              the keys under their own names"
         ));
     }
+
     held.extend((!batch.is_empty()).then_some(batch));
-    held.into_iter().try_for_each(|it| out.blocking_send(it))?;
+    held.into_iter()
+        .try_for_each(|batch| out.blocking_send(batch))?;
     parsed?;
+
     if is_empty {
         progress::warn("the dump has no records, so nothing is loaded");
     } else if !is_rewritten && !rules.rewrites.is_empty() {

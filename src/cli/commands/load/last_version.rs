@@ -14,8 +14,9 @@ use crate::source::{Query, Source, Values};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 
-/// The number of revisions of a server that are searched, in all and with one request.
+/// The number of revisions of a server that are searched.
 const SEARCHED_MAX: i64 = 2_000_000;
+/// The number of revisions that one request searches.
 const BATCH_MAX: i64 = 128;
 
 /// A version of an object.
@@ -59,6 +60,7 @@ pub(super) async fn find(
         }
         return Ok(found.map(|(kv, until)| Version::new(kv, until, records.head.revision)));
     };
+
     let (mut client, is_kine) = (server.connect().await?, source.is_kine().await?);
     let mut revision = match revision {
         Some(revision) => revision,
@@ -67,6 +69,7 @@ pub(super) async fn find(
     let newest = revision;
     // kine has no transactions with several reads.
     let (oldest, mut batch) = (revision - SEARCHED_MAX, if is_kine { 1 } else { BATCH_MAX });
+
     let spinner = progress::status();
     while revision > 0 {
         if revision < oldest {
@@ -106,7 +109,7 @@ async fn step(
     };
     if count > 1 {
         let counts =
-            (0..count - 1).map(|it| Some(Request::RequestRange(read(revision - it, true))));
+            (0..count - 1).map(|back| Some(Request::RequestRange(read(revision - back, true))));
         let request = client.request(TxnRequest {
             success: counts.map(|request| RequestOp { request }).collect(),
             ..TxnRequest::default()
@@ -118,6 +121,7 @@ async fn step(
             }
         }
     }
+
     let request = client.request(read(revision, false));
     let found = client.kv.range(request).await?.into_inner().kvs.pop();
     Ok((found.filter(|kv| kv.key == key), revision))

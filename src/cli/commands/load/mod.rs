@@ -139,6 +139,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         _ => Existing::Refuse,
     };
     let writer = Writer::connect(dialer, existing, args.dry_run).await?;
+
     let bar = progress::sized("loading");
     match length {
         Some(length) => bar.set_length(length),
@@ -156,12 +157,14 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         },
         decryption: decryption.clone(),
     };
+
     let (sender, batches) = mpsc::channel::<Vec<Entry>>(1);
     let input = bar.wrap_read(input);
     let reading = crate::task::spawn_blocking(move || {
         let input = Input::new(input).map_err(|error| UsageError::new(error.to_string()))?;
         input::read(input, rules, &sender)
     });
+
     let loading = async {
         let mut cluster = Cluster::new(&writer, decryption.clone(), DEFAULT_PREFIX);
         let checked = stream::unfold(
@@ -173,10 +176,12 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
             },
         );
         write_all(&writer, checked).await?;
+
         let mut objects = reading.await??;
         bar.finish_and_clear();
         let report = readability::check(&mut objects, &mut cluster, args.force).await?;
         hazards::check(&objects, &writer, decryption.clone(), args.force).await?;
+
         let prefix = objects.prefix();
         let mut cluster = Cluster::new(&writer, decryption, prefix.unwrap_or_default());
         // Every kube-apiserver creates this namespace. A user may lack the right to read it.
@@ -186,6 +191,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
             report.print(&cluster, &connection);
             return write_objects(&writer, &objects, args.dry_run).await;
         }
+
         let doomed = survival::predict(&objects, &mut cluster).await?;
         doomed.values().take(WARNINGS_MAX).for_each(progress::warn);
         if let more @ 1.. = doomed.len().saturating_sub(WARNINGS_MAX) {
@@ -193,6 +199,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         }
         survival::warn_about_node_ports(&objects, &cluster).await?;
         report.print(&cluster, &connection);
+
         write_objects(&writer, &objects, args.dry_run).await?;
         if args.dry_run || writer.written() == 0 {
             return Ok(());
@@ -200,6 +207,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         survival::verify(&objects, &cluster, |key| !doomed.contains_key(key)).await
     };
     let loaded = loading.await;
+
     bar.finish_and_clear();
     let counts = writer.counts();
     loaded.with_context(|| match counts.created + counts.overwritten {
@@ -218,6 +226,7 @@ async fn write_objects(writer: &Writer, objects: &Objects, is_dry_run: bool) -> 
     let bar = progress::counted("loading", "objects");
     bar.set_length(objects.spool.index.len() as u64);
     let has_owners = objects.iter().any(|(_, object)| !object.owners.is_empty());
+
     let mut written = writer.written();
     for stage in objects.stages() {
         if has_owners && !is_dry_run && writer.written() > written {
@@ -267,7 +276,7 @@ async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry
     let mut outcome = Ok(());
     loop {
         // If the input repeats a key, its records are written in order.
-        let is_free = |batch: &mut Vec<Entry>| batch.iter().all(|it| !busy.contains(&it.key));
+        let is_free = |batch: &mut Vec<Entry>| batch.iter().all(|entry| !busy.contains(&entry.key));
         if outcome.is_ok()
             && let Some(batch) = waiting.take_if(is_free)
         {
@@ -275,9 +284,11 @@ async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry
             busy.extend(keys.iter().cloned());
             writes.push(async move { (writer.write(batch).await, keys) });
         }
-        let has_room = outcome.is_ok() && waiting.is_none() && writes.len() < CONCURRENT_BATCHES;
+
+        let has_capacity =
+            outcome.is_ok() && waiting.is_none() && writes.len() < CONCURRENT_BATCHES;
         tokio::select! {
-            Some(batch) = batches.next(), if has_room => {
+            Some(batch) = batches.next(), if has_capacity => {
                 outcome = batch.map(|batch| waiting = Some(batch));
             }
             Some((written, keys)) = writes.next() => {
@@ -289,6 +300,7 @@ async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry
             else => break,
         }
     }
+
     writer.sort_listed();
     outcome
 }
@@ -310,6 +322,7 @@ fn draw(counts: &Counts) -> String {
         counts.conflicts,
         counts.expired,
     ];
+
     let mut drawn = table(&columns, &columns);
     let mut text = String::new();
     if let Some(listed) = &counts.writes {
@@ -322,6 +335,7 @@ fn draw(counts: &Counts) -> String {
             others => text += &format!("and {others} more keys\n"),
         }
     }
+
     text += &drawn.add_row(cells.map(|count| count.to_string())).draw();
     if counts.expired > 0 {
         text += "\nkeys whose lease had expired were left out: load them with --no-leases";

@@ -124,19 +124,25 @@ impl Object {
                 ..Self::default()
             });
         };
+
         let (metadata, spec) = (&object["metadata"], &object["spec"]);
-        let (namespace, notes) = (&metadata["namespace"], &metadata["annotations"]);
+        let (namespace, annotations) = (&metadata["namespace"], &metadata["annotations"]);
         let references = metadata["ownerReferences"].as_array().into_iter().flatten();
-        let mut owners = Vec::from_iter(references.map(|it| {
-            let (group, _) = text(&it["apiVersion"]).split_once('/').unwrap_or_default();
-            let kind = format!("{}.{group}", text(&it["kind"]));
-            Reference::to(kind.trim_end_matches('.'), text(&it["name"])).with(namespace, &it["uid"])
+        let mut owners = Vec::from_iter(references.map(|owner| {
+            let (group, _) = text(&owner["apiVersion"])
+                .split_once('/')
+                .unwrap_or_default();
+            let kind = format!("{}.{group}", text(&owner["kind"]));
+            Reference::to(kind.trim_end_matches('.'), text(&owner["name"]))
+                .with(namespace, &owner["uid"])
         }));
+
         let to = |kind, name| Reference::to(kind, text(name));
-        if object["kind"] == "Secret" && notes[ACCOUNT_UID].is_string() {
-            let account = to("serviceaccount", &notes[ACCOUNT_NAME]);
-            owners.push(account.with(namespace, &notes[ACCOUNT_UID]));
+        if object["kind"] == "Secret" && annotations[ACCOUNT_UID].is_string() {
+            let account = to("serviceaccount", &annotations[ACCOUNT_NAME]);
+            owners.push(account.with(namespace, &annotations[ACCOUNT_UID]));
         }
+
         let claim = spec
             .get("claimRef")
             .map(|claim| to(CLAIM, &claim["name"]).with(&claim["namespace"], &claim["uid"]));
@@ -149,7 +155,9 @@ impl Object {
             }
             _ => None,
         };
-        let is_final = |it: &Value| matches!(text(&it["type"]), "Complete" | "Failed");
+
+        let is_final =
+            |condition: &Value| matches!(text(&condition["type"]), "Complete" | "Failed");
         let conditions = object["status"]["conditions"].as_array();
         Some(Self {
             is_opaque: false,
@@ -203,6 +211,7 @@ impl Objects {
         if let Some(value) = decryption.plaintext(&plain, old_key.as_deref()) {
             plain.value = value;
         }
+
         // If the dump repeats a key, its last record must win.
         let is_held = self.spool.index.contains_key(&plain.key);
         match Object::of(&plain.value).or_else(|| is_held.then(Object::default)) {
@@ -246,11 +255,12 @@ impl Objects {
                 let owners = object
                     .owners
                     .iter()
-                    .filter_map(|it| depths.get(&it.uid[..]));
+                    .filter_map(|owner| depths.get(&owner.uid[..]));
                 Some((&object.uid[..], owners.max()? + 1))
             });
             depths.extend(Vec::from_iter(deepened));
         }
+
         let mut stages: BTreeMap<Stage, Vec<&Bytes>> = BTreeMap::new();
         for (key, object) in self.iter() {
             let stage = match key::namespace_object(key) {

@@ -27,18 +27,20 @@ pub(super) async fn predict(
         true => cluster.allocations().await?,
         false => HashMap::new(),
     };
+
     let mut exists = async |target: &Reference| {
         if !known.contains_key(target) {
             let mut found = !target.uid.is_empty() && uids.contains(&target.uid);
             for key in cluster.keys(target).await? {
                 let dumped = objects.spool.index.get(&key);
-                found |= dumped.is_some_and(|it| target.uid.is_empty() || it.note.is_opaque);
+                found |= dumped.is_some_and(|kept| target.uid.is_empty() || kept.note.is_opaque);
                 found = found || cluster.has(&key, &target.uid).await?;
             }
             known.insert(target.clone(), found);
         }
         anyhow::Ok(known[target])
     };
+
     let mut reasons = BTreeMap::new();
     for (key, object) in objects.iter() {
         // The key also shows the namespace of an encrypted object.
@@ -53,6 +55,7 @@ pub(super) async fn predict(
             reasons.insert(key.clone(), format!("{} {reason}", quoted(key)));
         }
     }
+
     for (key, object) in objects.iter() {
         if let Some(reason) = lost_volume(key, object, objects, cluster).await? {
             reasons.insert(key.clone(), format!("{} {reason}", quoted(key)));
@@ -75,6 +78,7 @@ async fn lost_volume(
     else {
         return Ok(None);
     };
+
     let volume_key = cluster.key("persistentvolumes", "", &volume.name);
     let stored = cluster.object(&volume_key).await?;
     let dumped = objects.spool.index.get(&volume_key).map(|kept| &kept.note);
@@ -82,6 +86,7 @@ async fn lost_volume(
         Existing::Overwrite => dumped.or(stored.as_ref()),
         _ => stored.as_ref().or(dumped),
     };
+
     let other = remaining
         .and_then(|volume| volume.claim.as_ref())
         .filter(|claim| {
@@ -111,6 +116,7 @@ pub(super) async fn warn_about_node_ports(objects: &Objects, cluster: &Cluster<'
             }
         }
     }
+
     if let Some(services) = super::hazards::describe_keys(services.into_iter()) {
         progress::warn(format_args!(
             "kube-apiserver takes up to three minutes to reserve the node ports of {services}: \
@@ -135,6 +141,7 @@ async fn reason(
              owner first"
         )));
     }
+
     let namespace = namespace.map(|name| (Reference::to("namespace", name), "will not work"));
     for (needed, result) in namespace.iter().chain(&object.needs) {
         if !exists(needed).await? {
@@ -152,6 +159,7 @@ async fn reason(
             )));
         }
     }
+
     let cause = match object {
         it if it.is_terminating => "its deletion had begun: use an older version",
         it if it.has_finished => "the Job has finished and has ttlSecondsAfterFinished",
@@ -168,17 +176,20 @@ pub(super) async fn verify(
 ) -> Result<()> {
     let _spinner = progress::status().with_message("checking that the objects stay");
     tokio::time::sleep(REACTION_TIME).await;
+
     let may_differ = cluster.writer.existing == Existing::Skip;
     let expected = (objects.iter()).filter(|(key, it)| !it.has_lease && should_stay(key));
     let checks = expected.map(|(key, object)| async move {
         let uid = if may_differ { "" } else { &object.uid };
         anyhow::Ok((!cluster.has(key, uid).await?).then_some(key))
     });
+
     let mut checks = stream::iter(checks).buffered(super::CONCURRENT_BATCHES);
     let mut lost = Vec::new();
     while let Some(key) = checks.next().await {
         lost.extend(key?);
     }
+
     if let Some(first) = lost.first() {
         bail!(refusal(&format!(
             "a controller has already deleted or replaced {} of the restored objects, starting \

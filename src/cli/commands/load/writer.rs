@@ -235,21 +235,24 @@ impl Writer {
         if self.is_kine {
             self.adapt_to_kine(&mut batch)?;
         }
+
         let mut parts = vec![batch];
         let afresh = || (Backoff::for_command(RETRY_TIMEOUT), 0);
         let (mut backoff, mut conflicts) = afresh();
-        let mut alone = None;
+        let mut exclusive = None;
         while let Some(mut part) = parts.pop() {
             let Some(line) = part.first().map(|entry| entry.line) else {
                 (backoff, conflicts) = afresh();
                 continue;
             };
-            let shared = match alone {
+
+            let shared = match exclusive {
                 None => Some(self.link.read().await),
                 Some(_) => None,
             };
             let attempt = self.attempt(&mut part).await;
             drop(shared);
+
             match attempt.map_err(|error| error.downcast::<Status>()) {
                 Ok(()) if part.is_empty() || conflicts < CONFLICTS_MAX => conflicts += 1,
                 Ok(()) => bail!("line {line}: other clients keep changing the keys from here on"),
@@ -259,8 +262,8 @@ impl Writer {
                 }
                 Err(Ok(status)) if may_succeed_later(&status) && backoff.may_retry() => {
                     let is_late = timed_out(&status);
-                    if is_late && alone.is_none() {
-                        alone = Some(self.link.write().await);
+                    if is_late && exclusive.is_none() {
+                        exclusive = Some(self.link.write().await);
                     } else if is_late && part.len() > 1 {
                         parts.push(part.split_off(part.len() / 2));
                     }
@@ -307,6 +310,7 @@ impl Writer {
                 sent => sent,
             },
         };
+
         match sent {
             Err(status) if is(&status, &Error::LeaseNotFound) => return self.grant(entries).await,
             Err(status) => return Err(status.into()),
@@ -319,13 +323,18 @@ impl Writer {
                 self.grant(entries).await?;
             }
         }
+
         let mut counts = self.counts.borrow_mut();
         for entry in entries.drain(..) {
             match entry.replaces {
                 false => counts.created += 1,
                 true => counts.overwritten += 1,
             }
-            if let Some(listed) = counts.writes.as_mut().filter(|it| it.len() < LISTED_MAX) {
+            if let Some(listed) = counts
+                .writes
+                .as_mut()
+                .filter(|listed| listed.len() < LISTED_MAX)
+            {
                 listed.push(Write {
                     action: if entry.replaces {
                         "overwrite"
@@ -358,16 +367,21 @@ impl Writer {
                 failure: reads,
             },
         };
+
         let mut client = self.client();
         let request = client.request(transaction);
         let response = client.kv.txn(request).await?.into_inner();
         if response.succeeded && !self.is_dry_run {
             return Ok(None);
         }
-        let found = response.responses.into_iter().map(|it| match it.response {
-            Some(Response::ResponseRange(mut range)) => range.kvs.pop(),
-            _ => None,
-        });
+
+        let found = response
+            .responses
+            .into_iter()
+            .map(|operation| match operation.response {
+                Some(Response::ResponseRange(mut range)) => range.kvs.pop(),
+                _ => None,
+            });
         Ok(Some(found.collect()))
     }
 
@@ -378,6 +392,7 @@ impl Writer {
         if self.is_dry_run || (found.is_some() && !entry.replaces) {
             return Ok(Some(vec![found]));
         }
+
         let mut client = self.client();
         if self.is_kine {
             let modified = found.as_ref().map_or(0, |kv| kv.mod_revision);

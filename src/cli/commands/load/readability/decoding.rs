@@ -25,6 +25,7 @@ pub(super) fn check(
             "the value is malformed: use another backup".to_owned(),
         ));
     };
+
     let namespace = parts.namespace.unwrap_or_default();
     match &resource.schema {
         Schema::Unknown => check_version(form, resource),
@@ -119,6 +120,7 @@ pub(super) async fn check_definition(
             stranded = Some(quoted(&kv.key));
         }
     };
+
     let key_prefix = format!("{}/{}/", parts.prefix, definition.directory);
     let scanned = unless_denied(cluster.scan(key_prefix.as_bytes(), 0, check).await)?;
     Ok(match stranded {

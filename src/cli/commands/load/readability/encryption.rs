@@ -24,11 +24,13 @@ pub(super) fn check(candidate: &mut Candidate, resource: &Resource) -> Result<()
     {
         candidate.kv.value = plain.clone();
     }
+
     let problem = match &resource.providers {
         Some(providers) => with_providers(candidate, providers, resource)?,
         None => without_providers(candidate, resource),
     };
     candidate.problems.extend(problem);
+
     if is_misplaced(candidate) {
         // A value that returns to its original key would be valid again.
         candidate.problems.push(Likely(MOVED.to_owned()));
@@ -97,11 +99,13 @@ fn with_providers(
             quoted(key)
         )));
     }
+
     let current = reader(providers, &candidate.kv.key, &candidate.kv.value);
     let Some(position) = choose(candidate, current, providers, resource) else {
         return Ok(Some(Certain(lacks_provider(&candidate.kv.value))));
     };
     convert(candidate, &providers[position])?;
+
     let own = label(&candidate.kv.value);
     let is_empty = resource.labels.is_empty();
     Ok(Some(match &providers[position] {
@@ -142,8 +146,9 @@ fn choose(
     if is_in_use || candidate.plain.is_none() {
         return current;
     }
-    // A value never loses its encryption, because the file and the server's objects may both be from
-    // before it was turned on.
+
+    // An encrypted value is never stored unencrypted. The file and the server's objects may both be
+    // from before encryption was turned on, so they do not prove that it is off.
     let can_write = |position: &usize| matches!(providers[*position], Provider::Local(_));
     let confirmed = resource.in_use.iter().copied().find(can_write);
     let is_first_best = resource.labels.is_empty() && matches!(providers, [Provider::Local(_), ..]);

@@ -92,7 +92,8 @@ pub(super) async fn check(
         }
         let stored = cluster.writer.read(&key).await?;
         if let Some(stored) = &stored {
-            // A conversion uses a new nonce, but a repeated load must find its result unchanged.
+            // Each encryption uses a new nonce, so a repeated load would find its own result
+            // different. If the stored value is equivalent, it is therefore kept.
             if is_converted && encryption::is_equivalent(stored, &candidate, &cluster.decryption) {
                 candidate.kv.value = stored.value.clone();
             }
@@ -111,7 +112,8 @@ pub(super) async fn check(
             report.converted.push(key.clone());
         }
         if !candidate.problems.is_empty() {
-            // The revision of the last change may have been compacted long ago.
+            // The undo must read the old value at the current revision, because the revision of its
+            // last change may have been compacted long ago.
             let revision = match stored {
                 Some(_) => Some(cluster.writer.revision(&key).await?),
                 None => None,
@@ -144,6 +146,7 @@ async fn examine(
         _ => Resource::read(parts, form.as_ref(), objects, cluster).await?,
     };
     let resource = latest.insert(resource);
+
     if let Some(plain) = candidate.plain.clone() {
         candidate
             .problems
@@ -154,10 +157,13 @@ async fn examine(
             let problem = decoding::check_definition(&definition, parts, objects, cluster).await?;
             candidate.problems.extend(problem);
         }
+        // If no object on the server shows that kube-apiserver reads this encoding or compression,
+        // the object is converted to a portable form.
         if form.is_some_and(|form| !resource.has_encoding_of(&form)) {
             candidate.plain = Some(form::portable(&plain).map_or(plain, Bytes::from));
         }
     }
+
     encryption::check(candidate, resource)
 }
 
@@ -169,6 +175,7 @@ pub(super) async fn check_others(entries: &[Entry], cluster: &mut Cluster<'_>) -
         let Some(parts) = known.into_iter().find_map(|prefix| key::parts(key, prefix)) else {
             continue;
         };
+
         let is_built_in = cluster.kind_in(parts.directory).is_some();
         let definition = resource::definition_key(&parts).filter(|_| !is_built_in);
         if (!is_built_in && definition.is_none())
@@ -181,6 +188,7 @@ pub(super) async fn check_others(entries: &[Entry], cluster: &mut Cluster<'_>) -
         {
             continue;
         }
+
         let overwrites = cluster.writer.existing == Existing::Overwrite;
         let stored = cluster.writer.read(key).await?;
         if stored.is_none_or(|stored| overwrites && stored.value != value) {

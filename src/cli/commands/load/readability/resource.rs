@@ -64,6 +64,7 @@ impl Resource {
                 (Schema::Unknown, names.map(|(group, _)| group))
             }
         };
+
         let keys = cluster.decryption.keys();
         let key_prefix = Bytes::from(format!("{}/{}/", parts.prefix, parts.directory));
         let mut resource = Self {
@@ -72,8 +73,10 @@ impl Resource {
             providers: keys.map(|keys| keys.providers(parts.plural, group.unwrap_or_default())),
             ..Self::default()
         };
+
         let add = |kv| resource.add(&kv, cluster);
         unless_denied(cluster.scan(&key_prefix, SAMPLE_OBJECTS, add).await)?;
+
         if resource.labels.is_empty() {
             resource.may_be_encrypted = parts.directory == "secrets";
             let secrets = format!("{}/secrets/", parts.prefix);
@@ -88,6 +91,7 @@ impl Resource {
         self.labels.insert(encryption::label(&kv.value));
         let plain = cluster.decryption.plaintext(kv, None);
         self.forms.extend(plain.as_deref().and_then(Form::of));
+
         let Some(providers) = &self.providers else {
             return;
         };
