@@ -26,14 +26,13 @@ pub(super) fn pipeline(dump: &str, load: &str) -> String {
 
 /// Returns the commands that take a snapshot, except of kine, and then reverse the changes.
 pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> String {
-    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-    let snapshot = command(
-        "snapshot save",
-        connection,
-        &format!("before-undo-{now}.db"),
-    );
+    let mut lines = Vec::new();
+    if !is_kine {
+        let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        let file = format!("before-undo-{now}.db");
+        lines.push(command("snapshot save", connection, &file));
+    }
 
-    let mut lines = Vec::from_iter((!is_kine).then_some(snapshot));
     for (key, replaced) in changes {
         let key = shell_bytes(key);
         lines.push(match replaced {

@@ -109,10 +109,11 @@ impl<'a> Cluster<'a> {
             self.custom = Some(self.custom_kinds().await?);
         }
 
-        let custom = self.custom.iter().flatten().filter(|_| !is_built_in);
-        let found = custom
-            .chain(&self.built_in)
-            .filter(|known| known.is_called(kind));
+        let kinds = match &self.custom {
+            Some(custom) if !is_built_in => custom,
+            _ => &self.built_in,
+        };
+        let found = kinds.iter().filter(|known| known.is_called(kind));
         Ok(found.map(|known| known.directory.clone()).collect())
     }
 

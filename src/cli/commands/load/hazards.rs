@@ -35,7 +35,9 @@ pub(super) fn refuse_or_warn(likely: Vec<String>, is_forced: bool) -> Result<()>
         let message = format!("no Kubernetes object was written: {}", likely.join("; "));
         bail!(refusal(&message));
     }
-    likely.into_iter().for_each(progress::warn);
+    for harm in likely {
+        progress::warn(harm);
+    }
     Ok(())
 }
 
@@ -78,7 +80,11 @@ fn unreadable_owners(objects: &Objects) -> Option<String> {
 }
 
 fn terminating_in_dump(objects: &Objects) -> Option<String> {
-    let namespaces = || objects.iter().filter(|it| namespace_object(it.0).is_some());
+    let namespaces = || {
+        objects
+            .iter()
+            .filter(|(key, _)| namespace_object(key).is_some())
+    };
     let message = format!(
         "the deletion of {} had begun when the dump was made, and Kubernetes will finish it: use \
          an older backup or --rev, or add --force",
@@ -99,7 +105,7 @@ pub(super) fn warn_about_missing_owners(objects: &Objects) {
     let lacks_owners = |object: &Object| {
         !object.owners.is_empty() && !object.owners.iter().any(|owner| uids.contains(&owner.uid))
     };
-    if let Some(orphans) = describe(objects.iter().filter(|it| lacks_owners(it.1))) {
+    if let Some(orphans) = describe(objects.iter().filter(|(_, object)| lacks_owners(object))) {
         progress::warn(format_args!(
             "the dump has no owner of {orphans}: the garbage collector deletes an object whose \
              owners are not on the server either, so load those first"
@@ -115,23 +121,29 @@ async fn existing_namespace(
 ) -> Result<Option<String>> {
     // The key of each namespace, and the keys of its objects that have owners.
     let mut namespaces: BTreeMap<&str, (Bytes, Vec<&Bytes>)> = BTreeMap::new();
-    for (key, _) in objects.iter().filter(|it| it.1.namespace.is_empty()) {
+    for (key, _) in objects
+        .iter()
+        .filter(|(_, object)| object.namespace.is_empty())
+    {
         if let Some((_, name)) = namespace_object(key) {
             namespaces.insert(name, (key.clone(), Vec::new()));
         }
     }
-    for (key, object) in objects.iter().filter(|it| !it.1.namespace.is_empty()) {
+    for (key, object) in objects
+        .iter()
+        .filter(|(_, object)| !object.namespace.is_empty())
+    {
         let name = &object.namespace;
         let (_, owned) = namespaces.entry(name).or_insert_with(|| {
             // Without the namespace in the dump, the prefix is taken to be the first segment.
             let end = key.iter().skip(1).position(|byte| *byte == b'/');
             let prefix = &key[..end.map_or(0, |at| at + 1)];
-            (
-                [prefix, b"/namespaces/", name.as_bytes()].concat().into(),
-                Vec::new(),
-            )
+            let namespace_key = [prefix, b"/namespaces/", name.as_bytes()].concat();
+            (namespace_key.into(), Vec::new())
         });
-        owned.extend((!object.owners.is_empty()).then_some(key));
+        if !object.owners.is_empty() {
+            owned.push(key);
+        }
     }
 
     for (key, owned) in namespaces.into_values() {

@@ -60,10 +60,15 @@ pub(super) struct Rules {
 /// of those before an error. This blocks.
 pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -> Result<Objects> {
     let mut objects = Objects::new(&rules.path);
-    let (mut batch, mut bytes) = (Vec::new(), 0);
-    let (mut is_empty, mut is_rewritten) = (true, false);
+    let mut batch = Vec::new();
+    let mut bytes = 0;
+    let mut is_empty = true;
+
+    // Full batches are held back until a key has matched `--rewrite-prefix`.
+    let mut is_rewritten = false;
     let mut must_match = !rules.rewrites.is_empty() && !rules.is_forced;
-    let (mut held, mut held_bytes) = (Vec::new(), 0);
+    let mut held = Vec::new();
+    let mut held_bytes = 0;
 
     let parsed = dump::read(input, |mut record| {
         is_empty = false;
@@ -81,7 +86,8 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
             return Err(invalid(record.line, "the key is empty"));
         }
         if !rules.has_leases {
-            (record.kv.lease, record.lease_ttl) = (0, None);
+            record.kv.lease = 0;
+            record.lease_ttl = None;
         }
 
         let Some(record) = objects.hold(record, old_key, &rules.decryption)? else {
@@ -90,13 +96,15 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
 
         // A transaction names each key three times.
         let size = 3 * record.kv.key.len() + record.kv.value.len();
-        if batch.len() == rules.batch_keys || (!batch.is_empty() && bytes + size > BATCH_BYTES) {
+        let is_too_large = !batch.is_empty() && bytes + size > BATCH_BYTES;
+        if batch.len() == rules.batch_keys || is_too_large {
             held_bytes += bytes + batch.len() * size_of::<Entry>();
             held.push(std::mem::take(&mut batch));
             must_match &= held_bytes <= UNMATCHED_BYTES_MAX;
             if is_rewritten || !must_match {
-                held.drain(..)
-                    .try_for_each(|batch| out.blocking_send(batch))?;
+                for batch in held.drain(..) {
+                    out.blocking_send(batch)?;
+                }
             }
             bytes = 0;
         }
@@ -113,9 +121,12 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
         ));
     }
 
-    held.extend((!batch.is_empty()).then_some(batch));
-    held.into_iter()
-        .try_for_each(|batch| out.blocking_send(batch))?;
+    if !batch.is_empty() {
+        held.push(batch);
+    }
+    for batch in held {
+        out.blocking_send(batch)?;
+    }
     parsed?;
 
     if is_empty {

@@ -43,32 +43,61 @@ pub(super) async fn find(
     source: &Source,
     key: &Bytes,
     revision: Option<i64>,
+    is_intact: impl FnMut(&KeyValue) -> bool,
+) -> Result<Option<Version>> {
+    match source {
+        Source::Server(server) => {
+            let client = server.connect().await?;
+            // kine has no transactions with several reads.
+            let batch = if source.is_kine().await? {
+                1
+            } else {
+                BATCH_MAX
+            };
+            search_backwards(client, key, revision, batch, is_intact).await
+        }
+        _ => search_history(source, key, revision, is_intact).await,
+    }
+}
+
+/// Reads all versions of the key in a stored source, oldest first.
+async fn search_history(
+    source: &Source,
+    key: &Bytes,
+    revision: Option<i64>,
     mut is_intact: impl FnMut(&KeyValue) -> bool,
 ) -> Result<Option<Version>> {
-    let Source::Server(server) = source else {
-        let range = KeyRange::between(key, &successor(key));
-        let mut records = (source.history(Query::new(range, revision, Values::Whole))).await?;
-        let mut found = None;
-        while let Some(batch) = records.next().await? {
-            for kv in batch {
-                if kv.version > 0 && is_intact(&kv) {
-                    found = Some((kv, records.head.revision));
-                } else if let Some((_, until)) = &mut found {
-                    *until = (kv.mod_revision - 1).min(*until);
-                }
+    let range = KeyRange::between(key, &successor(key));
+    let query = Query::new(range, revision, Values::Whole);
+    let mut records = source.history(query).await?;
+
+    let mut found = None;
+    while let Some(batch) = records.next().await? {
+        for kv in batch {
+            if kv.version > 0 && is_intact(&kv) {
+                found = Some((kv, records.head.revision));
+            } else if let Some((_, until)) = &mut found {
+                *until = (kv.mod_revision - 1).min(*until);
             }
         }
-        return Ok(found.map(|(kv, until)| Version::new(kv, until, records.head.revision)));
-    };
+    }
+    Ok(found.map(|(kv, until)| Version::new(kv, until, records.head.revision)))
+}
 
-    let (mut client, is_kine) = (server.connect().await?, source.is_kine().await?);
+/// Reads the key on a server at ever older revisions, up to `batch` of them in each step.
+async fn search_backwards(
+    mut client: Client,
+    key: &Bytes,
+    revision: Option<i64>,
+    mut batch: i64,
+    mut is_intact: impl FnMut(&KeyValue) -> bool,
+) -> Result<Option<Version>> {
     let mut revision = match revision {
         Some(revision) => revision,
         None => header(&mut client, key.clone()).await?.revision,
     };
     let newest = revision;
-    // kine has no transactions with several reads.
-    let (oldest, mut batch) = (revision - SEARCHED_MAX, if is_kine { 1 } else { BATCH_MAX });
+    let oldest = revision - SEARCHED_MAX;
 
     let spinner = progress::status();
     while revision > 0 {

@@ -20,7 +20,7 @@ mod survival;
 pub(crate) mod undelete;
 mod writer;
 
-use super::decryption::DecryptionArgs;
+use super::decryption::{Decryption, DecryptionArgs};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
@@ -133,10 +133,12 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let (name, input, length) = open(args.file.as_deref())?;
     let decryption = args.decryption.open_for_writing()?;
-    let existing = match (args.overwrite, args.skip_existing) {
-        (true, _) => Existing::Overwrite,
-        (_, true) => Existing::Skip,
-        _ => Existing::Refuse,
+    let existing = if args.overwrite {
+        Existing::Overwrite
+    } else if args.skip_existing {
+        Existing::Skip
+    } else {
+        Existing::Refuse
     };
     let writer = Writer::connect(dialer, existing, args.dry_run).await?;
 
@@ -179,45 +181,64 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
 
         let mut objects = reading.await??;
         bar.finish_and_clear();
-        let report = readability::check(&mut objects, &mut cluster, args.force).await?;
-        hazards::check(&objects, &writer, decryption.clone(), args.force).await?;
-
-        let prefix = objects.prefix();
-        let mut cluster = Cluster::new(&writer, decryption, prefix.unwrap_or_default());
-        // Every kube-apiserver creates this namespace. A user may lack the right to read it.
-        let system = cluster.key("namespaces", "", "kube-system");
-        if prefix.is_none() || !cluster.has(&system, "").await.unwrap_or_default() {
-            hazards::warn_about_missing_owners(&objects);
-            report.print(&cluster, &connection);
-            return write_objects(&writer, &objects, args.dry_run).await;
-        }
-
-        let doomed = survival::predict(&objects, &mut cluster).await?;
-        doomed.values().take(WARNINGS_MAX).for_each(progress::warn);
-        if let more @ 1.. = doomed.len().saturating_sub(WARNINGS_MAX) {
-            progress::warn(format_args!("{more} more objects will not stay or work"));
-        }
-        survival::warn_about_node_ports(&objects, &cluster).await?;
-        report.print(&cluster, &connection);
-
-        write_objects(&writer, &objects, args.dry_run).await?;
-        if args.dry_run || writer.written() == 0 {
-            return Ok(());
-        }
-        survival::verify(&objects, &cluster, |key| !doomed.contains_key(key)).await
+        load_objects(&mut objects, &mut cluster, &decryption, &args, &connection).await
     };
     let loaded = loading.await;
 
     bar.finish_and_clear();
     let counts = writer.counts();
-    loaded.with_context(|| match counts.created + counts.overwritten {
-        written if written > 0 && !args.dry_run => {
+    loaded.with_context(|| {
+        let written = counts.created + counts.overwritten;
+        if written > 0 && !args.dry_run {
             format!("the load of {name} stopped after writing {written} keys")
+        } else {
+            format!("cannot load {name}")
         }
-        _ => format!("cannot load {name}"),
     })?;
     args.output.print(&counts, draw)?;
     writer.first_conflict().map_or(Ok(()), Err)
+}
+
+/// Checks the Kubernetes objects of a dump and writes them. If Kubernetes has run on the server, it
+/// also predicts which objects will not stay, and verifies that the others do.
+async fn load_objects(
+    objects: &mut Objects,
+    cluster: &mut Cluster<'_>,
+    decryption: &Decryption,
+    args: &LoadArgs,
+    connection: &[String],
+) -> Result<()> {
+    let writer = cluster.writer;
+    let report = readability::check(objects, cluster, args.force).await?;
+    hazards::check(objects, writer, decryption.clone(), args.force).await?;
+
+    let prefix = objects.prefix();
+    let mut cluster = Cluster::new(writer, decryption.clone(), prefix.unwrap_or_default());
+    // Every kube-apiserver creates this namespace. A user may lack the right to read it.
+    let system = cluster.key("namespaces", "", "kube-system");
+    let has_kubernetes = prefix.is_some() && cluster.has(&system, "").await.unwrap_or_default();
+    if !has_kubernetes {
+        hazards::warn_about_missing_owners(objects);
+        report.print(&cluster, connection);
+        return write_objects(writer, objects, args.dry_run).await;
+    }
+
+    let doomed = survival::predict(objects, &mut cluster).await?;
+    for reason in doomed.values().take(WARNINGS_MAX) {
+        progress::warn(reason);
+    }
+    if doomed.len() > WARNINGS_MAX {
+        let more = doomed.len() - WARNINGS_MAX;
+        progress::warn(format_args!("{more} more objects will not stay or work"));
+    }
+    survival::warn_about_node_ports(objects, &cluster).await?;
+    report.print(&cluster, connection);
+
+    write_objects(writer, objects, args.dry_run).await?;
+    if args.dry_run || writer.written() == 0 {
+        return Ok(());
+    }
+    survival::verify(objects, &cluster, |key| !doomed.contains_key(key)).await
 }
 
 /// Writes Kubernetes objects stage by stage. Each gets a revision of its own, because a client of
@@ -253,11 +274,8 @@ fn open(path: Option<&Path>) -> Result<(String, Contents, Option<u64>), UsageErr
             let failed = |error| UsageError::new(format!("cannot read {name}: {error}"));
             let file = File::open(path).map_err(failed)?;
             let metadata = file.metadata().map_err(failed)?;
-            Ok((
-                name,
-                Box::new(file),
-                metadata.is_file().then_some(metadata.len()),
-            ))
+            let length = metadata.is_file().then_some(metadata.len());
+            Ok((name, Box::new(file), length))
         }
         None if io::stdin().is_terminal() => Err(UsageError::new(
             "there is no input: name a dump file, or pipe `kvtool dump` into this command",
@@ -288,9 +306,10 @@ async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry
         let has_capacity =
             outcome.is_ok() && waiting.is_none() && writes.len() < CONCURRENT_BATCHES;
         tokio::select! {
-            Some(batch) = batches.next(), if has_capacity => {
-                outcome = batch.map(|batch| waiting = Some(batch));
-            }
+            Some(batch) = batches.next(), if has_capacity => match batch {
+                Ok(batch) => waiting = Some(batch),
+                Err(error) => outcome = Err(error),
+            },
             Some((written, keys)) = writes.next() => {
                 for key in &keys {
                     busy.remove(key);
@@ -330,9 +349,9 @@ fn draw(counts: &Counts) -> String {
             let key = printable(write.key.bytes(), KEY_CHARS_MAX);
             text += &format!("{:9}  {key}\n", write.action);
         }
-        match counts.created + counts.overwritten - listed.len() as u64 {
-            0 => {}
-            others => text += &format!("and {others} more keys\n"),
+        let others = counts.created + counts.overwritten - listed.len() as u64;
+        if others > 0 {
+            text += &format!("and {others} more keys\n");
         }
     }
 

@@ -44,7 +44,8 @@ impl Reference {
     }
 
     fn with(mut self, namespace: &Value, uid: &Value) -> Self {
-        (self.namespace, self.uid) = (text(namespace).to_owned(), text(uid).to_owned());
+        self.namespace = text(namespace).to_owned();
+        self.uid = text(uid).to_owned();
         self
     }
 }
@@ -125,8 +126,11 @@ impl Object {
             });
         };
 
-        let (metadata, spec) = (&object["metadata"], &object["spec"]);
-        let (namespace, annotations) = (&metadata["namespace"], &metadata["annotations"]);
+        let metadata = &object["metadata"];
+        let spec = &object["spec"];
+        let namespace = &metadata["namespace"];
+        let annotations = &metadata["annotations"];
+
         let references = metadata["ownerReferences"].as_array().into_iter().flatten();
         let mut owners = Vec::from_iter(references.map(|owner| {
             let (group, _) = text(&owner["apiVersion"])
@@ -241,15 +245,21 @@ impl Objects {
 
     /// Returns kube-apiserver's prefix: that of a namespace, or else the first segment of a key.
     pub(super) fn prefix(&self) -> Option<&str> {
-        let mut global = self.iter().filter(|it| it.1.namespace.is_empty());
-        let found = global.find_map(|it| Some(key::namespace_object(it.0)?.0));
-        let first = str::from_utf8(self.iter().next()?.0).ok()?;
+        let mut global = self
+            .iter()
+            .filter(|(_, object)| object.namespace.is_empty());
+        let found = global.find_map(|(key, _)| key::namespace_object(key));
+        let found = found.map(|(prefix, _)| prefix);
+
+        let (first, _) = self.iter().next()?;
+        let first = str::from_utf8(first).ok()?;
         found.or_else(|| first.get(..=first.get(1..)?.find('/')?))
     }
 
     /// Returns the keys of each stage.
     pub(super) fn stages(&self) -> Vec<Vec<&Bytes>> {
-        let mut depths: HashMap<&str, usize> = self.iter().map(|it| (&it.1.uid[..], 0)).collect();
+        let uids = self.iter().map(|(_, object)| object.uid.as_str());
+        let mut depths: HashMap<&str, usize> = uids.map(|uid| (uid, 0)).collect();
         for _ in 0..DEPTH_MAX {
             let deepened = self.iter().filter_map(|(_, object)| {
                 let owners = object

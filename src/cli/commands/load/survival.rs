@@ -21,13 +21,19 @@ pub(super) async fn predict(
     objects: &Objects,
     cluster: &mut Cluster<'_>,
 ) -> Result<BTreeMap<Bytes, String>> {
-    let uids: HashSet<&String> = objects.iter().map(|it| &it.1.uid).collect();
-    let (prefix, mut known) = (cluster.prefix.clone(), HashMap::new());
-    let taken = match objects.iter().any(|it| !it.1.allocations.is_empty()) {
-        true => cluster.allocations().await?,
-        false => HashMap::new(),
+    let uids: HashSet<&String> = objects.iter().map(|(_, object)| &object.uid).collect();
+    let prefix = cluster.prefix.clone();
+    let has_allocations = objects
+        .iter()
+        .any(|(_, object)| !object.allocations.is_empty());
+    let taken = if has_allocations {
+        cluster.allocations().await?
+    } else {
+        HashMap::new()
     };
 
+    // An object exists after the load if it is in the dump or on the server.
+    let mut known = HashMap::new();
     let mut exists = async |target: &Reference| {
         if !known.contains_key(target) {
             let mut found = !target.uid.is_empty() && uids.contains(&target.uid);
@@ -44,11 +50,12 @@ pub(super) async fn predict(
     let mut reasons = BTreeMap::new();
     for (key, object) in objects.iter() {
         // The key also shows the namespace of an encrypted object.
-        let namespace = key::resource(key, &prefix).and_then(|it| it.1);
-        let conflict = object.allocations.iter().find_map(|it| {
-            let other = quoted(taken.get(it).filter(|other| *other != key)?);
+        let namespace = key::resource(key, &prefix).and_then(|(_, namespace)| namespace);
+        let conflict = object.allocations.iter().find_map(|allocation| {
+            let other = quoted(taken.get(allocation).filter(|other| *other != key)?);
             Some(format!(
-                "will not work, because {other} now has {it}: create it with kubectl instead"
+                "will not work, because {other} now has {allocation}: create it with kubectl \
+                 instead"
             ))
         });
         if let Some(reason) = reason(object, namespace, &mut exists).await?.or(conflict) {
@@ -90,8 +97,9 @@ async fn lost_volume(
     let other = remaining
         .and_then(|volume| volume.claim.as_ref())
         .filter(|claim| {
-            cluster.key("persistentvolumeclaims", &claim.namespace, &claim.name) != key
-                || !claim.uid.is_empty() && claim.uid != object.uid
+            let claim_key = cluster.key("persistentvolumeclaims", &claim.namespace, &claim.name);
+            let has_other_uid = !claim.uid.is_empty() && claim.uid != object.uid;
+            claim_key != key || has_other_uid
         });
     Ok(other.map(|other| {
         format!(
@@ -135,7 +143,7 @@ async fn reason(
     for owner in &object.owners {
         is_owned = is_owned || exists(owner).await?;
     }
-    if let Some(owner) = object.owners.first().filter(|_| !is_owned) {
+    if !is_owned && let Some(owner) = object.owners.first() {
         return Ok(Some(format!(
             "will be deleted, because its owner {owner} is gone or has another UID: restore the \
              owner first"
@@ -160,10 +168,12 @@ async fn reason(
         }
     }
 
-    let cause = match object {
-        it if it.is_terminating => "its deletion had begun: use an older version",
-        it if it.has_finished => "the Job has finished and has ttlSecondsAfterFinished",
-        _ => return Ok(None),
+    let cause = if object.is_terminating {
+        "its deletion had begun: use an older version"
+    } else if object.has_finished {
+        "the Job has finished and has ttlSecondsAfterFinished"
+    } else {
+        return Ok(None);
     };
     Ok(Some(format!("will be deleted, because {cause}")))
 }
@@ -178,10 +188,13 @@ pub(super) async fn verify(
     tokio::time::sleep(REACTION_TIME).await;
 
     let may_differ = cluster.writer.existing == Existing::Skip;
-    let expected = (objects.iter()).filter(|(key, it)| !it.has_lease && should_stay(key));
+    let expected = objects
+        .iter()
+        .filter(|(key, object)| !object.has_lease && should_stay(key));
     let checks = expected.map(|(key, object)| async move {
         let uid = if may_differ { "" } else { &object.uid };
-        anyhow::Ok((!cluster.has(key, uid).await?).then_some(key))
+        let is_lost = !cluster.has(key, uid).await?;
+        anyhow::Ok(is_lost.then_some(key))
     });
 
     let mut checks = stream::iter(checks).buffered(super::CONCURRENT_BATCHES);

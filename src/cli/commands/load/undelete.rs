@@ -1,21 +1,22 @@
 //! `kvtool undelete`: loads the last version of one Kubernetes object.
 
 use super::cluster::Cluster;
+use super::last_version::{self, Version};
 use super::objects::{Object, Objects};
 use super::writer::{Existing, Writer};
-use super::{advice, hazards, last_version, readability, survival};
-use crate::cli::commands::decryption::DecryptionArgs;
+use super::{advice, hazards, readability, survival};
+use crate::cli::commands::decryption::{Decryption, DecryptionArgs};
 use crate::cli::commands::refusal;
 use crate::client::Dialer;
 use crate::error::UsageError;
-use crate::kubernetes::key::{self, DEFAULT_PREFIX};
+use crate::kubernetes::key::{self, DEFAULT_PREFIX, Parts};
 use crate::kubernetes::kinds::DEFINITIONS;
 use crate::mvcc::check::quoted;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::dump::Record;
-use crate::source::{HashCheck, Source, SourceArgs};
+use crate::source::{HashCheck, Location, Source, SourceArgs};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use clap::{ArgMatches, Args};
@@ -72,6 +73,11 @@ pub(crate) struct UndeleteArgs {
     source: SourceArgs,
 }
 
+/// Finds the last version of the object, checks it and writes it.
+///
+/// - An existing key is never replaced, and a value that kube-apiserver certainly cannot read is
+///   never written.
+/// - Each other risk stops the command before the write. With `--force`, it is only a warning.
 pub(crate) async fn run(
     mut args: UndeleteArgs,
     connection: Vec<String>,
@@ -82,89 +88,132 @@ pub(crate) async fn run(
     let writer = Writer::connect(Dialer::new(&client)?, Existing::Refuse, args.dry_run).await?;
     let mut cluster = Cluster::new(&writer, decryption.clone(), &args.etcd_prefix);
     let key = key_of(&args, &mut cluster).await?;
-    let shown = quoted(&key);
-    // Nothing is written yet, so a cluster without a quorum is not waited for.
-    if writer.read_once(&key).await?.is_some() {
-        bail!(refusal(&match cluster.has(&key, "").await? {
-            true => format!("{shown} exists, and is never replaced: check the name and -n"),
-            false => format!("{shown} is still being deleted: wait until it is gone"),
-        }));
-    }
+    refuse_existing(&key, &cluster).await?;
     cluster.locate(&key).await?;
+
     let location = location.at_revision(args.rev);
     let source = Source::open(&location, HashCheck::Verify).await?;
-    let is_intact = |kv: &KeyValue| {
-        let mut plain = kv.clone();
-        decryption.apply(&mut plain);
-        !Object::of(&plain.value).is_some_and(|it| it.is_terminating)
+    let version = find_version(&source, &location, &key, args.rev, &mut decryption).await?;
+    let reload = Reload {
+        source_flags: match source {
+            Source::Server(_) => connection.clone(),
+            _ => advice::source_flags(matches),
+        },
+        connection: &connection,
+        encryption_config: args.decryption.encryption_config.as_deref(),
+        revision: version.revision,
     };
-    let Some(version) = last_version::find(&source, &key, args.rev, is_intact).await? else {
-        bail!(refusal(&format!(
-            "the history of {location} has no version of {shown} from before its deletion: check \
-             the name and -n, or give an older --snapshot, or --backup with --at"
-        )));
-    };
-    let last_version::Version {
-        mut kv,
-        revision,
-        precedes_deletion,
-    } = version;
-    let mut risks = Vec::new();
-    if std::mem::take(&mut kv.lease) != 0 {
-        risks.push(format!("{shown} had a lease, and would now never expire"));
-    }
-    let source_flags = match source {
-        Source::Server(_) => connection.clone(),
-        _ => advice::source_flags(matches),
-    };
-    let reload = |selection: String| {
-        let dump = format!("{selection} --rev={revision} -o json");
-        let file = args.decryption.encryption_config.as_deref();
-        let keys = file.map(|file| {
-            format!(
-                "--encryption-config={}",
-                shell_word(&file.to_string_lossy())
-            )
-        });
-        let load = advice::command("load", &connection, &keys.unwrap_or_default());
-        advice::pipeline(&advice::command("dump", &source_flags, &dump), &load)
-    };
-    let mut reload_objects = None;
-    match key::parts(&key, &cluster.prefix) {
-        Some(parts) if parts.directory == "namespaces" => {
-            let name = shell_word(parts.name);
-            let prefix = shell_word(parts.prefix);
-            let command = reload(format!("--namespace={name} --etcd-prefix={prefix}"));
-            risks.push(format!(
-                "the namespace would be empty: to restore it with its objects, run `{command}`"
-            ));
-        }
-        Some(parts) if parts.directory == DEFINITIONS => {
-            let (plural, group) = parts.name.split_once('.').unwrap_or_default();
-            let prefix = shell_word(&format!("{}/{group}/{plural}/", parts.prefix));
-            reload_objects = Some(reload(format!("--prefix={prefix}")));
-        }
-        _ => {}
-    }
-    let (line, lease_ttl) = (1, None);
+
     let record = Record {
-        line,
-        kv,
-        lease_ttl,
+        line: 1,
+        kv: KeyValue {
+            lease: 0,
+            ..version.kv.clone()
+        },
+        lease_ttl: None,
     };
     let mut objects = Objects::new(Path::new(""));
     if let Some(other) = objects.hold(record.clone(), None, &decryption)? {
         readability::check_others(&[other.into()], &mut cluster).await?;
     }
     let readability = readability::check(&mut objects, &mut cluster, args.force).await?;
+
+    let risks = find_risks(&key, &version, &objects, &reload, &mut cluster).await?;
+    hazards::refuse_or_warn(risks, args.force)?;
+    survival::warn_about_node_ports(&objects, &cluster).await?;
+    warn_if_definition(&key, &cluster, &reload);
+    readability.print(&cluster, &connection);
+
+    let record = match objects.spool.index.get(&key) {
+        Some(converted) => objects.spool.record(converted)?,
+        None => record,
+    };
+    if let Err(error) = writer.write(vec![record.into()]).await {
+        // The error names the line of a dump, which would mean nothing here.
+        return Err(error.downcast::<tonic::Status>()?.into());
+    }
+    if !args.dry_run {
+        survival::verify(&objects, &cluster, |_| true).await?;
+    }
+    print_result(&args, &key, version.revision)
+}
+
+async fn refuse_existing(key: &Bytes, cluster: &Cluster<'_>) -> Result<()> {
+    // Nothing is written yet, so a cluster without a quorum is not waited for.
+    if cluster.writer.read_once(key).await?.is_none() {
+        return Ok(());
+    }
+
+    let shown = quoted(key);
+    let message = if cluster.has(key, "").await? {
+        format!("{shown} exists, and is never replaced: check the name and -n")
+    } else {
+        format!("{shown} is still being deleted: wait until it is gone")
+    };
+    bail!(refusal(&message))
+}
+
+/// Returns the newest version up to `revision` whose deletion is not known to have begun.
+async fn find_version(
+    source: &Source,
+    location: &Location,
+    key: &Bytes,
+    revision: Option<i64>,
+    decryption: &mut Decryption,
+) -> Result<Version> {
+    let is_intact = |kv: &KeyValue| {
+        let mut plain = kv.clone();
+        decryption.apply(&mut plain);
+        !Object::of(&plain.value).is_some_and(|object| object.is_terminating)
+    };
+    let Some(version) = last_version::find(source, key, revision, is_intact).await? else {
+        let shown = quoted(key);
+        bail!(refusal(&format!(
+            "the history of {location} has no version of {shown} from before its deletion: check \
+             the name and -n, or give an older --snapshot, or --backup with --at"
+        )));
+    };
+    Ok(version)
+}
+
+/// Returns the reasons why the restored object may not be what the user wants:
+///
+/// - It had a lease, which is not restored.
+/// - It is a namespace, which returns without its objects.
+/// - It cannot be decoded, and this version may be one whose deletion had begun.
+/// - Kubernetes will delete it again, or it will not work.
+async fn find_risks(
+    key: &Bytes,
+    version: &Version,
+    objects: &Objects,
+    reload: &Reload<'_>,
+    cluster: &mut Cluster<'_>,
+) -> Result<Vec<String>> {
+    let Version { kv, revision, .. } = version;
+    let shown = quoted(key);
+    let mut risks = Vec::new();
+    if kv.lease != 0 {
+        risks.push(format!("{shown} had a lease, and would now never expire"));
+    }
+
+    if let Some(parts) = key::parts(key, &cluster.prefix)
+        && parts.directory == "namespaces"
+    {
+        let command = reload.of_namespace(&parts);
+        risks.push(format!(
+            "the namespace would be empty: to restore it with its objects, run `{command}`"
+        ));
+    }
+
     if objects.iter().any(|(_, object)| object.is_opaque) {
         // A deletion that waits for a finalizer begins with an update.
-        if precedes_deletion && record.kv.mod_revision != record.kv.create_revision {
+        let was_updated = kv.mod_revision != kv.create_revision;
+        if version.precedes_deletion && was_updated {
             risks.push(format!(
                 "{shown} cannot be decrypted or decoded, and its last change may have begun its \
                  deletion: add --encryption-config, or choose this version with --rev {revision} \
                  or the one before it with --rev {}",
-                record.kv.mod_revision - 1
+                kv.mod_revision - 1
             ));
         } else {
             progress::warn(
@@ -173,34 +222,73 @@ pub(crate) async fn run(
             );
         }
     }
-    let doomed = survival::predict(&objects, &mut cluster).await?;
-    risks.extend(doomed.into_values());
-    hazards::refuse_or_warn(risks, args.force)?;
-    survival::warn_about_node_ports(&objects, &cluster).await?;
-    if let Some(command) = reload_objects {
+
+    risks.extend(survival::predict(objects, cluster).await?.into_values());
+    Ok(risks)
+}
+
+fn warn_if_definition(key: &Bytes, cluster: &Cluster<'_>, reload: &Reload<'_>) {
+    if let Some(parts) = key::parts(key, &cluster.prefix)
+        && parts.directory == DEFINITIONS
+    {
+        let command = reload.of_definition(&parts);
         progress::warn(format_args!(
             "the definition returns without its objects: to restore them afterwards, run \
              `{command}`"
         ));
     }
-    readability.print(&cluster, &connection);
-    let record = match objects.spool.index.get(&key) {
-        Some(converted) => objects.spool.record(converted)?,
-        None => record,
+}
+
+fn print_result(args: &UndeleteArgs, key: &Bytes, revision: i64) -> Result<()> {
+    let shown = quoted(key);
+    let outcome = if args.dry_run {
+        "would restore"
+    } else {
+        "restored"
     };
-    if let Err(error) = writer.write(vec![record.into()]).await {
-        // The line of a dump would mean nothing here.
-        return Err(error.downcast::<tonic::Status>()?.into());
-    }
-    let mut verb = "would restore";
-    if !args.dry_run {
-        survival::verify(&objects, &cluster, |_| true).await?;
-        verb = "restored";
-    }
-    let key = String::from_utf8_lossy(&key);
+    let draw = |_: &_| format!("{outcome} {shown} as it was at revision {revision}");
+
+    let key = String::from_utf8_lossy(key);
     let report = json!({"dry_run": args.dry_run, "key": key, "revision": revision});
-    let draw = |_: &_| format!("{verb} {shown} as it was at revision {revision}");
     args.output.print(&report, draw)
+}
+
+/// Builds the commands that restore the objects of a namespace or a definition, from the same
+/// source and revision.
+struct Reload<'a> {
+    source_flags: Vec<String>,
+    connection: &'a [String],
+    encryption_config: Option<&'a Path>,
+    revision: i64,
+}
+
+impl Reload<'_> {
+    fn of_namespace(&self, parts: &Parts<'_>) -> String {
+        let name = shell_word(parts.name);
+        let prefix = shell_word(parts.prefix);
+        self.command(&format!("--namespace={name} --etcd-prefix={prefix}"))
+    }
+
+    fn of_definition(&self, parts: &Parts<'_>) -> String {
+        let (plural, group) = parts.name.split_once('.').unwrap_or_default();
+        let prefix = shell_word(&format!("{}/{group}/{plural}/", parts.prefix));
+        self.command(&format!("--prefix={prefix}"))
+    }
+
+    fn command(&self, selection: &str) -> String {
+        let dump_flags = format!("{selection} --rev={} -o json", self.revision);
+        let load_flags = match self.encryption_config {
+            Some(file) => format!(
+                "--encryption-config={}",
+                shell_word(&file.to_string_lossy())
+            ),
+            None => String::new(),
+        };
+
+        let dump = advice::command("dump", &self.source_flags, &dump_flags);
+        let load = advice::command("load", self.connection, &load_flags);
+        advice::pipeline(&dump, &load)
+    }
 }
 
 async fn key_of(args: &UndeleteArgs, cluster: &mut Cluster<'_>) -> Result<Bytes> {

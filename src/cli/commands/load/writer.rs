@@ -246,9 +246,10 @@ impl Writer {
                 continue;
             };
 
-            let shared = match exclusive {
-                None => Some(self.link.read().await),
-                Some(_) => None,
+            let shared = if exclusive.is_none() {
+                Some(self.link.read().await)
+            } else {
+                None
             };
             let attempt = self.attempt(&mut part).await;
             drop(shared);
@@ -324,29 +325,31 @@ impl Writer {
             }
         }
 
+        self.count_written(entries);
+        Ok(())
+    }
+
+    /// Removes and counts the entries, which have been written, or would be in a dry run.
+    fn count_written(&self, entries: &mut Vec<Entry>) {
         let mut counts = self.counts.borrow_mut();
         for entry in entries.drain(..) {
-            match entry.replaces {
-                false => counts.created += 1,
-                true => counts.overwritten += 1,
-            }
-            if let Some(listed) = counts
-                .writes
-                .as_mut()
-                .filter(|listed| listed.len() < LISTED_MAX)
+            let action = if entry.replaces {
+                counts.overwritten += 1;
+                "overwrite"
+            } else {
+                counts.created += 1;
+                "create"
+            };
+            if let Some(listed) = &mut counts.writes
+                && listed.len() < LISTED_MAX
             {
                 listed.push(Write {
-                    action: if entry.replaces {
-                        "overwrite"
-                    } else {
-                        "create"
-                    },
+                    action,
                     key: Name::new("key", entry.key.to_vec()),
                     line: entry.line,
                 });
             }
         }
-        Ok(())
     }
 
     /// Returns `None` if the entries were written. A dry run only reads.
@@ -356,16 +359,17 @@ impl Writer {
             requests.map(|request| RequestOp { request }).collect()
         };
         let reads = operations(|entry| Request::RequestRange(get(&entry.key)));
-        let transaction = match self.is_dry_run {
-            true => TxnRequest {
+        let transaction = if self.is_dry_run {
+            TxnRequest {
                 success: reads,
                 ..TxnRequest::default()
-            },
-            false => TxnRequest {
+            }
+        } else {
+            TxnRequest {
                 compare: entries.iter().filter_map(is_absent).collect(),
                 success: operations(|entry| Request::RequestPut(put(entry))),
                 failure: reads,
-            },
+            }
         };
 
         let mut client = self.client();
@@ -397,7 +401,7 @@ impl Writer {
         if self.is_kine {
             let modified = found.as_ref().map_or(0, |kv| kv.mod_revision);
             let is_written = kine::put_if(&mut client, put(entry), modified).await?;
-            return Ok((!is_written).then(|| vec![found]));
+            return Ok(if is_written { None } else { Some(vec![found]) });
         }
         let request = client.request(put(entry));
         client.kv.put(request).await.map(|_| None)
@@ -438,7 +442,8 @@ impl Writer {
     }
 
     async fn grant_one(&self, entry: &Entry) -> Result<()> {
-        let (mut client, id) = (self.client(), entry.lease);
+        let mut client = self.client();
+        let id = entry.lease;
         match entry.lease_ttl {
             Some(_) if self.is_dry_run => Ok(()),
             Some(ttl) => {

@@ -27,13 +27,13 @@ pub(super) fn check(
     };
 
     let namespace = parts.namespace.unwrap_or_default();
+    let is_misnamed =
+        !form.name.is_empty() && (form.name != parts.name || form.namespace != namespace);
     match &resource.schema {
         Schema::Unknown => check_version(form, resource),
-        _ if !form.name.is_empty() && (form.name != parts.name || form.namespace != namespace) => {
-            Some(Certain(format!(
-                "its key has another name or namespace than its metadata: {RECREATE}"
-            )))
-        }
+        _ if is_misnamed => Some(Certain(format!(
+            "its key has another name or namespace than its metadata: {RECREATE}"
+        ))),
         Schema::BuiltIn(kind) if !kind.is_called(&form.kind) => Some(Certain(format!(
             "its kind {:?} does not belong under this key: load it under its original key",
             form.kind
@@ -52,7 +52,8 @@ pub(super) fn check(
 fn check_version(form: &Form, resource: &Resource) -> Option<Problem> {
     let own = &form.api_version;
     let is_stable = |form: &Form| kinds::is_stable(&form.api_version, &form.kind);
-    let confirms = |other: &Form| other.api_version == *own || is_stable(other) && is_stable(form);
+    let confirms =
+        |other: &Form| other.api_version == *own || (is_stable(other) && is_stable(form));
     match resource.forms.first() {
         Some(other) if !resource.forms.iter().any(confirms) => Some(Likely(format!(
             "it is stored as {own:?}, but the server's objects of its kind as {:?}: {RECREATE}, \
@@ -69,34 +70,43 @@ fn check_version(form: &Form, resource: &Resource) -> Option<Problem> {
 /// JSON among protobuf may have been edited, and a field of the wrong type makes it unreadable.
 fn check_json(form: &Form, resource: &Resource) -> Option<Problem> {
     let is_protobuf = |form: &Form| form.encoding == Encoding::Protobuf;
-    (!is_protobuf(form) && resource.forms.iter().any(is_protobuf)).then(|| {
-        Possible("it is not stored as protobuf, and the types of its fields are unchecked".into())
-    })
+    if is_protobuf(form) || !resource.forms.iter().any(is_protobuf) {
+        return None;
+    }
+    Some(Possible(
+        "it is not stored as protobuf, and the types of its fields are unchecked".into(),
+    ))
 }
 
 fn check_custom(form: &Form, definition: &Definition) -> Option<Problem> {
     let own = &form.api_version;
-    Some(if !definition.has_kind_and_scope_of(form) {
-        Certain(format!(
+    if !definition.has_kind_and_scope_of(form) {
+        return Some(Certain(format!(
             "its CustomResourceDefinition has another kind or scope: {RECREATE}"
-        ))
-    } else if !definition.versions.contains(own) {
-        Certain(format!(
+        )));
+    }
+    if !definition.versions.contains(own) {
+        return Some(Certain(format!(
             "its CustomResourceDefinition lacks the version {own:?}: add that version again, or \
              {RECREATE}"
-        ))
-    } else if definition.storage_version.as_ref() == Some(own) {
+        )));
+    }
+
+    if definition.storage_version.as_ref() == Some(own) {
         return None;
-    } else if definition.has_webhook {
-        Possible(format!("the conversion webhook must still support {own:?}"))
-    } else if !definition.stored_versions.contains(own) {
-        Possible(format!(
+    }
+    if definition.has_webhook {
+        return Some(Possible(format!(
+            "the conversion webhook must still support {own:?}"
+        )));
+    }
+    if !definition.stored_versions.contains(own) {
+        return Some(Possible(format!(
             "its CustomResourceDefinition lacks {own:?} in status.storedVersions, so an upgrade \
              may remove that version: change the object with kubectl to store it anew"
-        ))
-    } else {
-        return None;
-    })
+        )));
+    }
+    None
 }
 
 /// Checks that a definition covers the server's objects that the load leaves in place.
@@ -110,7 +120,8 @@ pub(super) async fn check_definition(
     let mut stranded = None;
     let mut is_complete = true;
     let check = |kv: KeyValue| {
-        if stranded.is_some() || overwrites && objects.spool.index.contains_key(&kv.key) {
+        let will_be_replaced = overwrites && objects.spool.index.contains_key(&kv.key);
+        if stranded.is_some() || will_be_replaced {
             return;
         }
         let plain = cluster.decryption.plaintext(&kv, None);

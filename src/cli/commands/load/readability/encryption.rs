@@ -47,7 +47,8 @@ pub(super) fn check_alone(
     let value = candidate.kv.value.clone();
     if is_misplaced(candidate) {
         candidate.problems.push(Possible(MOVED.to_owned()));
-    } else if let Some(providers) = keys.map(Keys::all).filter(|_| is_encrypted(&value))
+    } else if is_encrypted(&value)
+        && let Some(providers) = keys.map(Keys::all)
         && reader(&providers, &candidate.kv.key, &value).is_none()
     {
         match old_key.and_then(|key| reader(&providers, key, &value)) {

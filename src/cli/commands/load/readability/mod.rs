@@ -21,6 +21,7 @@ use crate::kubernetes::kinds::{DEFINITIONS, Definition};
 use crate::mvcc::check::quoted;
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
+use crate::source::dump::Record;
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use resource::Resource;
@@ -54,8 +55,10 @@ struct Candidate {
 /// What the user must know before the objects are written.
 #[derive(Default)]
 pub(super) struct Report {
+    /// The keys that have each problem.
     problems: BTreeMap<Problem, Vec<Bytes>>,
     converted: Vec<Bytes>,
+    /// The writes of the objects that have a problem, which the user may need to undo.
     doubtful: Vec<Change>,
 }
 
@@ -70,10 +73,12 @@ pub(super) async fn check(
     let mut latest = None;
     for key in Vec::from_iter(objects.spool.index.keys().cloned()) {
         let kept = &objects.spool.index[&key];
-        let mut record = objects.spool.record(kept)?;
+        let record = objects.spool.record(kept)?;
+        // A key whose lease had expired is not loaded.
         if record.lease_ttl == Some(0) {
             continue;
         }
+
         let old_key = kept.note.old_key.as_deref();
         let mut candidate = Candidate {
             plain: cluster.decryption.plaintext(&record.kv, old_key),
@@ -86,50 +91,66 @@ pub(super) async fn check(
             Some(parts) => examine(&mut candidate, &parts, &mut latest, objects, cluster).await?,
             None => encryption::check_alone(&mut candidate, old_key, cluster.decryption.keys())?,
         }
-        let is_converted = candidate.kv.value != record.kv.value;
-        if !is_converted && candidate.problems.is_empty() {
-            continue;
-        }
-        let stored = cluster.writer.read(&key).await?;
-        if let Some(stored) = &stored {
-            // Each encryption uses a new nonce, so a repeated load would find its own result
-            // different. If the stored value is equivalent, it is therefore kept.
-            if is_converted && encryption::is_equivalent(stored, &candidate, &cluster.decryption) {
-                candidate.kv.value = stored.value.clone();
-            }
-            if stored.value == candidate.kv.value {
-                record.kv = candidate.kv;
-                objects.replace(record)?;
-                continue;
-            }
-            if cluster.writer.existing != Existing::Overwrite {
-                continue;
-            }
-        }
-        if is_converted {
-            record.kv = candidate.kv;
-            objects.replace(record)?;
-            report.converted.push(key.clone());
-        }
-        if !candidate.problems.is_empty() {
-            // The undo must read the old value at the current revision, because the revision of its
-            // last change may have been compacted long ago.
-            let revision = match stored {
-                Some(_) => Some(cluster.writer.revision(&key).await?),
-                None => None,
-            };
-            report.doubtful.push((key.clone(), revision));
-        }
-        for problem in candidate.problems {
-            report
-                .problems
-                .entry(problem)
-                .or_default()
-                .push(key.clone());
-        }
+        apply_outcome(&key, record, candidate, objects, cluster, &mut report).await?;
     }
+
     report.refuse(is_forced)?;
     Ok(report)
+}
+
+/// Puts a converted value in the place of the dump's `record`, and reports the conversion and the
+/// problems. Nothing is reported about an object that will not be written, because the server has
+/// the same value, or has another one that may not be overwritten.
+async fn apply_outcome(
+    key: &Bytes,
+    mut record: Record,
+    mut candidate: Candidate,
+    objects: &mut Objects,
+    cluster: &Cluster<'_>,
+    report: &mut Report,
+) -> Result<()> {
+    let is_converted = candidate.kv.value != record.kv.value;
+    if !is_converted && candidate.problems.is_empty() {
+        return Ok(());
+    }
+
+    let stored = cluster.writer.read(key).await?;
+    if let Some(stored) = &stored {
+        // Each encryption uses a new nonce, so a repeated load would find its own result different.
+        // If the stored value is equivalent, it is therefore kept.
+        if is_converted && encryption::is_equivalent(stored, &candidate, &cluster.decryption) {
+            candidate.kv.value = stored.value.clone();
+        }
+        if stored.value == candidate.kv.value {
+            record.kv = candidate.kv;
+            return objects.replace(record);
+        }
+        if cluster.writer.existing != Existing::Overwrite {
+            return Ok(());
+        }
+    }
+
+    if is_converted {
+        record.kv = candidate.kv;
+        objects.replace(record)?;
+        report.converted.push(key.clone());
+    }
+    if candidate.problems.is_empty() {
+        return Ok(());
+    }
+
+    // The undo must read the old value at the current revision, because the revision of its last
+    // change may have been compacted long ago.
+    let revision = match stored {
+        Some(_) => Some(cluster.writer.revision(key).await?),
+        None => None,
+    };
+    report.doubtful.push((key.clone(), revision));
+    for problem in candidate.problems {
+        let keys = report.problems.entry(problem).or_default();
+        keys.push(key.clone());
+    }
+    Ok(())
 }
 
 /// Checks and converts an object whose key belongs to a kube-apiserver.
@@ -148,9 +169,9 @@ async fn examine(
     let resource = latest.insert(resource);
 
     if let Some(plain) = candidate.plain.clone() {
-        candidate
-            .problems
-            .extend(decoding::check(form.as_ref(), parts, resource));
+        let problem = decoding::check(form.as_ref(), parts, resource);
+        candidate.problems.extend(problem);
+
         if parts.directory == DEFINITIONS
             && let Some(definition) = Definition::of(&plain)
         {
@@ -171,27 +192,14 @@ async fn examine(
 /// Only known prefixes are checked, so that loading other keys takes no further requests.
 pub(super) async fn check_others(entries: &[Entry], cluster: &mut Cluster<'_>) -> Result<()> {
     for Entry { key, value, .. } in entries {
-        let known = [cluster.prefix.as_str(), DEFAULT_PREFIX];
-        let Some(parts) = known.into_iter().find_map(|prefix| key::parts(key, prefix)) else {
-            continue;
-        };
-
-        let is_built_in = cluster.kind_in(parts.directory).is_some();
-        let definition = resource::definition_key(&parts).filter(|_| !is_built_in);
-        if (!is_built_in && definition.is_none())
-            || cluster.has_run_at(parts.prefix).await? != Some(true)
-        {
-            continue;
-        }
-        if let Some(definition) = definition
-            && cluster.read_if_permitted(&definition).await?.is_none()
-        {
+        if !is_key_of_object(key, cluster).await? {
             continue;
         }
 
         let overwrites = cluster.writer.existing == Existing::Overwrite;
         let stored = cluster.writer.read(key).await?;
-        if stored.is_none_or(|stored| overwrites && stored.value != value) {
+        let would_be_written = stored.is_none_or(|stored| overwrites && stored.value != value);
+        if would_be_written {
             bail!(refusal(&format!(
                 "kube-apiserver cannot read {}: the value is not a Kubernetes object, so correct \
                  its key or leave it out",
@@ -200,6 +208,26 @@ pub(super) async fn check_others(entries: &[Entry], cluster: &mut Cluster<'_>) -
         }
     }
     Ok(())
+}
+
+/// Returns whether kube-apiserver would read a key. It must have run under the key's prefix, and
+/// the key's resource must be built in or have a definition on the server.
+async fn is_key_of_object(key: &Bytes, cluster: &mut Cluster<'_>) -> Result<bool> {
+    let known = [cluster.prefix.as_str(), DEFAULT_PREFIX];
+    let Some(parts) = known.into_iter().find_map(|prefix| key::parts(key, prefix)) else {
+        return Ok(false);
+    };
+    if cluster.kind_in(parts.directory).is_some() {
+        return Ok(cluster.has_run_at(parts.prefix).await? == Some(true));
+    }
+
+    let Some(definition) = resource::definition_key(&parts) else {
+        return Ok(false);
+    };
+    if cluster.has_run_at(parts.prefix).await? != Some(true) {
+        return Ok(false);
+    }
+    Ok(cluster.read_if_permitted(&definition).await?.is_some())
 }
 
 impl Problem {
