@@ -18,9 +18,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tonic::{Code, Status};
 
-/// How often hashes are requested while a compaction has reached only some members, and the pause
-/// in between.
+/// How often hashes are requested while a compaction has reached only some members.
 const HASH_ATTEMPTS: usize = 5;
+/// The pause between those attempts.
 const HASH_PAUSE: Duration = Duration::from_millis(500);
 /// The number of leases that are checked concurrently.
 const CONCURRENT_LEASES: usize = 32;
@@ -43,6 +43,7 @@ pub(crate) async fn hash(member: &Reached, revision: i64) -> Result<HashKvRespon
         }
         response => response?,
     };
+
     let verified = member.verify(response.get_ref().header);
     verified.map_err(|problem| Status::unavailable(problem.to_string()))?;
     Ok(response.into_inner())
@@ -58,6 +59,7 @@ fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
         {
             findings.add(Kind::Checksum, format!("member {}: {error}", name(found)));
         }
+
         let id = member.id.member;
         match &member.reached {
             _ if member.listed.is_learner => {
@@ -70,6 +72,7 @@ fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
             }
         }
     }
+
     for server in survey.given.iter().flatten() {
         if survey.members.iter().all(|member| member.id != server.id) {
             let message = format!("{} is not a member of this cluster", name(server));
@@ -87,20 +90,27 @@ pub(super) async fn compare_members(
 ) -> Result<()> {
     let client = server.dialer.connect().await?;
     findings.add_alarms(&alarm::list(&client).await?);
+
     let survey = Survey::take(&server.dialer, survey::list(&client).await?, Duration::MAX).await;
     let members = voters(&survey, findings);
     let common = members.iter().copied().map(revision_of).min();
     let revision = revision.or(common).unwrap_or_default();
+
     let mut responses = Vec::new();
     for _ in 0..HASH_ATTEMPTS {
         responses = join_all(members.iter().map(|member| hash(member, revision))).await;
-        let compactions = responses.iter().flatten().map(|it| it.compact_revision);
+        let compactions = responses
+            .iter()
+            .flatten()
+            .map(|response| response.compact_revision);
         if compactions.collect::<BTreeSet<_>>().len() <= 1 {
             break;
         }
         tokio::time::sleep(HASH_PAUSE).await;
     }
-    // The members with each hash, by compacted revision. Only those can be compared.
+
+    // The names of the members, by compacted revision and then by hash. Hashes can be compared only
+    // among members that are compacted at the same revision.
     let mut hashes: BTreeMap<i64, BTreeMap<u32, Vec<String>>> = BTreeMap::new();
     for (member, response) in members.iter().zip(responses) {
         let name = name(member);
@@ -121,6 +131,7 @@ pub(super) async fn compare_members(
             }
         }
     }
+
     if hashes.len() > 1 {
         let revisions = Vec::from_iter(hashes.keys());
         let message = format!("the members are compacted at different revisions: {revisions:?}");
@@ -168,6 +179,7 @@ async fn compare_leases(
         leased.entry(lease.id).or_default();
     }
     findings.count("leases", leased.len());
+
     let checks = stream::iter(leased).map(|(id, keys)| check_lease(client.clone(), id, keys));
     let mut checks = checks.buffered(CONCURRENT_LEASES);
     while let Some(problems) = checks.try_next().await? {
@@ -184,6 +196,7 @@ async fn check_lease(
     keys: BTreeSet<Box<[u8]>>,
 ) -> Result<Vec<String>> {
     let listed = attached(&client, id).await?.unwrap_or_default();
+
     // Clients may have written since the keys were read. A suspect counts only if it stays the same
     // while the lease is read again.
     let mut suspects = Vec::new();
@@ -194,6 +207,7 @@ async fn check_lease(
     if suspects.is_empty() {
         return Ok(problems);
     }
+
     let listed_now = attached(&client, id).await?;
     for (key, before) in suspects {
         let is_listed = listed_now.as_ref().map(|keys| keys.contains(key));

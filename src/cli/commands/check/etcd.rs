@@ -33,6 +33,7 @@ pub(super) fn check(snapshot: &Snapshot, needs_hash: bool, report: &mut Report) 
     let bar = progress::sized("checking");
     // The bar covers the hash and the changes, each of which reads the file.
     bar.set_length(2 * snapshot.file.metadata()?.len());
+
     let matches = matches_hash(&snapshot.file, &|bytes| bar.inc(bytes))?;
     if matches == Some(false) {
         let message = "the snapshot does not match the SHA-256 at its end";
@@ -41,11 +42,13 @@ pub(super) fn check(snapshot: &Snapshot, needs_hash: bool, report: &mut Report) 
     for problem in database.verify().map_err(Error::from)? {
         findings.add(Kind::Checksum, problem);
     }
+
     let newest = check::snapshot::check(&snapshot.reader, findings, &|bytes| bar.inc(bytes))?;
     let checked = check_records(database, findings);
     checked.or_else(|error| findings.add_damage("the members and users", error))?;
     bar.finish_and_clear();
     report.revision = Some(newest);
+
     if matches.is_none() {
         // A member's database is a bare snapshot just after the leader has sent it.
         let is_copy = !snapshot.path.ends_with(ETCD_DATABASE);
@@ -81,7 +84,7 @@ fn check_records(database: &Database, findings: &mut Findings) -> Result<(), Err
 
 fn can_be_parsed(bucket: &str, key: &[u8], value: &[u8]) -> bool {
     let is_id = || u64::from_str_radix(&String::from_utf8_lossy(key), 16).is_ok();
-    let is_json = || serde_json::from_slice(value).is_ok_and(|it: Value| it.is_object());
+    let is_json = || serde_json::from_slice(value).is_ok_and(|json: Value| json.is_object());
     match (bucket, key) {
         ("authRoles", _) => Role::decode(value).is_ok(),
         ("authUsers", _) => User::decode(value).is_ok(),

@@ -86,6 +86,7 @@ pub(crate) async fn run(args: CheckArgs) -> Result<()> {
         let printed = args.output.print(&report, draw);
         return outcome.and(printed);
     }
+
     let (Location::Server(client), None) = (&location, args.rev) else {
         bail!(UsageError::new(
             "--all-tenants needs a running server, and conflicts with --rev"
@@ -120,7 +121,10 @@ fn verdict(report: &Report) -> Result<()> {
         problems,
         ..
     } = &report.findings;
-    if problems.iter().any(|it| it.kind != Kind::Member.name()) {
+    if problems
+        .iter()
+        .any(|problem| problem.kind != Kind::Member.name())
+    {
         let message = format!("{} failed the check", report.source);
         bail!(Error::Store(StoreError::Unreadable(message.into())));
     }
@@ -147,6 +151,7 @@ fn is_damage(error: &anyhow::Error) -> bool {
 async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Result<()> {
     let (revision, needs_hash) = (args.rev, !args.skip_hash_check && !location.is_archive());
     let source = Source::open(location, HashCheck::Skip).await?;
+
     match &source {
         Source::Snapshot(snapshot) => {
             let (snapshot, mut taken) = (snapshot.clone(), std::mem::take(report));
@@ -183,6 +188,7 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
         }
         Source::Dump(_) => bail!(UsageError::new("a dump has no checksums to verify")),
     }
+
     if revision.is_some() && report.findings.problem_count == 0 {
         let (revision, _) = replay::check(&source, revision, &mut report.findings).await?;
         report.revision = Some(revision);
@@ -202,6 +208,7 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
             findings.add(Kind::Checksum, error.to_string());
         }
     }
+
     let bar = progress::sized("checking");
     // The size is an estimate, and that of compressed data.
     let advance = |bytes: u64| {
@@ -210,6 +217,7 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
     };
     let checked = check::instance::check(&stored.reader, findings, &advance).await;
     bar.finish_and_clear();
+
     if let Some((copy, original)) = &stored.paths {
         for problem in &mut findings.problems {
             problem.message = problem.message.replace(copy, original);
@@ -220,16 +228,20 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
 
 fn draw(report: &Report) -> String {
     let findings = &report.findings;
-    let problems = findings.problems.iter().map(|it| (it.kind, &it.message));
+    let problems = findings
+        .problems
+        .iter()
+        .map(|problem| (problem.kind, &problem.message));
     let notes = findings.notes.iter().map(|note| ("note", note));
     let mut text = String::new();
     for (kind, message) in problems.chain(notes) {
         // Keys are escaped already.
         let parts = message
             .split('\\')
-            .map(|it| printable(it.as_bytes(), MESSAGE_CHARS_MAX));
+            .map(|part| printable(part.as_bytes(), MESSAGE_CHARS_MAX));
         text += &format!("{kind:8}  {}\n", Vec::from_iter(parts).join("\\"));
     }
+
     if let Some(revision) = report.revision {
         let counts = findings.checked.iter();
         let counts = counts.map(|(what, count)| format!("{count} {}", what.replace('_', " ")));
@@ -241,6 +253,7 @@ fn draw(report: &Report) -> String {
     for what in &report.not_verified {
         text += &format!("not verified: {what}\n");
     }
+
     match findings.problem_count {
         0 => text + "no problems found",
         1 => text + "1 problem found",

@@ -30,6 +30,7 @@ pub(super) async fn check(
     let query = |revision| Query::new(KeyRange::prefix(&[]), revision, Values::Whole);
     let mut history = source.history(query(revision)).await?;
     let (revision, compacted) = (history.head.revision, history.head.compacted);
+
     let bar = progress::counted("reading the history", "revisions");
     let mut live: BTreeMap<Box<[u8]>, (i64, u32)> = BTreeMap::new();
     let (mut changes, mut keys) = (0, 0);
@@ -62,6 +63,7 @@ pub(super) async fn check(
                     .or_default()
                     .insert(Box::from(&kv.key[..]));
             }
+
             let problem = match live.remove(&kv.key[..]) {
                 Some(last) if last == fingerprint(kv) => continue,
                 Some((last, _)) => format!("differs from its last change, of revision {last}"),
@@ -77,12 +79,14 @@ pub(super) async fn check(
         bar.set_position(keys);
     }
     bar.finish_and_clear();
+
     for (key, (last, _)) in live {
         let key = quoted(&key);
         let message =
             format!("key {key} was put at revision {last} and not deleted, but is missing");
         findings.add(Kind::History, message);
     }
+
     findings
         .checked
         .extend([("changes", changes), ("keys", keys)]);

@@ -29,8 +29,8 @@ struct Part<'a> {
 impl Part<'_> {
     fn get(self, index: impl serde_json::value::Index) -> Self {
         Self {
-            real: self.real.and_then(|it| it.get(&index)),
-            shown: self.shown.and_then(|it| it.get(&index)),
+            real: self.real.and_then(|value| value.get(&index)),
+            shown: self.shown.and_then(|value| value.get(&index)),
         }
     }
 }
@@ -61,6 +61,7 @@ fn parse(kv: &KeyValue, objects: ObjectArgs) -> Option<(Value, Value)> {
         None if objects.hides(kv) => return None,
         None => serde_json::from_slice(&kv.value).ok()?,
     };
+
     let mut shown = real.clone();
     if !objects.show_secrets {
         secrets::redact(&mut shown);

@@ -15,24 +15,29 @@ pub(super) fn changed(a: &str, b: &str) -> Vec<String> {
     if [a, b].map(|it| it.escape_debug().count() + 2 <= LINE_CHARS_MAX) == [true; 2] {
         return shown;
     }
+
     let [a, b] = [a, b].map(|text| Vec::from_iter(text.split('\n')));
     let (mut i, mut j) = (0, 0);
     while (i < a.len() || j < b.len()) && shown.len() <= LINES_MAX {
         let (old, new) = (&a[i.min(a.len())..], &b[j.min(b.len())..]);
         // Find the fewest lines to skip until the texts agree again, or both have ended.
-        let mut skips = (0..=LINES_MAX).flat_map(|sum| (0..=sum).map(move |it| (it, sum - it)));
+        let mut skips =
+            (0..=LINES_MAX).flat_map(|sum| (0..=sum).map(move |removed| (removed, sum - removed)));
         let skip = skips.find(|(removed, added)| old.get(*removed) == new.get(*added));
         let (removed, added) = skip.unwrap_or((LINES_MAX / 2 + 1, LINES_MAX + 1));
         let (old, new) = (&old[..removed.min(old.len())], &new[..added.min(new.len())]);
+
         for (sign, first, lines, others) in [('-', i, old, new), ('+', j, new, old)] {
             for (at, line) in lines.iter().enumerate() {
                 let text = excerpt(line, others.get(at).unwrap_or(&""));
                 shown.push(format!("{sign}{}: {text}", first + at + 1));
             }
         }
+
         let common = usize::from(skip.is_some());
         (i, j) = (i + old.len() + common, j + new.len() + common);
     }
+
     if shown.len() > LINES_MAX {
         shown.truncate(LINES_MAX);
         shown.push("and more lines".to_owned());

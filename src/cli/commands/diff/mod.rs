@@ -95,11 +95,12 @@ pub(crate) async fn run(args: DiffArgs) -> Result<()> {
         match exit_code(&error) {
             // The reader has closed the pipe.
             0 => {}
-            // That code would claim that the comparison was complete.
+            // Exit code 1 means that the sources differ, so an error must get another one.
             EXIT_FAILURE => bail!(UsageError::new(error_message(&error))),
             _ => return Err(error),
         }
     }
+
     if is_different {
         bail!("the sources differ");
     }
@@ -114,6 +115,7 @@ impl DiffArgs {
             .filter(|_| !Path::new(operand).exists());
         let name = parts.map_or(operand, |(name, _)| name);
         let location = self.source.named(name)?;
+
         let revision = match parts.map(|(_, point)| (point, point.parse())) {
             Some((_, Ok(revision @ 1..))) => Some(revision),
             Some((time, _)) => return Ok((name, location.at_time(time)?, None)),
@@ -129,9 +131,11 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
     if args.a == STDIN && args.b.as_deref() == Some(STDIN) {
         bail!(UsageError::new("only one side can be standard input"));
     }
+
     let mut decryption = args.decryption.open()?;
     let mut namespace = NamespaceFilter::new(&args.namespace);
     let hash = HashCheck::unless(args.skip_hash_check);
+
     let source_a = Source::open(&location_a, hash).await?;
     let source_b = match name_a == name_b && !location_a.is_archive() {
         true => None,
@@ -141,6 +145,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         source.warn_of_others().await;
     }
     let source_b = source_b.as_ref().unwrap_or(&source_a);
+
     let bar = progress::keys();
     let query = |revision: Option<i64>| {
         let range = KeyRange::prefix(args.prefix.as_bytes());
@@ -156,12 +161,14 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
     if let Some(count) = b.head.count {
         bar.set_length(count);
     }
+
     let objects = (!args.keys_only).then_some(args.objects);
     let origins = [(&source_a, &a), (source_b, &b)].map(|(source, records)| Origin {
         source: source.name(),
         revision: records.head.revision,
     });
     let mut report = Report::begin(args.output.format, objects, &origins)?;
+
     let (mut a, mut b) = (Side::new(a), Side::new(b));
     let has_kine = source_a.is_kine().await? || source_b.is_kine().await?;
     // kine replaces the ID of a lease with its TTL.
@@ -172,6 +179,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
             kv.lease
         }
     };
+
     let mut is_empty = true;
     loop {
         let order = match (a.peek().await?, b.peek().await?) {
@@ -183,6 +191,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         let mut old = order.is_le().then(|| a.pop()).transpose()?.flatten();
         let mut new = order.is_ge().then(|| b.pop()).transpose()?.flatten();
         bar.inc(u64::from(new.is_some()));
+
         let is_selected = |kv: &KeyValue| {
             let is_internal = has_kine && order.is_ne() && kine::is_internal(&kv.key);
             !is_internal && namespace.selects(&kv.key)
@@ -191,6 +200,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
             continue;
         }
         is_empty = false;
+
         old.iter_mut()
             .chain(&mut new)
             .for_each(|kv| decryption.apply(kv));
@@ -204,6 +214,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
             }
         }
     }
+
     bar.finish_and_clear();
     report.finish()?;
     decryption.finish();

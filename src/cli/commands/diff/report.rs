@@ -90,6 +90,7 @@ impl Report {
             }
             Format::Yaml => write!(out, "{}differences:", yaml(&header)?)?,
         }
+
         Ok(Self {
             out,
             format,
@@ -112,6 +113,7 @@ impl Report {
             (Some(kv), Some(_)) => ('~', "changed", &mut self.totals.changed, kv),
         };
         *total += 1;
+
         let mut difference = Difference {
             lines: Vec::new(),
             change,
@@ -129,6 +131,7 @@ impl Report {
         {
             difference.lines = lines::changed(a, b);
         }
+
         let is_first = std::mem::take(&mut self.is_empty);
         let text = match self.format {
             Format::Table => {
@@ -193,6 +196,7 @@ fn details(difference: &Difference, is_same_value: bool) -> String {
     let (Some(summary_a), Some(summary_b)) = (&a.summary, &b.summary) else {
         return String::new();
     };
+
     let line = |name: &str, [a, b]: [Option<String>; 2]| {
         let [a, b] = [a, b].map(|text| text.unwrap_or_else(|| "(none)".to_owned()));
         format!("    {name}: {a} -> {b}\n")
@@ -200,14 +204,17 @@ fn details(difference: &Difference, is_same_value: bool) -> String {
     let block = |name: &str, lines: &[String]| {
         (!lines.is_empty()).then(|| format!("    {name}:\n      {}\n", lines.join("\n      ")))
     };
+
     let mut text = block("value", &difference.lines).unwrap_or_default();
     for Field { path, a, b } in &difference.fields {
         let lines = match (a, b) {
             (Some(Value::String(a)), Some(Value::String(b))) => block(path, &lines::changed(a, b)),
             _ => None,
         };
-        text += &lines.unwrap_or_else(|| line(path, [a, b].map(|it| it.as_ref().map(shortened))));
+        text +=
+            &lines.unwrap_or_else(|| line(path, [a, b].map(|value| value.as_ref().map(shortened))));
     }
+
     if text.is_empty() && !is_same_value {
         let sides = [(summary_a, a.bytes), (summary_b, b.bytes)];
         text += &line(

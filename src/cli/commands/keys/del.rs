@@ -78,8 +78,10 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
              a snapshot and confirm with --force"
         ));
     }
+
     let (mut printer, dialer) = (Printer::new(&args.print)?, Dialer::new(&args.client)?);
     let mut client = dialer.connect().await?;
+
     if args.range.range_end.is_some() && !args.is_range_meant && !args.dry_run {
         progress::warn(format_args!(
             "all keys from '{}' up to '{}' will be deleted: press Ctrl-C within {} seconds to \
@@ -90,13 +92,17 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         ));
         sleep(WARNING_PAUSE).await;
     }
+
     let found = match count(&client, range.clone()).await {
         // A user may be allowed to write keys but not to read them.
-        Err(it) if it.code() == Code::PermissionDenied && !args.dry_run => Default::default(),
+        Err(status) if status.code() == Code::PermissionDenied && !args.dry_run => {
+            Default::default()
+        }
         found => found?,
     };
     let (total, mut done) = (found.count, DeleteRangeResponse::default());
     done.header = found.header;
+
     if args.dry_run {
         progress::note("dry run: nothing was deleted");
         done.deleted = total;
@@ -115,6 +121,7 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         });
         done = client.kv.delete_range(request).await?.into_inner();
     }
+
     let previous = Vec::from_iter(done.prev_kvs.iter().map(|kv| printer.json(kv)));
     let json = json!({
         "header": header(done.header), "deleted": done.deleted,
@@ -139,6 +146,7 @@ async fn in_batches(
         while let Some(batch) = listing.next().await? {
             keys.extend(batch.into_iter().map(|kv| kv.key));
         }
+
         for batch in keys.chunks(rate.min(BATCH_KEYS_MAX) as usize) {
             let next = Instant::now() + Duration::from_secs(batch.len() as u64) / rate;
             rest.key = successor(&batch[batch.len() - 1]);
@@ -147,6 +155,7 @@ async fn in_batches(
                 range_end: rest.key.clone(),
                 prev_kv: false,
             };
+
             let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
             let response = loop {
                 let request = client.request(delete.clone());
@@ -157,10 +166,12 @@ async fn in_batches(
                 backoff.pause().await;
                 client = dialer.connect_behind(&client).await.unwrap_or(client);
             };
+
             (done.header, done.deleted) = (response.header, done.deleted + response.deleted);
             progress::advance(&bar, done.deleted as u64, total as u64);
             sleep_until(next).await;
         }
+
         if keys.len() < LISTED_KEYS as usize {
             return Ok(());
         }

@@ -67,7 +67,7 @@ pub(crate) struct GetArgs {
 }
 
 pub(crate) async fn run(args: GetArgs) -> Result<()> {
-    let limit = args.limit.filter(|it| *it > 0).unwrap_or(i64::MAX);
+    let limit = args.limit.filter(|limit| *limit > 0).unwrap_or(i64::MAX);
     let mut request = RangeRequest {
         revision: args.rev.unwrap_or_default(),
         limit: limit.min(PAGE_KEYS),
@@ -76,8 +76,10 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
         serializable: args.consistency == "s",
         ..args.range.request()?
     };
+
     let (mut printer, dialer) = (Printer::new(&args.print)?, Dialer::new(&args.client)?);
     let client = dialer.connect().await?;
+
     // Only MODIFY has another name in the API.
     let target = SortTarget::from_str_name(&args.sort_by.to_uppercase()).unwrap_or(SortTarget::Mod);
     let order = SortOrder::from_str_name(&args.order.to_uppercase()).unwrap_or_default();
@@ -91,12 +93,14 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
         (request.sort_target, request.sort_order) = (target.into(), order.into());
         request.limit = args.limit.unwrap_or_default();
     }
+
     let mut page = read(&client, request.clone()).await?;
     let more = page.more && page.count > limit;
     let head = json!({"header": header(page.header), "count": page.count, "more": more});
     if args.count_only || (printer.is_json && page.kvs.is_empty()) {
         return printer.response(head, &page.count.to_string(), &[]);
     }
+
     if request.revision == 0 {
         request.revision = page.header.unwrap_or_default().revision;
     }
@@ -115,6 +119,7 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
             }
             left -= 1;
         }
+
         if !page.more || left <= 0 {
             break;
         }
@@ -131,6 +136,7 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
         };
         page.kvs = rest.next().await?.unwrap_or_default();
     }
+
     if printer.is_json {
         printer.line(one_line(without_defaults(head)).replacen('{', "],", 1))?;
     }

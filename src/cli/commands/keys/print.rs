@@ -59,6 +59,7 @@ impl Printer {
             self.out.write_all(bytes.as_ref())?;
             return writeln!(self.out);
         }
+
         for c in String::from_utf8_lossy(bytes.as_ref()).chars() {
             match c.is_control() && !matches!(c, '\n' | '\t') {
                 true => write!(self.out, "{}", c.escape_default())?,
@@ -137,9 +138,9 @@ pub(super) fn without_defaults(mut object: Value) -> Value {
 }
 
 pub(super) fn header(header: Option<ResponseHeader>) -> Value {
-    let it = header.unwrap_or_default();
+    let header = header.unwrap_or_default();
     without_defaults(json!({
-        "cluster_id": it.cluster_id, "member_id": it.member_id,
-        "revision": it.revision, "raft_term": it.raft_term,
+        "cluster_id": header.cluster_id, "member_id": header.member_id,
+        "revision": header.revision, "raft_term": header.raft_term,
     }))
 }

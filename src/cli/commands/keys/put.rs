@@ -52,6 +52,7 @@ pub(crate) struct PutArgs {
 pub(crate) async fn run(args: PutArgs) -> Result<()> {
     let mut printer = Printer::new(&args.print)?;
     let mut client = Client::connect(&args.client).await?;
+
     let mut value = args.value.clone().unwrap_or_default().into_vec();
     if args.value.is_none() && !args.ignore_value {
         let mut input = tokio::io::stdin().take(INPUT_BYTES_MAX as u64 + 1);
@@ -62,6 +63,7 @@ pub(crate) async fn run(args: PutArgs) -> Result<()> {
             UsageError::new("standard input must have 1 byte to 64 MiB: for no value, give ''")
         );
     }
+
     let request = client.request(PutRequest {
         key: args.name.into_vec().into(),
         value: value.into(),
@@ -71,6 +73,7 @@ pub(crate) async fn run(args: PutArgs) -> Result<()> {
         ignore_lease: args.ignore_lease,
     });
     let response = client.kv.put(request).await?.into_inner();
+
     let previous = response.prev_kv.as_ref().map(|kv| printer.json(kv));
     let json = json!({"header": header(response.header), "prev_kv": previous});
     printer.response(json, "OK", response.prev_kv.as_slice())

@@ -62,9 +62,11 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
         progress_notify: true,
         ..WatchCreateRequest::default()
     };
+
     let (mut printer, dialer) = (Printer::new(&args.print)?, Dialer::new(&args.client)?);
     let mut client = dialer.connect().await?;
     let mut responses = open(&mut client, &watch).await;
+
     // A watch that has never been created fails at once.
     let (mut backoff, mut is_working) = (Backoff::for_command(Duration::ZERO), false);
     loop {
@@ -84,6 +86,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
             }
             response => response?.context("the server closed the watch stream")?,
         };
+
         (backoff, is_working) = (Backoff::for_command(RETRY_TIMEOUT), true);
         if let oldest @ 1.. = response.compact_revision {
             return Err(Error::Compacted).context(format!("the oldest revision is {oldest}"));
@@ -92,7 +95,10 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
             let reason = Error::relayed(Code::FailedPrecondition, &response.cancel_reason);
             return Err(reason).context("the server canceled the watch");
         }
-        if let Some(last) = response.events.last().and_then(|it| it.kv.as_ref()) {
+
+        // Remember where to resume. The response that confirms the creation has the current
+        // revision, although older events may follow, so it counts only for a watch that starts now.
+        if let Some(last) = response.events.last().and_then(|event| event.kv.as_ref()) {
             watch.start_revision = last.mod_revision + 1;
             print(&mut printer, &response)?;
         } else if !response.created || watch.start_revision == 0 {
@@ -128,6 +134,7 @@ fn print(printer: &mut Printer, response: &WatchResponse) -> io::Result<()> {
             (versions.into_iter().flatten()).try_for_each(|kv| printer.pair(kv))?;
         }
     }
+
     if printer.is_json {
         let line = json!({"Header": header(response.header), "Events": events});
         printer.line(one_line(line))?;
