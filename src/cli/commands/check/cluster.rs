@@ -54,8 +54,11 @@ fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
     let mut voters = Vec::new();
     for member in &survey.members {
         if let Ok(found) = &member.reached
-            && let Some(error) =
-                (found.status.errors.iter()).find(|text| text.ends_with(IS_CORRUPT))
+            && let Some(error) = found
+                .status
+                .errors
+                .iter()
+                .find(|text| text.ends_with(IS_CORRUPT))
         {
             findings.add(Kind::Checksum, format!("member {}: {error}", name(found)));
         }
@@ -169,13 +172,8 @@ async fn compare_leases(
 ) -> Result<()> {
     let mut client = dialer.connect().await?;
     let request = client.request(LeaseLeasesRequest {});
-    for lease in client
-        .lease
-        .lease_leases(request)
-        .await?
-        .into_inner()
-        .leases
-    {
+    let response = client.lease.lease_leases(request).await?.into_inner();
+    for lease in response.leases {
         leased.entry(lease.id).or_default();
     }
     findings.count("leases", leased.len());
@@ -211,7 +209,8 @@ async fn check_lease(
     let listed_now = attached(&client, id).await?;
     for (key, before) in suspects {
         let is_listed = listed_now.as_ref().map(|keys| keys.contains(key));
-        let problem = match (before.0 == id, is_listed) {
+        let (lease_before, _) = before;
+        let problem = match (lease_before == id, is_listed) {
             (true, None) => "has that lease, which does not exist",
             (true, Some(false)) => "has that lease, but is not attached to it",
             (false, Some(true)) => "is attached to that lease, but does not have it",

@@ -29,7 +29,8 @@ const PARSED_BUCKETS: [&str; 7] = [
 
 /// Adds the revision and the findings to a report. This blocks.
 pub(super) fn check(snapshot: &Snapshot, needs_hash: bool, report: &mut Report) -> Result<()> {
-    let (findings, database) = (&mut report.findings, &snapshot.reader.database);
+    let findings = &mut report.findings;
+    let database = &snapshot.reader.database;
     let bar = progress::sized("checking");
     // The bar covers the hash and the changes, each of which reads the file.
     bar.set_length(2 * snapshot.file.metadata()?.len());
@@ -44,8 +45,9 @@ pub(super) fn check(snapshot: &Snapshot, needs_hash: bool, report: &mut Report) 
     }
 
     let newest = check::snapshot::check(&snapshot.reader, findings, &|bytes| bar.inc(bytes))?;
-    let checked = check_records(database, findings);
-    checked.or_else(|error| findings.add_damage("the members and users", error))?;
+    if let Err(error) = check_records(database, findings) {
+        findings.add_damage("the members and users", error)?;
+    }
     bar.finish_and_clear();
     report.revision = Some(newest);
 

@@ -149,15 +149,18 @@ fn is_damage(error: &anyhow::Error) -> bool {
 }
 
 async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Result<()> {
-    let (revision, needs_hash) = (args.rev, !args.skip_hash_check && !location.is_archive());
+    let revision = args.rev;
+    let needs_hash = !args.skip_hash_check && !location.is_archive();
     let source = Source::open(location, HashCheck::Skip).await?;
 
     match &source {
         Source::Snapshot(snapshot) => {
-            let (snapshot, mut taken) = (snapshot.clone(), std::mem::take(report));
+            // The blocking task owns the report while it runs, and returns it even after an error.
+            let snapshot = snapshot.clone();
+            let mut taken = std::mem::take(report);
             let checking = move || (etcd::check(&snapshot, needs_hash, &mut taken), taken);
-            let checked;
-            (checked, *report) = crate::task::spawn_blocking(checking).await?;
+            let (checked, returned) = crate::task::spawn_blocking(checking).await?;
+            *report = returned;
             checked?;
         }
         Source::Store { stored, .. } => {
@@ -200,7 +203,8 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
     if let Store::Local(local) = &stored.reader.store {
         let bar = progress::sized("verifying the files");
         bar.set_length(stored.bytes);
-        let (local, shown) = (local.clone(), bar.clone());
+        let local = local.clone();
+        let shown = bar.clone();
         let verify = move || local.verify_files(&|bytes| shown.inc(bytes));
         let verified = crate::task::spawn_blocking(verify).await?;
         bar.finish_and_clear();

@@ -15,10 +15,8 @@ pub(super) type Leased = BTreeMap<i64, BTreeSet<Box<[u8]>>>;
 /// Returns the revision of a version and a checksum of the rest.
 fn fingerprint(kv: &KeyValue) -> (i64, u32) {
     let numbers = [kv.create_revision, kv.version.max(1), kv.lease].map(i64::to_be_bytes);
-    (
-        kv.mod_revision,
-        crc32c_append(crc32c(&kv.value), numbers.as_flattened()),
-    )
+    let checksum = crc32c_append(crc32c(&kv.value), numbers.as_flattened());
+    (kv.mod_revision, checksum)
 }
 
 /// Returns the revision that was checked, and the keys that had a lease then.
@@ -29,11 +27,12 @@ pub(super) async fn check(
 ) -> Result<(i64, Leased)> {
     let query = |revision| Query::new(KeyRange::prefix(&[]), revision, Values::Whole);
     let mut history = source.history(query(revision)).await?;
-    let (revision, compacted) = (history.head.revision, history.head.compacted);
+    let revision = history.head.revision;
+    let compacted = history.head.compacted;
 
     let bar = progress::counted("reading the history", "revisions");
     let mut live: BTreeMap<Box<[u8]>, (i64, u32)> = BTreeMap::new();
-    let (mut changes, mut keys) = (0, 0);
+    let mut changes = 0;
     while let Some(batch) = history.next().await? {
         for kv in &batch {
             match kv.version {
@@ -55,6 +54,7 @@ pub(super) async fn check(
     let bar = progress::counted("checking", "keys");
     bar.set_length(live.len() as u64);
     let mut leased = Leased::new();
+    let mut keys = 0;
     while let Some(batch) = current.next().await? {
         for kv in &batch {
             if kv.lease != 0 {
@@ -69,7 +69,8 @@ pub(super) async fn check(
                 Some((last, _)) => format!("differs from its last change, of revision {last}"),
                 None => "is missing from the history".to_owned(),
             };
-            let (key, modified) = (quoted(&kv.key), kv.mod_revision);
+            let key = quoted(&kv.key);
+            let modified = kv.mod_revision;
             findings.add(
                 Kind::History,
                 format!("key {key} of revision {modified} {problem}"),

@@ -78,9 +78,10 @@ fn walk(path: &str, a: Part<'_>, b: Part<'_>, fields: &mut Vec<Field>) {
             for name in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
                 let is_word = name.starts_with(|c: char| c.is_ascii_alphabetic())
                     && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-                let path = match is_word {
-                    true => format!("{path}.{name}"),
-                    false => format!("{parent}[{}]", one_line(name)),
+                let path = if is_word {
+                    format!("{path}.{name}")
+                } else {
+                    format!("{parent}[{}]", one_line(name))
                 };
                 walk(&path, a.get(name), b.get(name), fields);
             }

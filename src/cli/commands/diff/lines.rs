@@ -12,20 +12,25 @@ const CONTEXT_CHARS: usize = 40;
 /// enough to be shown whole.
 pub(super) fn changed(a: &str, b: &str) -> Vec<String> {
     let mut shown = Vec::new();
-    if [a, b].map(|it| it.escape_debug().count() + 2 <= LINE_CHARS_MAX) == [true; 2] {
+    let is_short = |text: &str| text.escape_debug().count() + 2 <= LINE_CHARS_MAX;
+    if is_short(a) && is_short(b) {
         return shown;
     }
 
     let [a, b] = [a, b].map(|text| Vec::from_iter(text.split('\n')));
-    let (mut i, mut j) = (0, 0);
+    let mut i = 0;
+    let mut j = 0;
     while (i < a.len() || j < b.len()) && shown.len() <= LINES_MAX {
-        let (old, new) = (&a[i.min(a.len())..], &b[j.min(b.len())..]);
+        let old = &a[i.min(a.len())..];
+        let new = &b[j.min(b.len())..];
+
         // Find the fewest lines to skip until the texts agree again, or both have ended.
         let mut skips =
             (0..=LINES_MAX).flat_map(|sum| (0..=sum).map(move |removed| (removed, sum - removed)));
         let skip = skips.find(|(removed, added)| old.get(*removed) == new.get(*added));
         let (removed, added) = skip.unwrap_or((LINES_MAX / 2 + 1, LINES_MAX + 1));
-        let (old, new) = (&old[..removed.min(old.len())], &new[..added.min(new.len())]);
+        let old = &old[..removed.min(old.len())];
+        let new = &new[..added.min(new.len())];
 
         for (sign, first, lines, others) in [('-', i, old, new), ('+', j, new, old)] {
             for (at, line) in lines.iter().enumerate() {
@@ -35,7 +40,8 @@ pub(super) fn changed(a: &str, b: &str) -> Vec<String> {
         }
 
         let common = usize::from(skip.is_some());
-        (i, j) = (i + old.len() + common, j + new.len() + common);
+        i += old.len() + common;
+        j += new.len() + common;
     }
 
     if shown.len() > LINES_MAX {
@@ -48,7 +54,8 @@ pub(super) fn changed(a: &str, b: &str) -> Vec<String> {
 /// Returns a line, or the part of a long one in which it first differs from `other`.
 fn excerpt(line: &str, other: &str) -> String {
     let same = line.chars().zip(other.chars()).take_while(|(a, b)| a == b);
-    let start = (line.char_indices()).nth(same.count().saturating_sub(CONTEXT_CHARS));
+    let skipped_chars = same.count().saturating_sub(CONTEXT_CHARS);
+    let start = line.char_indices().nth(skipped_chars);
     match start.filter(|(at, _)| *at > 0 && line.len() > LINE_CHARS_MAX) {
         Some((at, _)) => format!("...{}", printable(&line.as_bytes()[at..], LINE_CHARS_MAX)),
         None => printable(line.as_bytes(), LINE_CHARS_MAX),

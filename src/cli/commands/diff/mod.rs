@@ -8,7 +8,7 @@ mod fields;
 mod lines;
 mod report;
 
-use super::decryption::DecryptionArgs;
+use super::decryption::{Decryption, DecryptionArgs};
 use super::namespace::{NamespaceArgs, NamespaceFilter};
 use crate::cli::exit::exit_code;
 use crate::client::errors::error_message;
@@ -110,9 +110,11 @@ pub(crate) async fn run(args: DiffArgs) -> Result<()> {
 impl DiffArgs {
     /// Returns the name of an operand's source, that source, and the revision to read in it.
     fn side<'a>(&self, operand: &'a str) -> Result<(&'a str, Location, Option<i64>), UsageError> {
-        let parts = operand
-            .rsplit_once('@')
-            .filter(|_| !Path::new(operand).exists());
+        // The name of an existing file may contain an @.
+        let parts = match operand.rsplit_once('@') {
+            Some(parts) if !Path::new(operand).exists() => Some(parts),
+            _ => None,
+        };
         let name = parts.map_or(operand, |(name, _)| name);
         let location = self.source.named(name)?;
 
@@ -132,14 +134,15 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         bail!(UsageError::new("only one side can be standard input"));
     }
 
-    let mut decryption = args.decryption.open()?;
-    let mut namespace = NamespaceFilter::new(&args.namespace);
+    let decryption = args.decryption.open()?;
+    let namespace = NamespaceFilter::new(&args.namespace);
     let hash = HashCheck::unless(args.skip_hash_check);
-
+    let is_same_source = name_a == name_b && !location_a.is_archive();
     let source_a = Source::open(&location_a, hash).await?;
-    let source_b = match name_a == name_b && !location_a.is_archive() {
-        true => None,
-        false => Some(Source::open(&location_b, hash).await?),
+    let source_b = if is_same_source {
+        None
+    } else {
+        Some(Source::open(&location_b, hash).await?)
     };
     for source in [&source_a].into_iter().chain(&source_b) {
         source.warn_of_others().await;
@@ -162,66 +165,97 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         bar.set_length(count);
     }
 
-    let objects = (!args.keys_only).then_some(args.objects);
     let origins = [(&source_a, &a), (source_b, &b)].map(|(source, records)| Origin {
         source: source.name(),
         revision: records.head.revision,
     });
-    let mut report = Report::begin(args.output.format, objects, &origins)?;
-
-    let (mut a, mut b) = (Side::new(a), Side::new(b));
-    let has_kine = source_a.is_kine().await? || source_b.is_kine().await?;
-    // kine replaces the ID of a lease with its TTL.
-    let lease = |kv: &KeyValue| {
-        if has_kine {
-            kv.lease.signum().abs()
-        } else {
-            kv.lease
-        }
+    let objects = (!args.keys_only).then_some(args.objects);
+    let mut comparison = Comparison {
+        report: Report::begin(args.output.format, objects, &origins)?,
+        has_kine: source_a.is_kine().await? || source_b.is_kine().await?,
+        namespace,
+        decryption,
+        is_empty: true,
+        is_different,
     };
 
-    let mut is_empty = true;
-    loop {
-        let order = match (a.peek().await?, b.peek().await?) {
-            (Some(old), Some(new)) => old.key.cmp(&new.key),
-            (Some(_), None) => Ordering::Less,
-            (None, Some(_)) => Ordering::Greater,
-            (None, None) => break,
-        };
-        let mut old = order.is_le().then(|| a.pop()).transpose()?.flatten();
-        let mut new = order.is_ge().then(|| b.pop()).transpose()?.flatten();
+    let mut a = Side::new(a);
+    let mut b = Side::new(b);
+    while let Some(order) = next_order(&mut a, &mut b).await? {
+        let old = if order.is_le() { a.pop()? } else { None };
+        let new = if order.is_ge() { b.pop()? } else { None };
         bar.inc(u64::from(new.is_some()));
-
-        let is_selected = |kv: &KeyValue| {
-            let is_internal = has_kine && order.is_ne() && kine::is_internal(&kv.key);
-            !is_internal && namespace.selects(&kv.key)
-        };
-        if !old.as_ref().or(new.as_ref()).is_some_and(is_selected) {
-            continue;
-        }
-        is_empty = false;
-
-        old.iter_mut()
-            .chain(&mut new)
-            .for_each(|kv| decryption.apply(kv));
-        match (&old, &new) {
-            (Some(old), Some(new)) if old.value == new.value && lease(old) == lease(new) => {
-                report.add_unchanged();
-            }
-            _ => {
-                *is_different = true;
-                report.add(old.as_ref(), new.as_ref())?;
-            }
-        }
+        comparison.add(old, new)?;
     }
-
     bar.finish_and_clear();
-    report.finish()?;
-    decryption.finish();
-    if !namespace.finish() && is_empty {
-        progress::warn("neither side has a key to compare: check the sources and --prefix");
+    comparison.finish()
+}
+
+/// Compares the two versions of each key, and reports the result.
+struct Comparison<'a> {
+    report: Report,
+    has_kine: bool,
+    namespace: NamespaceFilter<'a>,
+    decryption: Decryption,
+    /// Whether no key has been selected so far.
+    is_empty: bool,
+    /// The caller needs this even if an error ends the comparison.
+    is_different: &'a mut bool,
+}
+
+impl Comparison<'_> {
+    fn add(&mut self, mut old: Option<KeyValue>, mut new: Option<KeyValue>) -> Result<()> {
+        let Some(KeyValue { key, .. }) = old.as_ref().or(new.as_ref()) else {
+            return Ok(());
+        };
+        let is_on_one_side = old.is_none() || new.is_none();
+        let is_internal = self.has_kine && is_on_one_side && kine::is_internal(key);
+        if is_internal || !self.namespace.selects(key) {
+            return Ok(());
+        }
+        self.is_empty = false;
+
+        for kv in old.iter_mut().chain(&mut new) {
+            self.decryption.apply(kv);
+        }
+        if let (Some(old), Some(new)) = (&old, &new)
+            && old.value == new.value
+            && self.is_same_lease(old.lease, new.lease)
+        {
+            self.report.add_unchanged();
+            return Ok(());
+        }
+        *self.is_different = true;
+        self.report.add(old.as_ref(), new.as_ref())
     }
-    Ok(())
+
+    /// kine replaces the ID of a lease with its TTL, so only the presence of one can be compared.
+    fn is_same_lease(&self, old: i64, new: i64) -> bool {
+        if self.has_kine {
+            (old == 0) == (new == 0)
+        } else {
+            old == new
+        }
+    }
+
+    fn finish(self) -> Result<()> {
+        self.report.finish()?;
+        self.decryption.finish();
+        if !self.namespace.finish() && self.is_empty {
+            progress::warn("neither side has a key to compare: check the sources and --prefix");
+        }
+        Ok(())
+    }
+}
+
+/// Compares the next keys of both sides, unless both have ended. A side that has ended sorts last.
+async fn next_order(a: &mut Side, b: &mut Side) -> Result<Option<Ordering>> {
+    Ok(match (a.peek().await?, b.peek().await?) {
+        (Some(old), Some(new)) => Some(old.key.cmp(&new.key)),
+        (Some(_), None) => Some(Ordering::Less),
+        (None, Some(_)) => Some(Ordering::Greater),
+        (None, None) => None,
+    })
 }
 
 /// The remaining keys of one side.

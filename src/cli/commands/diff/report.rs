@@ -85,7 +85,8 @@ impl Report {
                 }
             }
             Format::Json => {
-                let (a, b) = (one_line(a), one_line(b));
+                let a = one_line(a);
+                let b = one_line(b);
                 write!(out, "{{\"a\":{a},\"b\":{b},\"differences\":[")?;
             }
             Format::Yaml => write!(out, "{}differences:", yaml(&header)?)?,
@@ -152,8 +153,10 @@ impl Report {
 
     /// Returns a value if it is plain text that may be shown.
     fn text<'a>(&self, kv: &'a KeyValue) -> Option<&'a str> {
-        let is_shown = !self.objects?.hides(kv) && kubernetes::decode(&kv.value).is_none();
-        str::from_utf8(&kv.value).ok().filter(|_| is_shown)
+        if self.objects?.hides(kv) || kubernetes::decode(&kv.value).is_some() {
+            return None;
+        }
+        str::from_utf8(&kv.value).ok()
     }
 
     fn version(&self, kv: &KeyValue) -> Version {
@@ -202,7 +205,10 @@ fn details(difference: &Difference, is_same_value: bool) -> String {
         format!("    {name}: {a} -> {b}\n")
     };
     let block = |name: &str, lines: &[String]| {
-        (!lines.is_empty()).then(|| format!("    {name}:\n      {}\n", lines.join("\n      ")))
+        if lines.is_empty() {
+            return None;
+        }
+        Some(format!("    {name}:\n      {}\n", lines.join("\n      ")))
     };
 
     let mut text = block("value", &difference.lines).unwrap_or_default();

@@ -79,7 +79,8 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         ));
     }
 
-    let (mut printer, dialer) = (Printer::new(&args.print)?, Dialer::new(&args.client)?);
+    let mut printer = Printer::new(&args.print)?;
+    let dialer = Dialer::new(&args.client)?;
     let mut client = dialer.connect().await?;
 
     if args.range.range_end.is_some() && !args.is_range_meant && !args.dry_run {
@@ -100,13 +101,18 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         }
         found => found?,
     };
-    let (total, mut done) = (found.count, DeleteRangeResponse::default());
-    done.header = found.header;
+    let total = found.count;
+    let mut done = DeleteRangeResponse {
+        header: found.header,
+        ..DeleteRangeResponse::default()
+    };
 
     if args.dry_run {
         progress::note("dry run: nothing was deleted");
         done.deleted = total;
-    } else if let Some(rate) = args.rate.filter(|_| !range.range_end.is_empty()) {
+    } else if let Some(rate) = args.rate
+        && !range.range_end.is_empty()
+    {
         let outcome = in_batches(&dialer, client, range, rate, total, &mut done).await;
         outcome.with_context(|| format!("stopped after {} of {total} keys", done.deleted))?;
     } else if total > AT_ONCE_KEYS_MAX && !args.force {
@@ -140,9 +146,11 @@ async fn in_batches(
     done: &mut DeleteRangeResponse,
 ) -> Result<()> {
     let bar = progress::counted("deleting", "keys");
-    (rest.keys_only, rest.limit) = (true, LISTED_KEYS);
+    rest.keys_only = true;
+    rest.limit = LISTED_KEYS;
     loop {
-        let (mut listing, mut keys) = (scan(dialer, &rest).await?, Vec::new());
+        let mut listing = scan(dialer, &rest).await?;
+        let mut keys = Vec::new();
         while let Some(batch) = listing.next().await? {
             keys.extend(batch.into_iter().map(|kv| kv.key));
         }
@@ -167,7 +175,8 @@ async fn in_batches(
                 client = dialer.connect_behind(&client).await.unwrap_or(client);
             };
 
-            (done.header, done.deleted) = (response.header, done.deleted + response.deleted);
+            done.header = response.header;
+            done.deleted += response.deleted;
             progress::advance(&bar, done.deleted as u64, total as u64);
             sleep_until(next).await;
         }

@@ -77,7 +77,8 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
         ..args.range.request()?
     };
 
-    let (mut printer, dialer) = (Printer::new(&args.print)?, Dialer::new(&args.client)?);
+    let mut printer = Printer::new(&args.print)?;
+    let dialer = Dialer::new(&args.client)?;
     let client = dialer.connect().await?;
 
     // Only MODIFY has another name in the API.
@@ -90,7 +91,8 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
                  the range, or sort the output of `kvtool dump`"
             )));
         }
-        (request.sort_target, request.sort_order) = (target.into(), order.into());
+        request.sort_target = target.into();
+        request.sort_order = order.into();
         request.limit = args.limit.unwrap_or_default();
     }
 
@@ -104,7 +106,8 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
     if request.revision == 0 {
         request.revision = page.header.unwrap_or_default().revision;
     }
-    let (mut left, mut rest) = (limit, None);
+    let mut left = limit;
+    let mut rest = None;
     while let Some(last) = page.kvs.last() {
         request.key = successor(&last.key);
         for kv in &page.kvs {

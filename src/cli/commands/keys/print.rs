@@ -61,9 +61,10 @@ impl Printer {
         }
 
         for c in String::from_utf8_lossy(bytes.as_ref()).chars() {
-            match c.is_control() && !matches!(c, '\n' | '\t') {
-                true => write!(self.out, "{}", c.escape_default())?,
-                false => write!(self.out, "{c}")?,
+            if c.is_control() && !matches!(c, '\n' | '\t') {
+                write!(self.out, "{}", c.escape_default())?;
+            } else {
+                write!(self.out, "{c}")?;
             }
         }
         writeln!(self.out)
@@ -81,7 +82,11 @@ impl Printer {
     }
 
     fn decode(&mut self, kv: &KeyValue) -> Option<Decoded> {
-        let objects = self.objects.filter(|_| !kv.value.is_empty())?;
+        let objects = self.objects?;
+        if kv.value.is_empty() {
+            return None;
+        }
+
         let mut plain = kv.clone();
         self.decryption.apply(&mut plain);
         objects.decode(&plain)
@@ -122,7 +127,9 @@ impl Printer {
             self.line(one_line(without_defaults(json)))?;
         } else {
             self.line(summary)?;
-            old.iter().try_for_each(|kv| self.pair(kv))?;
+            for kv in old {
+                self.pair(kv)?;
+            }
         }
         Ok(self.out.flush()?)
     }

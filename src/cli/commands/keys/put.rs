@@ -56,10 +56,11 @@ pub(crate) async fn run(args: PutArgs) -> Result<()> {
     let mut value = args.value.clone().unwrap_or_default().into_vec();
     if args.value.is_none() && !args.ignore_value {
         let mut input = tokio::io::stdin().take(INPUT_BYTES_MAX as u64 + 1);
-        let length = input.read_to_end(&mut value).await;
+        let read = input.read_to_end(&mut value).await;
+        let length = read.context("cannot read standard input")?;
         // A command that fails earlier in the pipe must not empty the key.
         ensure!(
-            (1..=INPUT_BYTES_MAX).contains(&length.context("cannot read standard input")?),
+            (1..=INPUT_BYTES_MAX).contains(&length),
             UsageError::new("standard input must have 1 byte to 64 MiB: for no value, give ''")
         );
     }

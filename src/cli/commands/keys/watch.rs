@@ -63,12 +63,14 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
         ..WatchCreateRequest::default()
     };
 
-    let (mut printer, dialer) = (Printer::new(&args.print)?, Dialer::new(&args.client)?);
+    let mut printer = Printer::new(&args.print)?;
+    let dialer = Dialer::new(&args.client)?;
     let mut client = dialer.connect().await?;
     let mut responses = open(&mut client, &watch).await;
 
     // A watch that has never been created fails at once.
-    let (mut backoff, mut is_working) = (Backoff::for_command(Duration::ZERO), false);
+    let mut backoff = Backoff::for_command(Duration::ZERO);
+    let mut is_working = false;
     loop {
         let response = match &mut responses {
             Ok(responses) => responses.message().await,
@@ -87,7 +89,9 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
             response => response?.context("the server closed the watch stream")?,
         };
 
-        (backoff, is_working) = (Backoff::for_command(RETRY_TIMEOUT), true);
+        backoff = Backoff::for_command(RETRY_TIMEOUT);
+        is_working = true;
+
         if let oldest @ 1.. = response.compact_revision {
             return Err(Error::Compacted).context(format!("the oldest revision is {oldest}"));
         }
@@ -97,7 +101,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
         }
 
         // Remember where to resume. The response that confirms the creation has the current
-        // revision, although older events may follow, so it counts only for a watch that starts now.
+        // revision, although older events may follow. So it counts only if the watch starts now.
         if let Some(last) = response.events.last().and_then(|event| event.kv.as_ref()) {
             watch.start_revision = last.mod_revision + 1;
             print(&mut printer, &response)?;
@@ -131,7 +135,9 @@ fn print(printer: &mut Printer, response: &WatchResponse) -> io::Result<()> {
             events.push(without_defaults(event));
         } else {
             printer.line(event.r#type().as_str_name())?;
-            (versions.into_iter().flatten()).try_for_each(|kv| printer.pair(kv))?;
+            for kv in versions.into_iter().flatten() {
+                printer.pair(kv)?;
+            }
         }
     }
 
