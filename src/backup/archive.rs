@@ -95,6 +95,7 @@ pub(super) fn create_folders(url: &str) -> std::io::Result<()> {
     let Some(directory) = location::directory(url) else {
         return Ok(());
     };
+
     let mut builder = DirBuilder::new();
     builder.recursive(true).mode(0o700);
     let create = |folder| builder.create(directory.join(folder));
@@ -116,7 +117,7 @@ impl Archive {
 
     /// Returns whether `url` names a directory that does not exist.
     pub(super) fn is_missing(url: &str) -> bool {
-        location::directory(url).is_some_and(|it| it.try_exists().is_ok_and(|exists| !exists))
+        location::directory(url).is_some_and(|path| path.try_exists().is_ok_and(|exists| !exists))
     }
 
     /// Like [`open`](Self::open), but creates a missing directory, and leaves it to the backup to
@@ -153,7 +154,9 @@ impl Archive {
     /// Returns whether an operand names an archive rather than another source.
     pub(crate) fn is_named_by(operand: &str) -> bool {
         let has_bases = |directory: &std::path::Path| directory.join(BASES).is_dir();
-        let has_scheme = location::SCHEMES.iter().any(|it| operand.starts_with(it));
+        let has_scheme = location::SCHEMES
+            .iter()
+            .any(|scheme| operand.starts_with(scheme));
         has_scheme || location::directory(operand).is_some_and(has_bases)
     }
 
@@ -162,6 +165,8 @@ impl Archive {
         create_folders(&self.url)?;
         let probe = Path::from("kvtool-probe");
         let create = || self.put_if_absent(&probe, "probe\n".into());
+
+        // A store that honors the condition cannot create the probe twice in a row.
         if create().await? && create().await? {
             Err(UsageError::new(format!(
                 "the store of {} ignores conditional writes (If-None-Match), so backups could \
@@ -181,11 +186,13 @@ impl Archive {
                 Err(object_store::Error::AlreadyExists { .. }) => {}
                 Err(error) => return Err(error.into()),
             }
+
             // S3 also reports a conflict when it has stored nothing and wants the request again.
             if self.has(path).await? {
                 return Ok(false);
             }
         }
+
         let reason = format!("{path} keeps conflicting with another request");
         Err(ArchiveError::store(reason))
     }
@@ -212,6 +219,7 @@ impl Archive {
             });
             wanted.try_collect()
         };
+
         let mut objects: Vec<_> = self.retries.retry(list).await?;
         objects.sort_unstable_by_key(|(number, _)| *number);
         Ok(objects)

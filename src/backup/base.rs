@@ -41,6 +41,7 @@ pub(super) async fn upload(
     let unique: u64 = rand::random();
     let prefix = path(BASES, first_segment);
     let object = format!("{prefix}-{unique:016x}.db.zst{suffix}");
+
     let encode = move || {
         let mut encoded = TemporaryFile::new(Path::new(""))?;
         snapshot.rewind()?;
@@ -50,6 +51,7 @@ pub(super) async fn upload(
     };
     let encoded = spawn_blocking(encode).await?;
     let (hash, encoded) = encoded.context("cannot compress the base")?;
+
     let upload = with_refusal(archive.store.put_multipart(&object.as_str().into())).await;
     let mut upload = upload.map_err(ArchiveError::from)?;
     let sent = async {
@@ -68,8 +70,10 @@ pub(super) async fn upload(
         let completed = with_refusal(upload.complete()).await;
         Result::<_>::Ok(completed.map_err(ArchiveError::from)?)
     };
+
     if let Err(error) = sent.await {
-        // The store is probably unreachable, and the first error says more.
+        // A failure to abort is ignored: the store is probably unreachable, and the first error
+        // says more.
         let _ = upload.abort().await;
         return Err(error);
     }
@@ -86,6 +90,7 @@ pub(super) fn open(archive: &Archive, keys: &Identities, base: &Base) -> Result<
         let copied = io::copy(&mut decoder, &mut output).and_then(|_| output.flush());
         copied.with_context(|| format!("cannot unpack {}", base.object))
     });
+
     // Corruption looks like a wrong key or a bad compression, so the hash is reported first.
     download.finish(base)?;
     decoded?;
@@ -123,8 +128,10 @@ impl Download {
     }
 
     fn finish(mut self, base: &Base) -> Result<(), ArchiveError> {
+        // The hash covers the whole object, so whatever the caller has left is read now.
         let mut rest = vec![0; BUFFER_BYTES];
         while self.failure.is_none() && self.read(&mut rest).is_ok_and(|count| count > 0) {}
+
         match self.failure {
             Some(error) => Err(error),
             None if hex(self.hash.finish()) == base.sha256 => Ok(()),

@@ -45,6 +45,7 @@ impl Period {
                     let reason =
                         "the base of its timeline is unknown, or it is from another archive";
                     let problem = ArchiveError::corrupt(path(LOG, last), reason);
+                    // The segment belongs to a later timeline, whose other segments need no read.
                     if (self.end.number + 1..last).contains(&header.timeline.first_segment) {
                         last = header.timeline.first_segment;
                     }
@@ -74,15 +75,18 @@ impl Catalog {
     /// Reads an archive that may be empty.
     pub(super) async fn read(archive: &Archive) -> Result<Self> {
         let mut index = archive.numbers(INDEX, 0).await?;
-        // The last entry of the index may be one ahead of the log.
+        // An entry of the index is written before its segment, so the last one may be ahead of the
+        // log by one.
         let known = index.last().map_or(0, |number| number.saturating_sub(1));
         let last_single = archive.numbers(LOG, known).await?.pop().unwrap_or(known);
         let last_merged = archive.list_merged(0).await?.pop();
         let last_segment = last_single.max(last_merged.map_or(0, |(span, _)| span.last));
+
         // A backup may have started a timeline between the listings.
-        let next = index.last().map_or(0, |it| it + 1);
+        let next = index.last().map_or(0, |number| number + 1);
         index.extend(archive.numbers(INDEX, next).await?);
         index.retain(|number| *number <= last_segment);
+
         let (mut announcing, mut problems) = read_index(archive, &index).await?;
         add_unindexed(archive, &mut announcing, last_segment).await?;
         let mut periods = Vec::<Period>::new();
@@ -96,12 +100,15 @@ impl Catalog {
                 lost_end: None,
             });
         }
+
+        // Each period ends before the timeline of the next one begins.
         let mut last = last_segment;
         for period in periods.iter_mut().rev() {
             period.find_end(archive, last).await?;
             problems.extend(period.lost_end.clone());
             last = period.end.timeline.first_segment.saturating_sub(1);
         }
+
         Ok(Self {
             periods,
             last_segment,
@@ -115,6 +122,7 @@ impl Catalog {
         if !catalog.periods.is_empty() {
             return Ok(catalog);
         }
+
         let problem = match catalog.problems.pop() {
             Some(problem) => Err(problem)?,
             None if catalog.last_segment > 0 => Err(ArchiveError::Missing(format!("{BASES}/")))?,
@@ -128,24 +136,32 @@ impl Catalog {
 
     /// Lists all objects, and adds the missing ones to the problems. Returns the archive's size.
     pub(crate) async fn find_missing(&mut self, archive: &Archive) -> Result<u64> {
-        let bases = archive.list(BASES, 0, |it| (it.location, it.size)).await?;
+        let bases = archive
+            .list(BASES, 0, |object| (object.location, object.size))
+            .await?;
         let spans = archive.spans(self.first_segment()).await?;
         let names: HashSet<&str> = bases.iter().map(|(_, it)| it.0.as_ref()).collect();
-        let find = |catalog: &Self| {
-            let absent = self.bases().filter(|it| !names.contains(&*it.object));
+
+        let missing_for = |catalog: &Self| {
+            let absent = self.bases().filter(|base| !names.contains(&*base.object));
             let absent = absent.map(|base| ArchiveError::Missing(base.object.clone()));
             let first = self.first_segment().max(catalog.first_segment());
             let gaps = gaps(&spans, first..=self.last_segment);
             let absent = absent.filter(|problem| !catalog.has_pruned(problem));
             Vec::from_iter(absent.chain(gaps.iter().map(missing)))
         };
-        if !find(self).is_empty() {
-            let problems = find(&Self::read(archive).await?);
+
+        // A prune may have deleted objects since this catalog was read. So an absent object counts
+        // as lost only if a newer catalog still needs it.
+        if !missing_for(self).is_empty() {
+            let problems = missing_for(&Self::read(archive).await?);
             self.problems.extend(problems);
         }
+
         let empty = bases.iter().filter(|(_, (_, bytes))| *bytes == 0);
         let empty = empty.map(|(_, (object, _))| ArchiveError::corrupt(object, "it is empty"));
         self.problems.extend(empty);
+
         let sizes = bases.iter().map(|(_, (_, bytes))| bytes);
         Ok(sizes.chain(spans.iter().map(|(_, bytes)| bytes)).sum())
     }
@@ -185,7 +201,8 @@ async fn read_index(
     while let Some((number, header)) = headers.next().await {
         match header {
             Ok(header) => announcing.extend(header.base.is_some().then_some((number, header))),
-            // Pruning deletes the entry before its segment.
+            // Pruning deletes an entry of the index before its segment. If both are gone, the
+            // segment was pruned rather than lost.
             Err(ArchiveError::Missing(_)) if !archive.has(&path(INDEX, number)).await? => {}
             Err(error) if error.is_data_loss() => problems.push(error),
             Err(error) => return Err(error),
@@ -204,7 +221,8 @@ async fn add_unindexed(
 ) -> Result<()> {
     let name_in = |header: &Header| header.base.as_ref().map(|base| base.object.clone());
     let known: HashSet<_> = announcing.values().filter_map(name_in).collect();
-    let bases = archive.list(BASES, 0, |it| String::from(it.location));
+
+    let bases = archive.list(BASES, 0, |object| String::from(object.location));
     let bases = bases.await?.into_iter();
     for (first, _) in bases.filter(|(_, name)| !known.contains(name)) {
         let mut headers = pin!(archive.headers(first..=last_segment));

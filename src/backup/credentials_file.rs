@@ -34,6 +34,7 @@ fn parse(text: &str, profile: &str) -> Option<AwsCredential> {
     let name_of =
         |line: &'_ str| Some(line.strip_prefix('[')?.split_once(']')?.0.trim().to_owned());
     lines.find(|line| name_of(line).is_some_and(|name| name == profile))?;
+
     let settings = lines.take_while(|line| !line.starts_with('['));
     let settings = Vec::from_iter(settings.filter_map(|line| line.split_once('=')));
     let value = |wanted: &str| {
@@ -42,6 +43,7 @@ fn parse(text: &str, profile: &str) -> Option<AwsCredential> {
         // A comment may follow the value.
         Some(value.split_whitespace().next()?.to_owned())
     };
+
     Some(AwsCredential {
         key_id: value("aws_access_key_id")?,
         secret_key: value("aws_secret_access_key")?,
@@ -54,7 +56,9 @@ impl CredentialProvider for Profile {
     type Credential = AwsCredential;
 
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
-        let credential = self.read().map_err(|it| failure_of("S3")(it.into()))?;
+        let credential = self
+            .read()
+            .map_err(|reason| failure_of("S3")(reason.into()))?;
         Ok(Arc::new(credential))
     }
 }

@@ -57,6 +57,7 @@ fn key_lines(path: &Path) -> Result<Vec<String>, UsageError> {
     let input = Input::open(path).and_then(Input::into_text);
     let text = input.and_then(|input| io::read_to_string(input.take(KEY_FILE_BYTES_MAX + 1)));
     let text = text.map_err(|error| failed(error.to_string()))?;
+
     let lines = text.split(['\n', '\r']).map(str::trim);
     let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
     match Vec::from_iter(lines.map(String::from)) {
@@ -86,19 +87,22 @@ fn recipient(text: &str) -> Result<Box<dyn Recipient + Send + Sync>, UsageError>
 impl RecipientArgs {
     /// Fails unless every given key can be used.
     pub(crate) fn load(&self) -> Result<Recipients, UsageError> {
-        let mut texts = Vec::from_iter(self.recipient.iter().map(|it| it.trim().to_owned()));
+        let mut texts = Vec::from_iter(self.recipient.iter().map(|text| text.trim().to_owned()));
         if let Some(path) = &self.recipients_file {
             texts.extend(key_lines(path)?);
         }
         texts.sort();
         texts.dedup();
+
         let all = texts.join(" ");
-        let keys = texts.iter().map(|it| recipient(it));
+        let keys = texts.iter().map(|text| recipient(text));
         let recipients = Recipients {
             keys: keys.collect::<Result<_, _>>()?,
             id: (!texts.is_empty()).then(|| sha256(format!("recipients {all}").as_bytes())),
             fingerprint_key: hmac::Key::new(hmac::HMAC_SHA256, all.as_bytes()),
         };
+
+        // Encrypting nothing shows whether the keys can be used together.
         let tried = recipients.encode(io::empty(), io::sink());
         tried.map_err(|error| UsageError::new(format!("cannot use the recipients: {error}")))?;
         Ok(recipients)
@@ -111,6 +115,7 @@ impl Recipients {
         if self.keys.is_empty() {
             return zstd::stream::copy_encode(input, output, COMPRESSION_LEVEL);
         }
+
         let keys = self.keys.iter().map(|key| &**key as &dyn Recipient);
         let encryptor = Encryptor::with_recipients(keys).map_err(io::Error::other)?;
         let mut output = encryptor.wrap_output(output)?;
@@ -151,6 +156,7 @@ impl Identities {
         if !is_encrypted {
             return Ok(Box::new(zstd::Decoder::new(input)?));
         }
+
         let keys = self.keys.iter().map(|key| &**key as &dyn Identity);
         let flag = self.flag;
         match Decryptor::new(input)?.decrypt(keys) {

@@ -38,7 +38,7 @@ impl BackupError {
     }
 
     /// Returns whether the archive lacks the state, so that neither a retry nor another key helps.
-    /// The store can bring a cold object back.
+    /// A cold object does not count, because the store can bring it back.
     pub(crate) fn lacks_state(&self) -> bool {
         use ArchiveError::{Corrupt, Missing, NotCovered};
         matches!(
@@ -141,7 +141,8 @@ impl ArchiveError {
 
     /// Returns whether the error lasts until the process is started with other variables.
     pub(super) fn needs_restart(&self) -> bool {
-        let has_token = std::env::var_os("AWS_SESSION_TOKEN").is_some_and(|it| !it.is_empty());
+        let has_token =
+            std::env::var_os("AWS_SESSION_TOKEN").is_some_and(|token| !token.is_empty());
         matches!(self, Self::Expired(_)) && has_token
     }
 
@@ -184,10 +185,11 @@ impl Display for StoreError {
         if !text.contains(&root) {
             text = format!("{root}: {text}");
         }
+
         // The signature in an Azure URL is a credential.
         let mut parts = text.split("sig=");
         let mut shown = parts.next().unwrap_or_default().to_owned();
-        shown.extend(parts.map(|it| it.trim_start_matches(|c| c != '&' && c != ' ')));
+        shown.extend(parts.map(|part| part.trim_start_matches(|c| c != '&' && c != ' ')));
         f.write_str(&printable(shown.as_bytes(), CAUSE_CHARS_MAX))
     }
 }

@@ -55,6 +55,7 @@ impl ExternalAccount {
                  `gcloud iam workload-identity-pools create-cred-config --credential-source-file`"
             ))?;
         }
+
         let account = Self {
             config,
             client: Connector.connect(options)?,
@@ -73,6 +74,7 @@ impl ExternalAccount {
             let name = field("/credential_source/format/subject_token_field_name")?;
             subject = text(&serde_json::from_str(&subject)?, &format!("/{name}"))?.to_owned();
         }
+
         let fields = [
             ("grant_type", GRANT_TYPE),
             ("requested_token_type", TOKEN_TYPE),
@@ -104,16 +106,19 @@ impl ExternalAccount {
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
         let response = self.post(request, self.exchange_form()?).await?;
         let token = text(&response, "/access_token")?;
+
+        // Without a service account to impersonate, the exchanged token is used as it is.
         let Ok(url) = text(&self.config, "/service_account_impersonation_url") else {
             let seconds = response["expires_in"].as_u64().unwrap_or(LIFETIME_SECONDS);
             return Ok((token.to_owned(), seconds.min(LIFETIME_SECONDS)));
         };
+
         let request = hyper::Request::post(url)
             .header(CONTENT_TYPE, "application/json")
             .header(AUTHORIZATION, format!("Bearer {token}"));
         let body = json!({"scope": [SCOPE], "lifetime": format!("{LIFETIME_SECONDS}s")});
         let response = self.post(request, body.to_string()).await?;
-        let end = text(&response, "/expireTime").and_then(|it| Ok(it.parse::<Time>()?));
+        let end = text(&response, "/expireTime").and_then(|time| Ok(time.parse::<Time>()?));
         let seconds = end.map_or(LIFETIME_SECONDS, |end| end.since(Time::now()).as_secs());
         let token = text(&response, "/accessToken")?;
         Ok((token.into(), seconds.min(LIFETIME_SECONDS)))
@@ -129,6 +134,7 @@ impl CredentialProvider for ExternalAccount {
         if let Some((credential, _)) = token.as_ref().filter(|(_, end)| Instant::now() < *end) {
             return Ok(credential.clone());
         }
+
         let (bearer, seconds) = self.fetch().await.map_err(failure_of("GCS"))?;
         let end = Instant::now() + Duration::from_secs(seconds) / 2;
         let (credential, _) = token.insert((GcpCredential { bearer }.into(), end));

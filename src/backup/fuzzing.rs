@@ -15,7 +15,8 @@ pub(crate) fn archive_index(input: &[u8]) -> bool {
     if let Some(span) = Span::of(&name) {
         assert!(span.is_merged() && span.path().as_ref() == name);
     }
-    let is_name = [LOG, MERGED, BASES, INDEX].map(|it| number_of(it, &name).is_some());
+    let is_name = [LOG, MERGED, BASES, INDEX].map(|folder| number_of(folder, &name).is_some());
+
     let table = zstd::encode_all(input, 1).expect("writing to memory cannot fail");
     let line = format!("kvtool-merged {FORMAT} {}\n", table.len());
     let is_object = [[line.as_bytes(), &table].concat(), input.to_vec()].map(|object| {
@@ -29,10 +30,12 @@ pub(crate) fn archive_index(input: &[u8]) -> bool {
 
 pub(crate) fn archive_index_seeds() -> Vec<Vec<u8>> {
     let segments = [1, 2].map(|number| segment(number, &[]));
-    let table = segments.iter().map(|it| [&it.lines[..], b"0\n"].concat());
+    let table = segments
+        .iter()
+        .map(|segment| [&segment.lines[..], b"0\n"].concat());
     let table = Vec::from_iter(table).concat();
     let object = merged::encode(segments.into()).expect("writing to memory cannot fail");
-    let names = [SPAN.path(), path(INDEX, 7)].map(|it| it.as_ref().into());
+    let names = [SPAN.path(), path(INDEX, 7)].map(|name| name.as_ref().into());
     [vec![table, object.concat()], names.into()].concat()
 }
 
@@ -45,13 +48,14 @@ pub(crate) fn archive_segment(input: &[u8]) -> bool {
         return false;
     };
     assert_eq!([&segment.lines[..], &segment.records].concat(), object);
+
     let mut records = &segment.records[..];
     loop {
         match Record::read(&mut records) {
             Ok(Some(record)) => {
                 let mut again = Vec::new();
                 record.write(&mut again);
-                assert!(Record::read(&mut &again[..]).is_ok_and(|it| it == Some(record)));
+                assert!(Record::read(&mut &again[..]).is_ok_and(|read| read == Some(record)));
             }
             end => return end.is_ok(),
         }
@@ -68,6 +72,7 @@ pub(crate) fn archive_segment_seeds() -> Vec<Vec<u8>> {
     });
     record.ttls.insert(7, 60);
     record.write(&mut records);
+
     let Segment { lines, .. } = segment(1, &records);
     let line = lines.splitn(2, |byte| *byte == b'\n').last();
     vec![[line.unwrap_or_default(), &records].concat()]

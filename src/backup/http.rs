@@ -87,8 +87,10 @@ pub(super) async fn with_refusal<T>(
 ) -> object_store::Result<T> {
     use object_store::Error::{AlreadyExists, Generic, NotFound, Precondition};
     use object_store::Error::{PermissionDenied, Unauthenticated};
+
     let noting = async { (operation.await, LAST_REFUSAL.with(Cell::get)) };
     let (mut result, refusal) = LAST_REFUSAL.scope(Cell::new(None), noting).await;
+
     if let Some(refusal) = refusal
         && let Err(Generic { source, .. } | NotFound { source, .. })
         | Err(AlreadyExists { source, .. } | Precondition { source, .. })
@@ -125,15 +127,18 @@ fn build(options: &ClientOptions) -> Result<reqwest::Client, BoxError> {
         let text = value(key).unwrap_or_default().to_ascii_lowercase();
         ["true", "1", "on", "yes", "y"].contains(&&*text)
     };
+
     let mut builder = reqwest::Client::builder()
         .user_agent(concat!("kvtool/", env!("CARGO_PKG_VERSION")))
         .connect_timeout(CONNECT_TIMEOUT)
         .http1_only()
         .https_only(!is_on(Key::AllowHttp));
     if let Some(url) = value(Key::ProxyUrl) {
-        let excluded = value(Key::ProxyExcludes).and_then(|it| reqwest::NoProxy::from_string(&it));
+        let excluded =
+            value(Key::ProxyExcludes).and_then(|hosts| reqwest::NoProxy::from_string(&hosts));
         builder = builder.proxy(reqwest::Proxy::all(url)?.no_proxy(excluded));
     }
+
     let mut pem = authorities()?;
     pem.extend(value(Key::ProxyCaCertificate).unwrap_or_default().bytes());
     let trust = match is_on(Key::AllowInvalidCertificates) {
@@ -149,11 +154,12 @@ fn build(options: &ClientOptions) -> Result<reqwest::Client, BoxError> {
 
 /// Returns the CAs that `AWS_CA_BUNDLE` names, or else those of the system.
 fn authorities() -> Result<Vec<u8>, BoxError> {
-    let variable = |name| env::var_os(name).filter(|it| !it.is_empty());
+    let variable = |name| env::var_os(name).filter(|value| !value.is_empty());
     if let Some(file) = variable("AWS_CA_BUNDLE") {
         let failed = |error| format!("cannot read AWS_CA_BUNDLE {}: {error}", file.display());
         return Ok(fs::read(&file).map_err(failed)?);
     }
+
     let directories = variable("SSL_CERT_DIR").unwrap_or_default();
     let entries = env::split_paths(&directories).flat_map(fs::read_dir);
     let files = entries.flatten().flatten().map(|entry| entry.path());
@@ -169,6 +175,8 @@ impl HttpService for Client {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let (mut head, body) = request.into_parts();
         let bytes = body.content_length();
+
+        // Each piece of the body that the connection takes is reported as progress.
         let (progress, mut moved) = watch::channel(());
         let reporter = progress.clone();
         let chunks = axum::body::Body::new(body).into_data_stream();
@@ -181,6 +189,8 @@ impl HttpService for Client {
                 reqwest::Body::wrap_stream(pieces)
             }
         };
+
+        // The wait for the response starts again whenever the upload makes progress.
         let request = hyper::Request::from_parts(head, body).try_into();
         let mut sending = Box::pin(self.0.execute(request.map_err(classify)?));
         let draining = bytes.min(BUFFERED_BYTES_MAX) / SLOWEST_RATE;
@@ -191,15 +201,18 @@ impl HttpService for Client {
                 has_moved = timeout(stall_timeout, moved.changed()) => drop(has_moved.map_err(stalled)?),
             }
         };
+
         let (head, body) = hyper::Response::<reqwest::Body>::from(response).into_parts();
         let chunks = reqwest::Response::from(hyper::Response::new(body)).bytes_stream();
         // The time counts only while the caller waits, because it may read another response first.
         let chunks = stream::try_unfold(chunks.boxed(), async |mut chunks| {
             let chunk = timeout(STALL_TIMEOUT, chunks.try_next()).await;
             let chunk = chunk.map_err(stalled)?.map_err(classify)?;
-            Ok(chunk.map(|it| (it, chunks)))
+            Ok(chunk.map(|chunk| (chunk, chunks)))
         });
         let mut body = HttpResponseBody::new(Chunks(Mutex::new(chunks.boxed())));
+
+        // The body of an error says why the request was refused. It is read here, and put back.
         if head.status.is_client_error() || head.status.is_server_error() {
             let bytes = body.bytes().await?;
             note(Some(Refusal::of_response(head.status.as_u16(), &bytes)));

@@ -39,6 +39,7 @@ pub(crate) struct CredentialArgs {
 /// Returns the directory that `url` names, if it names one.
 pub(super) fn directory(url: &str) -> Option<&Path> {
     let path = url.strip_prefix("file://").unwrap_or(url);
+
     // `s3:bucket` and `s3//bucket` are mistyped URLs, and must not become a local directory.
     let first = path.split('/').next().unwrap_or_default();
     let begins_with = |scheme: &&str| path.starts_with(&scheme.replace(':', ""));
@@ -57,12 +58,12 @@ fn settings<'a, K: FromStr>(variables: &'a Variables, prefix: &str) -> Vec<(K, &
 }
 
 fn variable<'a>(variables: &'a Variables, name: &str) -> Option<&'a str> {
-    let (_, value) = variables.iter().find(|(it, _)| it == name)?;
+    let (_, value) = variables.iter().find(|(key, _)| key == name)?;
     value.to_str().filter(|value| !value.is_empty())
 }
 
-/// Returns the profile in AWS's credentials file, if there is such a file. The one in the home
-/// directory gives way to the instance's credentials.
+/// Returns the profile in AWS's credentials file, if there is such a file. With the instance's
+/// credentials, the file in the home directory is ignored.
 fn profile(variables: &Variables, uses_instance: bool) -> Option<Profile> {
     let named = variable(variables, "AWS_SHARED_CREDENTIALS_FILE").map(Into::into);
     let usual = variable(variables, "HOME").map(|home| Path::new(home).join(".aws/credentials"));
@@ -126,10 +127,12 @@ impl CredentialArgs {
                       az://CONTAINER/PATH; AWS_ENDPOINT_URL selects an S3 server",
             )?,
         };
+
         let prefix = object_store::path::Path::parse(prefix)?;
         Ok(Arc::new(PrefixStore::new(store, prefix)))
     }
 
+    /// Fails if there are no credentials, unless those of the cloud instance may be used.
     fn require(self, has_credentials: bool, variables: &str) -> Result<()> {
         if has_credentials || self.instance_credentials {
             return Ok(());
@@ -146,13 +149,14 @@ impl CredentialArgs {
         for (key, value) in settings(variables, "AWS_") {
             builder = builder.with_config(key, value);
         }
+
         let has = |key| builder.get_config_value(&key).is_some();
         let has_key = has(S3::AccessKeyId) && has(S3::SecretAccessKey);
         let has_token = has(S3::WebIdentityTokenFile) && has(S3::RoleArn);
         let has_checksum = has(S3::Checksum);
         let has_token_file = has(S3::WebIdentityTokenFile);
         let sts = builder.get_config_value(&S3::StsEndpoint);
-        if has_token && !has_key && sts.is_some_and(|it| !it.starts_with("https://")) {
+        if has_token && !has_key && sts.is_some_and(|url| !url.starts_with("https://")) {
             Err("AWS_ENDPOINT_URL_STS must be an https:// URL")?;
         }
         match profile(variables, self.instance_credentials) {
@@ -167,14 +171,17 @@ impl CredentialArgs {
                 "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_SHARED_CREDENTIALS_FILE",
             )?,
         }
+
         // A bucket with Object Lock refuses an upload without a checksum.
         let calculation = variable(variables, "AWS_REQUEST_CHECKSUM_CALCULATION");
         if !has_checksum && !calculation.is_some_and(|it| it.eq_ignore_ascii_case("when_required"))
         {
             builder = builder.with_checksum_algorithm(Checksum::SHA256);
         }
+
         check_endpoint(builder.get_config_value(&S3::Endpoint))?;
         check_endpoint(builder.get_config_value(&S3::S3Endpoint))?;
+
         let builder = builder.with_bucket_name(bucket).with_retry(retries());
         Ok(Arc::new(builder.with_http_connector(Connector).build()?))
     }
@@ -184,10 +191,12 @@ impl CredentialArgs {
         for (key, value) in settings(variables, "GOOGLE_") {
             builder = builder.with_config(key, value);
         }
+
         let has = |key| builder.get_config_value(&key).is_some();
         let has_account = has(Google::ServiceAccount) || has(Google::ServiceAccountKey);
         let has_credentials = has_account || has(Google::ApplicationCredentials);
         self.require(has_credentials, "GOOGLE_APPLICATION_CREDENTIALS")?;
+
         check_endpoint(builder.get_config_value(&Google::BaseUrl))?;
         if let Some(file) = builder.get_config_value(&Google::ApplicationCredentials)
             && !has_account
@@ -195,6 +204,7 @@ impl CredentialArgs {
         {
             builder = builder.with_credentials(Arc::new(account));
         }
+
         let builder = builder.with_bucket_name(bucket).with_retry(retries());
         Ok(Arc::new(builder.with_http_connector(Connector).build()?))
     }
@@ -204,6 +214,7 @@ impl CredentialArgs {
         for (key, value) in settings(variables, "AZURE_") {
             builder = builder.with_config(key, value);
         }
+
         let has = |key| builder.get_config_value(&key).is_some();
         let has_key = has(Azure::AccessKey) || has(Azure::SasKey) || has(Azure::Token);
         let has_secret = has(Azure::ClientSecret) || has(Azure::FederatedTokenFile);
@@ -213,6 +224,7 @@ impl CredentialArgs {
             (has_key || has_client) && kind.as_deref() != Some("managed_identity"),
             "AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY",
         )?;
+
         check_endpoint(builder.get_config_value(&Azure::Endpoint))?;
         let builder = builder.with_container_name(container).with_retry(retries());
         Ok(Arc::new(builder.with_http_connector(Connector).build()?))

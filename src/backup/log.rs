@@ -45,10 +45,13 @@ impl Archive {
 
     /// Lists the merged objects that reach the segment `first`, with their sizes, and remembers them.
     pub(super) async fn list_merged(&self, first: u64) -> Result<Vec<(Span, u64)>> {
-        let details =
-            |it: object_store::ObjectMeta| Some((Span::of(it.location.as_ref())?, it.size));
+        let details = |object: object_store::ObjectMeta| {
+            Some((Span::of(object.location.as_ref())?, object.size))
+        };
         let objects = self.list(MERGED, first, details).await?;
         let objects = Vec::from_iter(objects.into_iter().filter_map(|(_, object)| object));
+
+        // The listing replaces all that was known from `first` on.
         let mut known = self.merged.lock();
         known.split_off(&first);
         known.extend(objects.iter().map(|(span, _)| (span.last, *span)));
@@ -58,7 +61,10 @@ impl Archive {
     /// Lists all objects with segments from `first` on, with their sizes. They are in order, and a
     /// merged one precedes the single segments that it holds.
     pub(super) async fn spans(&self, first: u64) -> Result<Vec<(Span, u64)>> {
-        let singles = self.list(LOG, first, |it| it.size).await?.into_iter();
+        let singles = self
+            .list(LOG, first, |object| object.size)
+            .await?
+            .into_iter();
         let mut spans = Vec::from_iter(singles.map(|(number, size)| (Span::single(number), size)));
         spans.extend(self.list_merged(first).await?);
         spans.sort_unstable_by_key(|(span, _)| (span.first, Reverse(span.last)));
@@ -75,10 +81,14 @@ impl Archive {
     /// Returns the bases and the log from the segment `first` on, each with a text that changes when
     /// the object is altered.
     pub(super) async fn stamps(&self, first: u64) -> Result<HashMap<String, String>> {
-        let stamp = |it: object_store::ObjectMeta| {
-            let stamp = format!("{} {} {:?}", it.size, it.last_modified, it.e_tag);
-            (it.location.into(), stamp)
+        let stamp = |object: object_store::ObjectMeta| {
+            let stamp = format!(
+                "{} {} {:?}",
+                object.size, object.last_modified, object.e_tag
+            );
+            (object.location.into(), stamp)
         };
+
         let mut stamps = HashMap::new();
         for folder in [BASES, MERGED, LOG] {
             let listed = self.list(folder, first, stamp).await?;
@@ -107,7 +117,7 @@ impl Archive {
         match self.get(&span.path()).await {
             Err(missing @ ArchiveError::Missing(_)) if !span.is_merged() => {
                 let mut merged = self.list_merged(span.last).await?.into_iter();
-                let holder = merged.find(|(it, _)| it.first <= span.first);
+                let holder = merged.find(|(candidate, _)| candidate.first <= span.first);
                 let (span, _) = holder.ok_or(missing)?;
                 Ok((span, self.get(&span.path()).await?))
             }
@@ -171,6 +181,7 @@ fn split(
                 parsed => parsed,
             }],
         };
+
         // Parsing stops at a corrupt header. A caller that wants a later segment gets that error.
         let end = (segments.len() as u64 - 1).saturating_add(span.first);
         let wanted = end.min(*wanted.start())..=*wanted.end();

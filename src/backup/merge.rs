@@ -44,6 +44,7 @@ fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (V
             merges.extend(run.merge());
             run = Run::at(span.first);
         }
+
         if !span.is_merged() && span.first + TAIL_SEGMENTS > newest {
             break;
         }
@@ -52,9 +53,10 @@ fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (V
         } else {
             run = Run::at(span.last + 1);
         }
+
         // Single segments within a merged object are left over from an interrupted merge.
-        let within = rest.iter().take_while(|(it, _)| it.last <= span.last);
-        if within.clone().any(|(it, _)| !it.is_merged()) {
+        let within = rest.iter().take_while(|(later, _)| later.last <= span.last);
+        if within.clone().any(|(later, _)| !later.is_merged()) {
             merges.push(Merge { span, exists: true });
         }
         rest = &rest[within.count()..];
@@ -90,7 +92,8 @@ impl Run {
 }
 
 impl Merge {
-    /// Creates the object, and then deletes the single segments.
+    /// Creates the object, and then deletes the single segments. An object that this call has not
+    /// created is read and verified first, because it becomes the only copy of its segments.
     pub(super) async fn run(&self, archive: &Archive) -> Result<()> {
         let Self { span, exists } = *self;
         let numbers = span.first..=span.last;
@@ -98,10 +101,12 @@ impl Merge {
             let segments = archive.read([(span, numbers.clone())]);
             segments.try_for_each(async |_| Ok(())).await?;
         }
+
         let singles = numbers.map(|number| path(LOG, number));
         archive.delete(singles.collect(), || ()).await
     }
 
+    /// Creates the merged object. Returns `false` if it exists.
     async fn create(&self, archive: &Archive) -> Result<bool> {
         let segments = archive.segments(self.span.first..=self.span.last);
         let pieces = merged::encode(segments.try_collect().await?);

@@ -23,16 +23,17 @@ pub(super) fn encode(segments: Vec<Segment>) -> io::Result<Vec<Bytes>> {
         table.extend(format!("{}\n", segment.records.len()).bytes());
     }
     let table = zstd::encode_all(&table[..], zstd::DEFAULT_COMPRESSION_LEVEL)?;
+
     let line = format!("{MAGIC} {FORMAT} {}\n", table.len());
     let records = segments.into_iter().map(|segment| segment.records);
     let front = [line.into(), table.into()];
     Ok(front.into_iter().chain(records).collect())
 }
 
-/// Splits off a line of at most `LINE_BYTES_MAX`.
+/// Returns the first line and its length with the line feed, if that is at most `LINE_BYTES_MAX`.
 fn line(bytes: &[u8]) -> Option<(&str, usize)> {
     let mut front = bytes.iter().take(LINE_BYTES_MAX);
-    let length = front.position(|it| *it == b'\n')?;
+    let length = front.position(|byte| *byte == b'\n')?;
     Some((str::from_utf8(&bytes[..length]).ok()?, length + 1))
 }
 

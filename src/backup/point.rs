@@ -46,6 +46,7 @@ impl Target {
         }
     }
 
+    /// Returns whether a log that ends at a revision and a time is long enough for the state.
     fn is_reached_by(self, revision: i64, time: Time) -> bool {
         match self {
             Self::Latest => true,
@@ -91,6 +92,8 @@ impl Point {
                 None => Ok(point),
             };
         }
+
+        // The search starts at the newest base that is not after the target.
         let is_included = |base: &Base| target.includes(base.revision, base.time);
         point.bases.retain(is_included);
         let base = point.bases.last().unwrap_or(period.start());
@@ -109,6 +112,7 @@ impl Point {
             reached = (header.revision.max(base.revision), header.time);
             point.last_segment = header.number;
         }
+
         (point.revision, point.time) = match target {
             Target::Revision(revision) => (revision, seen.to),
             Target::Time(time) => (seen.revision, seen.to.min(time)),
@@ -127,7 +131,7 @@ impl Point {
     }
 }
 
-/// Adds to the error for a lost segment which revision does not need it.
+/// If `error` is the loss of a segment, adds to it the last `revision` that can still be restored.
 pub(super) fn intact_until(error: ArchiveError, revision: i64) -> BackupError {
     let error = BackupError::from(error);
     match error.data_loss() {
@@ -138,22 +142,29 @@ pub(super) fn intact_until(error: ArchiveError, revision: i64) -> BackupError {
 
 /// Returns the period that covers `target`, among all or only in one timeline.
 pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -> Result<&Period> {
-    let is_wanted = |it: &&Period| timeline.is_none_or(|number| number == it.end.timeline.number);
+    let is_wanted =
+        |period: &&Period| timeline.is_none_or(|number| number == period.end.timeline.number);
     let periods = Vec::from_iter(catalog.periods.iter().filter(is_wanted));
-    let has_begun = |it: &&Period| target.includes(it.start().revision, it.start().time);
-    let lasts = |it: &&Period| target.is_reached_by(it.end.revision, it.end.time);
+
+    let has_begun =
+        |period: &&Period| target.includes(period.start().revision, period.start().time);
+    let lasts = |period: &&Period| target.is_reached_by(period.end.revision, period.end.time);
     let covering = Vec::from_iter(periods.iter().copied().filter(has_begun).filter(lasts));
     match (&covering[..], target) {
         ([period], _) | ([.., period], Target::Latest) => return Ok(period),
         ([], _) => {}
         _ => {
-            let numbers = covering.iter().map(|it| it.end.timeline.number.to_string());
+            let numbers = covering
+                .iter()
+                .map(|period| period.end.timeline.number.to_string());
             let numbers = Vec::from_iter(numbers).join(" and ");
             let text =
                 format!("the timelines {numbers} each have that point: choose one with --timeline");
             return Err(UsageError::new(text).into());
         }
     }
+
+    // No period covers the target. If the one before it has lost its end, that is the reason.
     let before = periods.iter().copied().rfind(has_begun);
     if let Some(period) = before
         && let Some(problem) = &period.lost_end
@@ -161,8 +172,10 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
         return Err(intact_until(problem.clone(), period.end.revision));
     }
     let after = periods.iter().copied().find(lasts).map(Period::start);
-    let end = before.map(|it| format!("revision {} at {}", it.end.revision, it.end.time));
-    let start = after.map(|it| format!("revision {} at {}", it.revision, it.time));
+
+    let end =
+        before.map(|period| format!("revision {} at {}", period.end.revision, period.end.time));
+    let start = after.map(|base| format!("revision {} at {}", base.revision, base.time));
     let wanted = match target {
         Target::Latest => String::new(),
         Target::Time(time) => time.to_string(),

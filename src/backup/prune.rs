@@ -14,8 +14,8 @@ use serde::Serialize;
 use std::pin::pin;
 use std::time::Duration;
 
-/// The newest part of the kept time, as a divisor. No base in it is thinned out, and older bases
-/// stay at most that far apart.
+/// The kept time divided by this is the spacing of bases. No base that is younger than the spacing
+/// is thinned out, and thinning leaves no two bases further apart than it.
 const SPACING_DIVISOR: u32 = 7;
 /// Opening a segment takes about as long as applying this many bytes of its records.
 const SEGMENT_COST_BYTES: u64 = 4 << 10;
@@ -49,15 +49,20 @@ pub(crate) async fn prune(
         progress::note(text);
         return Ok(pruned);
     };
+
     let (merges, _) = merge::plan(archive, first_segment).await?;
-    let sizes = merges.iter().map(|it| it.span.last - it.span.first + 1);
+    let sizes = merges
+        .iter()
+        .map(|merge| merge.span.last - merge.span.first + 1);
     pruned.merged_segments = sizes.sum();
     if is_dry_run {
         return Ok(pruned);
     }
+
     create_folders(&archive.url)?;
     let bar = progress::counted("merging", "objects");
     bar.set_length(merges.len() as u64);
+    // A lost segment prevents only its own merge, so the other merges go on.
     let mut loss = None;
     for merge in merges {
         match merge.run(archive).await {
@@ -161,11 +166,14 @@ struct Pruner<'a> {
 impl Pruner<'_> {
     /// Reads `kept` and the log up to the base `last`, before the bases in between are deleted.
     async fn verify(&self, kept: &Base, last: &Base) -> Result<()> {
+        // `confirm` needs the index entry of `kept`, which an interrupted prune may have deleted.
         if !self.is_dry_run && !self.archive.has(&path(INDEX, kept.announced_in)).await? {
             self.archive.add_to_index(kept.announced_in).await?;
         }
+
         let (archive, base) = (self.archive.clone(), kept.clone());
         crate::task::spawn_blocking(move || base::check(&archive, &base)).await??;
+
         let mut previous = kept.previous.clone();
         let numbers = kept.first_segment..=last.announced_in;
         let mut segments = pin!(self.archive.segments(numbers));
@@ -179,9 +187,9 @@ impl Pruner<'_> {
     /// leaves no base that lacks its segments.
     async fn expire(&mut self, first: &Base) -> Result<()> {
         for folder in [INDEX, BASES, MERGED, LOG] {
-            let is_old = |it: object_store::ObjectMeta| {
-                let number = number_of(folder, it.location.as_ref())?;
-                (number < first.first_segment).then_some((it.location, it.size))
+            let is_old = |object: object_store::ObjectMeta| {
+                let number = number_of(folder, object.location.as_ref())?;
+                (number < first.first_segment).then_some((object.location, object.size))
             };
             // Old segments are deleted in ascending order. A paused backup that finds the next
             // number free then also finds its own last segment gone.
@@ -189,6 +197,9 @@ impl Pruner<'_> {
             let old = Vec::from_iter(objects.filter_map(|(_, object)| object));
             let is_empty = old.is_empty();
             self.delete(old).await?;
+
+            // Once the old entries of the index are gone, and before any base is deleted, make sure
+            // that no other program is deleting the base that stays.
             if folder == INDEX && !is_empty {
                 self.confirm(first).await?;
             }
@@ -206,21 +217,29 @@ impl Pruner<'_> {
         if !self.is_dry_run {
             self.verify(kept, others.last().unwrap_or(kept)).await?;
         }
+
         let mut objects = Vec::new();
         for base in others {
             let object = Path::from(base.object.as_str());
             let bytes = self.archive.size_of(&object).await.unwrap_or_default();
             objects.push((object, bytes));
         }
-        let entries = others.iter().map(|it| (path(INDEX, it.announced_in), 0));
+
+        // The order matters: first the index entries, then the check of `kept`, and then the bases.
+        let entries = others
+            .iter()
+            .map(|base| (path(INDEX, base.announced_in), 0));
         self.delete(entries.collect()).await?;
         self.confirm(kept).await?;
         self.pruned.thinned_bases += others.len() as u64;
         self.delete(objects).await
     }
 
-    /// Fails if another program has begun to delete `kept`. Each one first deletes the index entries
-    /// of its own bases and then calls this, so two that rely on each other's cannot both go on.
+    /// Fails if another program has begun to delete `kept`.
+    ///
+    /// Two programs that prune at once could each delete the base that the other one keeps. So each
+    /// first deletes the index entries of the bases that it will delete, and then calls this. At
+    /// least one of the two then misses the entry of its kept base, and stops.
     async fn confirm(&self, kept: &Base) -> Result<()> {
         for object in [path(INDEX, kept.announced_in), kept.object.as_str().into()] {
             if !self.is_dry_run && !self.archive.has(&object).await? {
@@ -238,6 +257,7 @@ impl Pruner<'_> {
         if self.is_dry_run {
             return Ok(());
         }
+
         let bar = progress::counted("deleting", "objects");
         bar.set_length(paths.len() as u64);
         Ok(self.archive.delete(paths, || bar.inc(1)).await?)

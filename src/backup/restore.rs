@@ -128,11 +128,13 @@ pub(crate) async fn plan(
         object: base.object.clone(),
         bytes: archive.size_of(&base.object.as_str().into()).await?,
     }];
+
     let numbers = base.first_segment..=point.last_segment;
     let spans = archive.spans(base.first_segment).await?;
     if let Some(gap) = gaps(&spans, numbers.clone()).first() {
         return Err(missing(gap).into());
     }
+
     let sizes: HashMap<_, _> = spans.into_iter().collect();
     needed.extend(archive.locate(numbers).map(|(span, _)| Needed {
         object: span.path().into(),
@@ -141,12 +143,14 @@ pub(crate) async fn plan(
     Ok((restored, needed))
 }
 
+/// Finds the state at `target`, and tells the user if another timeline may be the wanted one.
 async fn find(
     archive: &Archive,
     timeline: Option<u64>,
     target: Target,
 ) -> Result<(Restored, Point)> {
     let mut catalog = Catalog::read_existing(archive).await?;
+    // The log of an idle tenant ends early, and other objects record how long it stayed complete.
     if matches!(target, Target::Time(_)) && select(&catalog, timeline, target).is_err() {
         archive.add_idle_times(&mut catalog).await?;
     }
@@ -165,7 +169,13 @@ async fn find(
             ));
         }
     }
-    let highest = catalog.periods.iter().map(|it| it.end.revision).max();
+
+    // Clients can have seen the revisions of any timeline, so the bump starts from the highest.
+    let highest = catalog
+        .periods
+        .iter()
+        .map(|period| period.end.revision)
+        .max();
     let restored = Restored {
         timeline: point.timeline.number,
         revision: point.revision,
@@ -184,6 +194,7 @@ pub(crate) async fn restore(
     file: File,
 ) -> Result<Restored> {
     let (restored, point) = find(&archive, timeline, target).await?;
+
     let source = archive.clone();
     let write = move || {
         let (base, snapshot) = newest_intact(&archive, &identities, &point.bases)?;
@@ -198,9 +209,11 @@ pub(crate) async fn restore(
         drop(snapshot);
         Result::<()>::Ok(append_hash(&file).context("cannot write the snapshot")?)
     };
+
     let Err(error) = crate::task::spawn_blocking(write).await? else {
         return Ok(restored);
     };
+
     if let Some(missing @ ArchiveError::Missing(_)) = error.data_loss()
         && let Ok(later) = Catalog::read(&source).await
         && later.has_pruned(missing)
@@ -219,6 +232,8 @@ fn append_hash(file: &File) -> std::io::Result<()> {
     file.write_all_at(hash.as_ref(), bytes)
 }
 
+/// Opens the newest of `bases` that is not lost. An older one gives the same keys from a longer
+/// log. Any other failure, such as a wrong key, ends the search.
 fn newest_intact<'a>(
     archive: &Archive,
     identities: &Identities,
@@ -249,6 +264,7 @@ pub(super) fn rebuild(
     bar.set_length(base.bytes);
     let is_kine = point.timeline.cluster == 0;
     let mut output = Extension::new(snapshot, file, is_kine, move |bytes| bar.inc(bytes))?;
+
     let bar = progress::counted("applying", "segments");
     bar.set_length((point.last_segment + 1).saturating_sub(base.first_segment));
     let (mut previous, mut reached) = (base.previous.clone(), base.revision);
@@ -256,6 +272,7 @@ pub(super) fn rebuild(
     while let Some(segment) = Handle::current().block_on(segments.next()) {
         let segment = segment.and_then(|it| follow_chain(&mut previous, &it.header).map(|()| it));
         let segment = segment.map_err(|error| intact_until(error, reached))?;
+
         let (header, is_encrypted) = (segment.header, point.timeline.recipients.is_some());
         let records = identities.decode(&segment.records[..], is_encrypted)?;
         let mut records = BufReader::new(records);
@@ -263,6 +280,7 @@ pub(super) fn rebuild(
         while let Some(record) = Record::read(&mut records).map_err(corrupt)? {
             apply(&mut output, record, base, point)?;
         }
+
         reached = reached.max(header.revision);
         bar.inc(1);
     }
@@ -271,6 +289,7 @@ pub(super) fn rebuild(
 
 /// Applies the part of a record that is between `base` and `point`.
 fn apply(output: &mut Extension<'_>, record: Record, base: &Base, point: &Point) -> Result<()> {
+    // A record without changes is an observation of leases or users, which have no revisions.
     let time = Time::from_millis(record.millis);
     let is_included = match record.changes.first() {
         Some(first) => first.mod_revision <= point.revision,
@@ -283,6 +302,7 @@ fn apply(output: &mut Extension<'_>, record: Record, base: &Base, point: &Point)
         }
         return Ok(());
     }
+
     output.ttls.extend(record.ttls);
     if record.has_all_leases {
         output.leases.clear();
@@ -291,9 +311,15 @@ fn apply(output: &mut Extension<'_>, record: Record, base: &Base, point: &Point)
     for id in record.ended {
         output.leases.remove(&id);
     }
-    if let Some(auth) = record.auth.filter(|it| it.revision >= output.auth.revision) {
+
+    // The base may have newer users and roles than the first records after it.
+    if let Some(auth) = record
+        .auth
+        .filter(|auth| auth.revision >= output.auth.revision)
+    {
         output.auth = auth;
     }
+
     for change in record.changes {
         if (base.revision + 1..=point.revision).contains(&change.mod_revision) {
             output.change(change)?;

@@ -52,7 +52,7 @@ impl Retries {
         }
     }
 
-    /// Returns `error` unless the read, which has been failing `since` then, should try again.
+    /// Returns `error` unless the read should try again. Its first attempt began at `since`.
     fn check(&self, error: object_store::Error, since: Instant) -> Result<()> {
         let is_transient = match Refusal::of(&error) {
             Some(Refusal::Status(429 | 503)) => true,
@@ -62,6 +62,7 @@ impl Retries {
         if !is_transient || since.elapsed() >= self.wait_max {
             return Err(error);
         }
+
         if self.warning.is_due() {
             let cause = ArchiveError::from(error);
             progress::warn(format_args!("{cause}; trying again"));
@@ -111,6 +112,7 @@ impl Download {
                 Err(error) if !self.left.is_empty() => self.retries.check(error, since)?,
                 _ => return Ok(None),
             }
+
             backoff.pause().await;
             let rest = GetOptions::new().with_range(Some(self.left.clone()));
             let (store, path) = (&self.store, &self.path);

@@ -33,21 +33,30 @@ impl Catalog {
     }
 }
 
+/// Compares each period with the next one.
+///
+/// 1. If the next one starts at a lower revision, that is a rollback, unless a tenant was deleted
+///    and created again.
+/// 2. If the next one starts at least `BUMP_MARGIN` higher, an operator has raised the revision.
+///    That settles each earlier rollback whose lost revisions are all below the new one.
 fn undecided(periods: &[Period], is_tenant: bool) -> Vec<Rollback> {
     let mut found = Vec::<Rollback>::new();
     for (older, newer) in periods.iter().zip(periods.iter().skip(1)) {
         let (end, to) = (&older.end, newer.start().revision);
-        // `force-new-cluster` also raises the revision, of whatever data its member has.
+
+        // `force-new-cluster` also raises the revision, of whatever data its member has. So a raise
+        // by such a recovery does not show that the operator has chosen a side.
         let origins = end.origin.as_ref().zip(newer.end.origin.as_ref());
         let is_recovery =
             origins.is_some_and(|(old, new)| new.ancestors.last() == Some(&old.generation));
         // An emptied source can pass the old revision by its own writes, but hardly by a billion.
         if to - end.revision >= BUMP_MARGIN && !is_recovery {
-            found.retain(|it| to <= it.from);
+            found.retain(|rollback| to <= rollback.from);
         }
+
         // A cluster with --cluster-size has another generation after it has lost its data, so within
         // one generation, it is a deletion that takes a tenant's revision back.
-        let is_managed = end.origin.as_ref().is_some_and(|it| it.site != 0);
+        let is_managed = end.origin.as_ref().is_some_and(|origin| origin.site != 0);
         let is_recreated = is_tenant && is_managed && end.origin == newer.end.origin;
         if to < end.revision && !is_recreated {
             found.push(Rollback {

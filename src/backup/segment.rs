@@ -165,6 +165,7 @@ impl Segment {
         if let Some(base) = &mut header.base {
             base.announced_in = number;
         }
+
         let length = bytes.len() - records.len();
         Ok(Self {
             header,
@@ -221,6 +222,7 @@ impl Record {
         let mut changes = std::mem::take(&mut self.changes).into_iter();
         loop {
             self.changes = changes.by_ref().take(RECORD_CHANGES_MAX).collect();
+            // Taking the record leaves an empty one, so only the first part has the other fields.
             std::mem::take(&mut self).write(records);
             if changes.len() == 0 {
                 return;
@@ -258,6 +260,7 @@ impl Header {
         let [first, line, rest] = Vec::from_iter(bytes.splitn(3, |byte| *byte == b'\n'))[..] else {
             return Err(corrupt("its header is incomplete"));
         };
+
         let first = String::from_utf8_lossy(first);
         let [MAGIC, format, hash] = Vec::from_iter(first.split(' '))[..] else {
             return Err(corrupt("it is not a segment"));
@@ -267,6 +270,7 @@ impl Header {
             Ok(format) if format > FORMAT => return Err(ArchiveError::NewerFormat(format)),
             _ => return Err(corrupt("its header does not match its hash")),
         };
+
         let mut header: Self =
             serde_json::from_slice(line).map_err(|_| corrupt("its header is malformed"))?;
         (header.hash, header.format) = (hash.to_owned(), format);
@@ -278,7 +282,7 @@ pub(super) fn hex(bytes: impl AsRef<[u8]>) -> String {
     bytes
         .as_ref()
         .iter()
-        .map(|it| format!("{it:02x}"))
+        .map(|byte| format!("{byte:02x}"))
         .collect()
 }
 

@@ -60,13 +60,14 @@ impl Archive {
         if !catalog.extend_to(time) {
             return Ok(());
         }
+
         let mut ends: Vec<Time> = match self.read_json(IDLE_ENDS).await {
             Err(ArchiveError::Corrupt { .. }) => Vec::new(),
             ends => ends?,
         };
-        // Each timeline keeps at most one time.
+        // The latest times come first, so that only one of them extends each timeline and is kept.
         ends.sort_unstable_by(|a, b| b.cmp(a));
-        ends.retain(|it| catalog.extend_to(*it));
+        ends.retain(|end| catalog.extend_to(*end));
         ends.push(time);
         self.put_json(IDLE_ENDS, &ends).await
     }
@@ -76,7 +77,9 @@ impl Archive {
         let Some((root, name)) = self.parent.as_deref() else {
             return Ok(());
         };
-        // The backup writes a tenant's own record before it removes the tenant from this one.
+
+        // The backup writes a tenant's own record before it removes the tenant from the shared one.
+        // Reading the shared record first therefore misses no time.
         let idle = root.idle().await?;
         let mut ends: Vec<Time> = self.read_json(IDLE_ENDS).await?;
         ends.extend(idle.tenants.contains(name).then_some(idle.time));
@@ -122,10 +125,13 @@ impl Archive {
                 self.url
             )))?;
         }
+
+        // The first backup names the owner. Two can try at once, so each reads back who has won.
         if !self.has(&INSTANCE.into()).await? {
             let name = name.to_owned().into();
             self.put_if_absent(&INSTANCE.into(), name).await?;
         }
+
         let owner = self.read_whole(INSTANCE).await?.unwrap_or_default();
         if owner != name {
             Err(UsageError::new(format!(

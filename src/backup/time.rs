@@ -59,6 +59,7 @@ impl FromStr for Time {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let time = parse(text, Local::now()).map(Self)?;
+
         // A text needs no zone if it has an offset, or if it counts back from now.
         let in_zone = |hours| {
             let zone = FixedOffset::east_opt(hours * 3600)?;
@@ -78,9 +79,8 @@ impl FromStr for Time {
 fn is_known_zone(zone: &str) -> bool {
     let name = zone.strip_prefix(':').unwrap_or(zone);
     // A rule such as `CET-1CEST` has an offset after its first name.
-    let rest = zone.trim_start_matches(|it: char| it.is_ascii_alphabetic());
-    let is_rule =
-        zone.len() >= rest.len() + 3 && rest.starts_with(|it| "+-0123456789".contains(it));
+    let rest = zone.trim_start_matches(|c: char| c.is_ascii_alphabetic());
+    let is_rule = zone.len() >= rest.len() + 3 && rest.starts_with(|c| "+-0123456789".contains(c));
     let has_file = |directory: &&str| Path::new(directory).join(name).is_file();
     ["", "UTC", "Etc/UTC", "localtime"].contains(&name)
         || is_rule
@@ -100,6 +100,7 @@ fn parse<Z: TimeZone>(text: &str, now: DateTime<Z>) -> Result<DateTime<Utc>, &'s
             .and_then(|age| now.to_utc().checked_sub_signed(age))
             .ok_or(invalid);
     }
+
     let today = now.date_naive();
     let text = (text.to_uppercase())
         .replace("YESTERDAY", &today.pred_opt().unwrap_or(today).to_string())
@@ -112,6 +113,7 @@ fn parse<Z: TimeZone>(text: &str, now: DateTime<Z>) -> Result<DateTime<Utc>, &'s
         Some(4) => text,
         _ => format!("{today} {text}"),
     };
+
     for form in FORMS {
         if let Ok(time) = DateTime::parse_from_str(&text, &format!("{form} %#z")) {
             return Ok(time.to_utc());

@@ -42,10 +42,12 @@ pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<V
     for rollback in catalog.rollbacks(&archive) {
         progress::warn(rollback.to_string());
     }
+
     let mut verified = Verified::default();
     let problems = catalog.problems.iter().map(ToString::to_string);
     verified.problems.extend(problems);
     verified.check_log(&archive, &catalog).await?;
+
     let check_bases = move || {
         for period in &catalog.periods {
             let timeline = &period.end.timeline;
@@ -55,6 +57,8 @@ pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<V
                 return Err(error.context(format!("cannot verify timeline {}", timeline.number)));
             }
         }
+
+        // A prune may have run meanwhile, so a new catalog decides which missing objects are lost.
         if !verified.missing.is_empty() {
             let later = Handle::current().block_on(Catalog::read(&archive))?;
             verified.add_lost(&later);
@@ -89,14 +93,16 @@ impl Verified {
         let lost = lost.filter(|problem| !later.has_pruned(problem));
         let lost = later.problems.iter().cloned().chain(lost);
         let lost = lost.take(PROBLEMS_MAX.saturating_sub(self.problems.len()));
-        self.problems.extend(lost.map(|it| it.to_string()));
+        self.problems
+            .extend(lost.map(|problem| problem.to_string()));
     }
 
     async fn check_log(&mut self, archive: &Archive, catalog: &Catalog) -> Result<()> {
         let numbers = catalog.first_segment()..=catalog.last_segment;
         let bar = progress::counted("verifying", "segments");
         bar.set_length(numbers.clone().count() as u64);
-        let mut previous = catalog.bases().next().map(|it| it.previous.clone());
+
+        let mut previous = catalog.bases().next().map(|base| base.previous.clone());
         let mut segments = pin!(archive.segments(numbers));
         while let Some(segment) = segments.next().await {
             bar.inc(1);
@@ -104,6 +110,8 @@ impl Verified {
                 previous = None;
                 continue;
             };
+
+            // A timeline that was started because of a loss need not continue the chain of hashes.
             let follows_loss = header.timeline.cause == Cause::DataLoss
                 && header.timeline.first_segment == header.number;
             if let Some(previous) = previous.as_mut().filter(|_| !follows_loss) {
@@ -139,12 +147,14 @@ impl Verified {
             rebuild(archive, identities, (base, &snapshot), point, output)?;
             Result::<_>::Ok(SnapshotReader::new(database(&file)?.0)?)
         };
+
         let mut before: Option<(&Base, SnapshotReader)> = None;
         for base in &period.bases {
             let Some(snapshot) = self.record(base::open(archive, identities, base))? else {
                 continue;
             };
             self.bases += 1;
+
             if let Some(before) = before {
                 let mut period = period.clone();
                 period.bases = vec![before.0.clone()];
@@ -157,6 +167,7 @@ impl Verified {
             }
             before = Some((base, snapshot));
         }
+
         if let Some(last) = before {
             self.record(build(last, &Point::end_of(period)))?;
         }
@@ -174,6 +185,7 @@ fn compare(
     let all = KeyRange::Span("\0".into(), None);
     let indexed = |reader| SnapshotReader::index(reader, &all, 0).map(|index| (reader, index));
     let sides = [indexed(stored)?, indexed(rebuilt)?];
+
     for position in 0.. {
         let [a, b] = sides.each_ref().map(|(reader, index)| {
             let entry = index.entries.get(position);
@@ -184,6 +196,7 @@ fn compare(
         for kv in pair.iter_mut().flatten().filter(|_| is_kine) {
             kv.version = 0;
         }
+
         let Some(key) = pair.iter().flatten().map(|kv| &kv.key).min() else {
             break;
         };
