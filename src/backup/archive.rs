@@ -50,15 +50,21 @@ pub(super) struct Span {
 
 impl Span {
     pub(super) fn single(number: u64) -> Self {
-        let (first, last) = (number, number);
-        Self { first, last }
+        Self {
+            first: number,
+            last: number,
+        }
     }
 
     /// Parses the name of a merged object.
     pub(super) fn of(object: &str) -> Option<Self> {
         let (last, first) = object.strip_prefix(MERGED)?.get(1..)?.split_once('-')?;
-        let (first, last) = (first.parse().ok()?, last.parse().ok()?);
-        Some(Self { first, last }).filter(|it| first < last && it.path().as_ref() == object)
+        let span = Self {
+            first: first.parse().ok()?,
+            last: last.parse().ok()?,
+        };
+        let is_ours = span.is_merged() && span.path().as_ref() == object;
+        is_ours.then_some(span)
     }
 
     pub(super) fn is_merged(self) -> bool {
@@ -67,10 +73,10 @@ impl Span {
 
     /// The last number comes first, so that a listing can start at the object that holds a segment.
     pub(super) fn path(self) -> Path {
-        match self.is_merged() {
-            true => format!("{}-{:0NUMBER_DIGITS$}", path(MERGED, self.last), self.first).into(),
-            false => path(LOG, self.last),
+        if !self.is_merged() {
+            return path(LOG, self.last);
         }
+        format!("{}-{:0NUMBER_DIGITS$}", path(MERGED, self.last), self.first).into()
     }
 }
 
@@ -87,7 +93,10 @@ pub(super) fn number_of(folder: &str, object: &str) -> Option<u64> {
         MERGED => Span::of(object).is_some(),
         _ => rest.is_empty(),
     };
-    number.parse().ok().filter(|_| is_ours)
+    if !is_ours {
+        return None;
+    }
+    number.parse().ok()
 }
 
 /// Creates the folders of an archive in a directory, so that only their owner can read them.
@@ -98,8 +107,10 @@ pub(super) fn create_folders(url: &str) -> std::io::Result<()> {
 
     let mut builder = DirBuilder::new();
     builder.recursive(true).mode(0o700);
-    let create = |folder| builder.create(directory.join(folder));
-    [LOG, MERGED, BASES, INDEX].into_iter().try_for_each(create)
+    for folder in [LOG, MERGED, BASES, INDEX] {
+        builder.create(directory.join(folder))?;
+    }
+    Ok(())
 }
 
 impl Archive {

@@ -17,7 +17,7 @@ use bytes::{Buf, Bytes};
 use futures_util::TryStreamExt;
 use futures_util::stream::BoxStream;
 use indicatif::ProgressBar;
-use object_store::{GetResultPayload, ObjectStoreExt};
+use object_store::{GetResultPayload, MultipartUpload, ObjectStoreExt};
 use std::fs::File;
 use std::io::{self, BufWriter, Read, Seek, Write};
 use std::path::Path;
@@ -54,22 +54,7 @@ pub(super) async fn upload(
 
     let upload = with_refusal(archive.store.put_multipart(&object.as_str().into())).await;
     let mut upload = upload.map_err(ArchiveError::from)?;
-    let sent = async {
-        let (mut file, bytes) = (tokio::fs::File::from_std(encoded.file), encoded.bytes);
-        let part_bytes = PART_BYTES.max(bytes.div_ceil(PARTS_MAX));
-        let bar = progress::sized("uploading");
-        for done in (0..bytes).step_by(part_bytes as usize) {
-            progress::advance(&bar, done, bytes);
-            let mut part = vec![0; part_bytes.min(bytes - done) as usize];
-            file.read_exact(&mut part).await?;
-            // This thread keeps the last reference.
-            let part = Bytes::from(part);
-            let sent = with_refusal(upload.put_part(part.clone().into())).await;
-            sent.map_err(ArchiveError::from)?;
-        }
-        let completed = with_refusal(upload.complete()).await;
-        Result::<_>::Ok(completed.map_err(ArchiveError::from)?)
-    };
+    let sent = send_parts(&mut *upload, encoded.file, encoded.bytes);
 
     if let Err(error) = sent.await {
         // A failure to abort is ignored: the store is probably unreachable, and the first error
@@ -78,6 +63,27 @@ pub(super) async fn upload(
         return Err(error);
     }
     Ok((object, hex(hash)))
+}
+
+/// Sends the `bytes` of `file` one part at a time, and completes the upload.
+async fn send_parts(upload: &mut dyn MultipartUpload, file: File, bytes: u64) -> Result<()> {
+    let mut file = tokio::fs::File::from_std(file);
+    let part_bytes = PART_BYTES.max(bytes.div_ceil(PARTS_MAX));
+    let bar = progress::sized("uploading");
+    for done in (0..bytes).step_by(part_bytes as usize) {
+        progress::advance(&bar, done, bytes);
+        let mut part = vec![0; part_bytes.min(bytes - done) as usize];
+        file.read_exact(&mut part).await?;
+
+        // The store gets a clone, so that the buffer is freed here, where it was allocated.
+        let part = Bytes::from(part);
+        let sent = with_refusal(upload.put_part(part.clone().into())).await;
+        sent.map_err(ArchiveError::from)?;
+    }
+
+    let completed = with_refusal(upload.complete()).await;
+    completed.map_err(ArchiveError::from)?;
+    Ok(())
 }
 
 /// Downloads, verifies and decodes a base into an unnamed temporary file. This blocks.

@@ -89,17 +89,7 @@ impl Catalog {
 
         let (mut announcing, mut problems) = read_index(archive, &index).await?;
         add_unindexed(archive, &mut announcing, last_segment).await?;
-        let mut periods = Vec::<Period>::new();
-        for end in announcing.into_values() {
-            let same = periods.pop_if(|period| period.end.timeline == end.timeline);
-            let mut bases = same.map_or(Vec::new(), |period| period.bases);
-            bases.extend(end.base.clone());
-            periods.push(Period {
-                bases,
-                end,
-                lost_end: None,
-            });
-        }
+        let mut periods = group_by_timeline(announcing);
 
         // Each period ends before the timeline of the next one begins.
         let mut last = last_segment;
@@ -123,13 +113,17 @@ impl Catalog {
             return Ok(catalog);
         }
 
-        let problem = match catalog.problems.pop() {
-            Some(problem) => Err(problem)?,
-            None if catalog.last_segment > 0 => Err(ArchiveError::Missing(format!("{BASES}/")))?,
-            None if archive.has(&MANIFEST.into()).await? => {
-                "holds the archives of tenants: choose one with --tenant"
-            }
-            None => "holds no backup: check the URL, or start one with `kvtool backup run`",
+        if let Some(problem) = catalog.problems.pop() {
+            return Err(problem.into());
+        }
+        if catalog.last_segment > 0 {
+            return Err(ArchiveError::Missing(format!("{BASES}/")).into());
+        }
+
+        let problem = if archive.has(&MANIFEST.into()).await? {
+            "holds the archives of tenants: choose one with --tenant"
+        } else {
+            "holds no backup: check the URL, or start one with `kvtool backup run`"
         };
         Err(UsageError::new(format!("{} {problem}", archive.url)).into())
     }
@@ -140,7 +134,7 @@ impl Catalog {
             .list(BASES, 0, |object| (object.location, object.size))
             .await?;
         let spans = archive.spans(self.first_segment()).await?;
-        let names: HashSet<&str> = bases.iter().map(|(_, it)| it.0.as_ref()).collect();
+        let names: HashSet<&str> = bases.iter().map(|(_, (name, _))| name.as_ref()).collect();
 
         let missing_for = |catalog: &Self| {
             let absent = self.bases().filter(|base| !names.contains(&*base.object));
@@ -172,8 +166,10 @@ impl Catalog {
         let ArchiveError::Missing(object) = problem else {
             return false;
         };
+        if self.periods.is_empty() {
+            return false;
+        }
         match number_of(LOG, object).or(number_of(MERGED, object)) {
-            _ if self.periods.is_empty() => false,
             Some(number) => number < self.first_segment(),
             None => self.bases().all(|base| base.object != *object),
         }
@@ -189,18 +185,39 @@ impl Catalog {
     }
 }
 
+/// Groups the headers that announce bases into periods. Each ends at its last announcement.
+fn group_by_timeline(announcing: BTreeMap<u64, Header>) -> Vec<Period> {
+    let mut periods = Vec::<Period>::new();
+    for end in announcing.into_values() {
+        let same = periods.pop_if(|period| period.end.timeline == end.timeline);
+        let mut bases = same.map_or(Vec::new(), |period| period.bases);
+        bases.extend(end.base.clone());
+        periods.push(Period {
+            bases,
+            end,
+            lost_end: None,
+        });
+    }
+    periods
+}
+
 /// Returns the headers in `index` that announce a base, and the errors for those that are lost.
 async fn read_index(
     archive: &Archive,
     index: &[u64],
 ) -> Result<(BTreeMap<u64, Header>, Vec<ArchiveError>)> {
-    let (mut announcing, mut problems) = (BTreeMap::new(), Vec::new());
     let read = |number| async move { (number, archive.header(number).await) };
     let headers = stream::iter(index.iter().copied()).map(read);
     let mut headers = headers.buffered(REQUESTS_AT_ONCE);
+
+    let mut announcing = BTreeMap::new();
+    let mut problems = Vec::new();
     while let Some((number, header)) = headers.next().await {
         match header {
-            Ok(header) => announcing.extend(header.base.is_some().then_some((number, header))),
+            Ok(header) if header.base.is_none() => {}
+            Ok(header) => {
+                announcing.insert(number, header);
+            }
             // Pruning deletes an entry of the index before its segment. If both are gone, the
             // segment was pruned rather than lost.
             Err(ArchiveError::Missing(_)) if !archive.has(&path(INDEX, number)).await? => {}

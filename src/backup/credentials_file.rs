@@ -16,10 +16,10 @@ pub(super) struct Profile {
 
 impl Profile {
     pub(super) fn read(&self) -> Result<AwsCredential, String> {
-        let (file, name) = (self.file.display(), &self.name);
-        let text = std::fs::read_to_string(&self.file);
-        let text =
-            text.map_err(|error| format!("cannot read the credentials file {file}: {error}"))?;
+        let file = self.file.display();
+        let name = &self.name;
+        let text = std::fs::read_to_string(&self.file)
+            .map_err(|error| format!("cannot read the credentials file {file}: {error}"))?;
         parse(&text, name).ok_or_else(|| {
             format!(
                 "the profile [{name}] in {file} needs aws_access_key_id and aws_secret_access_key; \

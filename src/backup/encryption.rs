@@ -58,13 +58,20 @@ fn key_lines(path: &Path) -> Result<Vec<String>, UsageError> {
     let text = input.and_then(|input| io::read_to_string(input.take(KEY_FILE_BYTES_MAX + 1)));
     let text = text.map_err(|error| failed(error.to_string()))?;
 
-    let lines = text.split(['\n', '\r']).map(str::trim);
-    let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
-    match Vec::from_iter(lines.map(String::from)) {
-        _ if text.len() as u64 > KEY_FILE_BYTES_MAX => Err(failed("it exceeds 1 MiB".into())),
-        lines if lines.is_empty() => Err(failed("it holds no key".into())),
-        lines => Ok(lines),
+    if text.len() as u64 > KEY_FILE_BYTES_MAX {
+        return Err(failed("it exceeds 1 MiB".into()));
     }
+
+    let lines: Vec<String> = text
+        .split(['\n', '\r'])
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !line.starts_with('#'))
+        .map(String::from)
+        .collect();
+    if lines.is_empty() {
+        return Err(failed("it holds no key".into()));
+    }
+    Ok(lines)
 }
 
 /// Parses a public key. The errors omit the text, because it may be a secret.
@@ -160,10 +167,12 @@ impl Identities {
         let keys = self.keys.iter().map(|key| &**key as &dyn Identity);
         let flag = self.flag;
         match Decryptor::new(input)?.decrypt(keys) {
-            Err(DecryptError::NoMatchingKeys) => bail!(UsageError::new(match self.is_empty() {
-                true => format!("the archive is encrypted: give the secret key with {flag} FILE"),
-                false => format!("no key of {flag} can decrypt this part of the archive"),
-            })),
+            Err(DecryptError::NoMatchingKeys) if self.is_empty() => bail!(UsageError::new(
+                format!("the archive is encrypted: give the secret key with {flag} FILE")
+            )),
+            Err(DecryptError::NoMatchingKeys) => bail!(UsageError::new(format!(
+                "no key of {flag} can decrypt this part of the archive"
+            ))),
             decrypted => Ok(Box::new(zstd::Decoder::new(decrypted?)?)),
         }
     }

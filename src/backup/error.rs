@@ -120,8 +120,10 @@ pub(crate) enum ArchiveError {
 
 impl ArchiveError {
     pub(super) fn corrupt(object: impl Display, reason: impl Display) -> Self {
-        let (object, reason) = (object.to_string(), reason.to_string());
-        Self::Corrupt { object, reason }
+        Self::Corrupt {
+            object: object.to_string(),
+            reason: reason.to_string(),
+        }
     }
 
     pub(super) fn store(cause: impl Into<BoxError>) -> Self {

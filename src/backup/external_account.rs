@@ -90,7 +90,8 @@ impl ExternalAccount {
 
     async fn post(&self, request: hyper::http::request::Builder, body: String) -> Result<Value> {
         let response = self.client.execute(request.body(body.into())?).await?;
-        let (status, body) = (response.status(), response.into_body().bytes().await?);
+        let status = response.status();
+        let body = response.into_body().bytes().await?;
         if !status.is_success() {
             let body = String::from_utf8_lossy(&body);
             Err(format!(

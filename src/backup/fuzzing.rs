@@ -63,7 +63,7 @@ pub(crate) fn archive_segment(input: &[u8]) -> bool {
 }
 
 pub(crate) fn archive_segment_seeds() -> Vec<Vec<u8>> {
-    let (mut records, mut record) = (Vec::new(), Record::default());
+    let mut record = Record::default();
     record.changes.push(KeyValue {
         key: "key".into(),
         mod_revision: 2,
@@ -71,6 +71,7 @@ pub(crate) fn archive_segment_seeds() -> Vec<Vec<u8>> {
         ..KeyValue::default()
     });
     record.ttls.insert(7, 60);
+    let mut records = Vec::new();
     record.write(&mut records);
 
     let Segment { lines, .. } = segment(1, &records);

@@ -64,12 +64,14 @@ impl Refusal {
         if let Some(rustls::Error::InvalidCertificate(_)) = error.downcast_ref() {
             return Some(Self::Untrusted);
         }
-        match (error.downcast_ref(), error.downcast_ref::<io::Error>()) {
-            (Some(Refused(refusal, _)), _) => Some(*refusal),
-            // The `source` of an I/O error skips the error that it wraps.
-            (_, Some(error)) => Self::of(error.get_ref()?),
-            _ => Self::of(error.source()?),
+        if let Some(Refused(refusal, _)) = error.downcast_ref() {
+            return Some(*refusal);
         }
+        // The `source` of an I/O error skips the error that it wraps.
+        if let Some(error) = error.downcast_ref::<io::Error>() {
+            return Self::of(error.get_ref()?);
+        }
+        Self::of(error.source()?)
     }
 }
 
@@ -141,11 +143,13 @@ fn build(options: &ClientOptions) -> Result<reqwest::Client, BoxError> {
 
     let mut pem = authorities()?;
     pem.extend(value(Key::ProxyCaCertificate).unwrap_or_default().bytes());
-    let trust = match is_on(Key::AllowInvalidCertificates) {
-        true => Trust::Anyone,
+    let trust = if is_on(Key::AllowInvalidCertificates) {
+        Trust::Anyone
+    } else if pem.trim_ascii().is_empty() {
         // A store without TLS needs no CA.
-        false if pem.trim_ascii().is_empty() => return Ok(builder.tls_certs_only([]).build()?),
-        false => Trust::Authorities(pem),
+        return Ok(builder.tls_certs_only([]).build()?);
+    } else {
+        Trust::Authorities(pem)
     };
     let tls = Encryption::new(trust, None);
     let tls = tls.map_err(|error| format!("check AWS_CA_BUNDLE and SSL_CERT_FILE: {error}"))?;
@@ -252,9 +256,10 @@ fn stalled(_: tokio::time::error::Elapsed) -> HttpError {
 /// Tells `object_store` whether to retry. Every request to an archive is safe to repeat.
 fn classify(error: reqwest::Error) -> HttpError {
     note(None);
-    let kind = match error.is_builder() || error.is_redirect() {
-        true => HttpErrorKind::Unknown,
-        false => HttpErrorKind::Request,
+    let kind = if error.is_builder() || error.is_redirect() {
+        HttpErrorKind::Unknown
+    } else {
+        HttpErrorKind::Request
     };
     // The URL can contain a signature.
     HttpError::new(kind, error.without_url())

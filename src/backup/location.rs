@@ -44,13 +44,17 @@ pub(super) fn directory(url: &str) -> Option<&Path> {
     let first = path.split('/').next().unwrap_or_default();
     let begins_with = |scheme: &&str| path.starts_with(&scheme.replace(':', ""));
     let lacks_colon = SCHEMES.iter().any(begins_with);
-    (!path.is_empty() && !first.contains(':') && !lacks_colon).then(|| Path::new(path))
+    if path.is_empty() || first.contains(':') || lacks_colon {
+        return None;
+    }
+    Some(Path::new(path))
 }
 
 /// Returns the settings in the variables that begin with `prefix`. Empty ones count as unset.
 fn settings<'a, K: FromStr>(variables: &'a Variables, prefix: &str) -> Vec<(K, &'a str)> {
     let settings = variables.iter().filter_map(|(name, value)| {
-        let (name, value) = (name.to_str()?, value.to_str()?.trim());
+        let name = name.to_str()?;
+        let value = value.to_str()?.trim();
         let key = name.to_ascii_lowercase().parse().ok()?;
         (name.starts_with(prefix) && !value.is_empty()).then_some((key, value))
     });
@@ -90,13 +94,14 @@ fn retries() -> RetryConfig {
 
 /// Rejects an endpoint that the client could not make a request from.
 fn check_endpoint(endpoint: Option<String>) -> Result<()> {
-    let is_url = |it: &String| {
-        (it.parse::<hyper::Uri>())
-            .is_ok_and(|url| matches!(url.scheme_str(), Some("http" | "https")))
+    let Some(endpoint) = endpoint else {
+        return Ok(());
     };
-    let failed = |text| format!("the endpoint {text:?} is not an http:// or https:// URL").into();
-    let wrong = endpoint.filter(|it| !is_url(it));
-    wrong.map(failed).map_or(Ok(()), Err)
+    let url = endpoint.parse::<hyper::Uri>();
+    if url.is_ok_and(|url| matches!(url.scheme_str(), Some("http" | "https"))) {
+        return Ok(());
+    }
+    Err(format!("the endpoint {endpoint:?} is not an http:// or https:// URL").into())
 }
 
 impl CredentialArgs {
@@ -118,10 +123,12 @@ impl CredentialArgs {
         let (scheme, rest) = url.split_once("://").unwrap_or_default();
         let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
-        let store = match (scheme, !bucket.is_empty() && bucket.chars().all(is_allowed)) {
-            ("s3", true) => self.s3(bucket, variables)?,
-            ("gs", true) => self.google(bucket, variables)?,
-            ("az", true) => self.azure(bucket, variables)?,
+        let is_valid = !bucket.is_empty() && bucket.chars().all(is_allowed);
+
+        let store = match scheme {
+            "s3" if is_valid => self.s3(bucket, variables)?,
+            "gs" if is_valid => self.google(bucket, variables)?,
+            "az" if is_valid => self.azure(bucket, variables)?,
             _ => Err(
                 "expected a directory, s3://BUCKET/PATH, gs://BUCKET/PATH or \
                       az://CONTAINER/PATH; AWS_ENDPOINT_URL selects an S3 server",
@@ -159,23 +166,28 @@ impl CredentialArgs {
         if has_token && !has_key && sts.is_some_and(|url| !url.starts_with("https://")) {
             Err("AWS_ENDPOINT_URL_STS must be an https:// URL")?;
         }
-        match profile(variables, self.instance_credentials) {
-            _ if has_key || has_token => {}
-            None if has_token_file => self.require(false, "AWS_ROLE_ARN for the web identity")?,
-            Some(profile) => {
-                profile.read()?;
-                builder = builder.with_credentials(Arc::new(profile));
+
+        if !has_key && !has_token {
+            match profile(variables, self.instance_credentials) {
+                Some(profile) => {
+                    profile.read()?;
+                    builder = builder.with_credentials(Arc::new(profile));
+                }
+                None if has_token_file => {
+                    self.require(false, "AWS_ROLE_ARN for the web identity")?
+                }
+                None => self.require(
+                    false,
+                    "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_SHARED_CREDENTIALS_FILE",
+                )?,
             }
-            None => self.require(
-                false,
-                "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_SHARED_CREDENTIALS_FILE",
-            )?,
         }
 
         // A bucket with Object Lock refuses an upload without a checksum.
         let calculation = variable(variables, "AWS_REQUEST_CHECKSUM_CALCULATION");
-        if !has_checksum && !calculation.is_some_and(|it| it.eq_ignore_ascii_case("when_required"))
-        {
+        let is_declined =
+            calculation.is_some_and(|when| when.eq_ignore_ascii_case("when_required"));
+        if !has_checksum && !is_declined {
             builder = builder.with_checksum_algorithm(Checksum::SHA256);
         }
 

@@ -26,9 +26,14 @@ impl Archive {
         if header.base.is_some() {
             self.add_to_index(header.number).await?;
         }
+
         let object = path(LOG, header.number);
-        Ok(self.put_if_absent(&object, segment).await?
-            || self.single_header(header.number).await?.hash == header.hash)
+        if self.put_if_absent(&object, segment).await? {
+            return Ok(true);
+        }
+
+        // The existing segment may be this very one, stored by an attempt whose response was lost.
+        Ok(self.single_header(header.number).await?.hash == header.hash)
     }
 
     pub(super) async fn add_to_index(&self, number: u64) -> Result<()> {
@@ -101,7 +106,11 @@ impl Archive {
     pub(super) fn locate(&self, numbers: Numbers) -> impl Iterator<Item = (Span, Numbers)> {
         let (mut next, end) = numbers.into_inner();
         std::iter::from_fn(move || {
-            let first = Some(next).filter(|_| next <= end)?;
+            if next > end {
+                return None;
+            }
+
+            let first = next;
             let known = self.merged.lock();
             // Objects overlap only if two programs have merged at once.
             let mut candidates = known.range(first..).take(8).map(|(_, span)| *span);
@@ -145,7 +154,7 @@ impl Archive {
         };
         let objects = stream::iter(self.locate(numbers)).map(read);
         let objects = objects.buffered(REQUESTS_AT_ONCE);
-        split(objects, false).map_ok(|segment| segment.header)
+        split(objects, Extent::Headers).map_ok(|segment| segment.header)
     }
 
     /// Reads segments in order, and compares them with their hashes. The requests overlap, but only
@@ -164,22 +173,32 @@ impl Archive {
         let read = |((span, response), wanted)| async move {
             Ok((span, wanted, read_body(response).await?))
         };
-        split(responses.buffered(REQUESTS_AT_ONCE).and_then(read), true)
+        let objects = responses.buffered(REQUESTS_AT_ONCE).and_then(read);
+        split(objects, Extent::Whole)
     }
+}
+
+/// How much of each object has been read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    Headers,
+    Whole,
 }
 
 /// Returns the wanted segments of each object.
 fn split(
     objects: impl Stream<Item = Result<(Span, Numbers, Bytes)>>,
-    has_records: bool,
+    extent: Extent,
 ) -> impl Stream<Item = Result<Segment>> {
+    let has_records = extent == Extent::Whole;
     let segments = objects.map_ok(move |(span, wanted, bytes)| {
-        let segments = match span.is_merged() {
-            true => merged::decode(span, &bytes, has_records),
-            false => vec![match Segment::parse(span.path(), span.first, &bytes) {
+        let segments = if span.is_merged() {
+            merged::decode(span, &bytes, has_records)
+        } else {
+            vec![match Segment::parse(span.path(), span.first, &bytes) {
                 Ok(segment) if has_records => segment.verified(span.path()),
                 parsed => parsed,
-            }],
+            }]
         };
 
         // Parsing stops at a corrupt header. A caller that wants a later segment gets that error.
@@ -194,13 +213,16 @@ fn split(
 
 /// Reads as much of an object as its headers take.
 async fn read_headers(span: Span, response: GetResult) -> Result<Bytes> {
-    let (mut chunks, mut bytes, mut lines) = (response.into_stream(), Vec::new(), 0);
+    let mut chunks = response.into_stream();
+    let mut bytes = Vec::new();
+    let mut lines = 0;
     while let Some(chunk) = chunks.try_next().await? {
         lines += chunk.iter().filter(|byte| **byte == b'\n').take(2).count();
         bytes.extend_from_slice(&chunk);
-        let has_all = match span.is_merged() {
-            true => merged::has_table(&bytes),
-            false => lines >= 2 || bytes.len() >= HEADER_BYTES_MAX,
+        let has_all = if span.is_merged() {
+            merged::has_table(&bytes)
+        } else {
+            lines >= 2 || bytes.len() >= HEADER_BYTES_MAX
         };
         if has_all {
             break;
@@ -231,17 +253,20 @@ pub(super) fn gaps(spans: &[(Span, u64)], numbers: Numbers) -> Vec<Numbers> {
         }
         next = next.max(span.last + 1);
     }
-    gaps.extend((next <= last).then_some(next..=last));
+    if next <= last {
+        gaps.push(next..=last);
+    }
     gaps
 }
 
 /// Returns the error for a gap in the log.
 pub(super) fn missing(gap: &Numbers) -> ArchiveError {
-    let (first, last) = (path(LOG, *gap.start()), path(LOG, *gap.end()));
-    ArchiveError::Missing(match first == last {
-        true => first.into(),
-        false => format!("{first} to {last} (single or in {MERGED}/)"),
-    })
+    let first = path(LOG, *gap.start());
+    let last = path(LOG, *gap.end());
+    if first == last {
+        return ArchiveError::Missing(first.into());
+    }
+    ArchiveError::Missing(format!("{first} to {last} (single or in {MERGED}/)"))
 }
 
 /// Fails unless `header` follows the segment with the hash `previous`, which it then replaces.

@@ -32,7 +32,9 @@ pub(super) async fn plan(archive: &Archive, first: u64) -> Result<(Vec<Merge>, u
 /// has ended. The last run can still grow, so its first segment is where the next search begins.
 fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (Vec<Merge>, u64) {
     let newest = spans.last().map_or(0, |(span, _)| span.last);
-    let (mut merges, mut run, mut rest) = (Vec::new(), Run::at(first), spans);
+    let mut merges = Vec::new();
+    let mut run = Run::at(first);
+    let mut rest = spans;
     while let Some(&(span, bytes)) = rest.split_off_first() {
         // Every command reads the headers of the segments in the index, so those stay single.
         let can_merge = !span.is_merged()
@@ -45,11 +47,13 @@ fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (V
             run = Run::at(span.first);
         }
 
-        if !span.is_merged() && span.first + TAIL_SEGMENTS > newest {
+        let is_in_tail = !span.is_merged() && span.first + TAIL_SEGMENTS > newest;
+        if is_in_tail {
             break;
         }
         if can_merge {
-            (run.end, run.bytes) = (run.end + 1, run.bytes + bytes);
+            run.end += 1;
+            run.bytes += bytes;
         } else {
             run = Run::at(span.last + 1);
         }
@@ -73,8 +77,11 @@ struct Run {
 
 impl Run {
     fn at(first: u64) -> Self {
-        let (end, bytes) = (first, 0);
-        Self { first, end, bytes }
+        Self {
+            first,
+            end: first,
+            bytes: 0,
+        }
     }
 
     /// Returns whether the segment `number` follows the run and fits in it.
@@ -85,9 +92,17 @@ impl Run {
 
     /// Returns the merge of the run, unless the run is too short.
     fn merge(&self) -> Option<Merge> {
-        let (first, last, exists) = (self.first, self.end.checked_sub(1)?, false);
-        let span = Span { first, last };
-        (self.end - first >= SEGMENTS_MIN).then_some(Merge { span, exists })
+        if self.end - self.first < SEGMENTS_MIN {
+            return None;
+        }
+        let span = Span {
+            first: self.first,
+            last: self.end - 1,
+        };
+        Some(Merge {
+            span,
+            exists: false,
+        })
     }
 }
 
@@ -97,7 +112,8 @@ impl Merge {
     pub(super) async fn run(&self, archive: &Archive) -> Result<()> {
         let Self { span, exists } = *self;
         let numbers = span.first..=span.last;
-        if exists || !self.create(archive).await? {
+        let is_created = !exists && self.create(archive).await?;
+        if !is_created {
             let segments = archive.read([(span, numbers.clone())]);
             segments.try_for_each(async |_| Ok(())).await?;
         }

@@ -56,36 +56,50 @@ pub(super) fn decode(
     bytes: &Bytes,
     has_records: bool,
 ) -> Vec<Result<Segment, ArchiveError>> {
-    let (object, mut segments) = (span.path(), Vec::new());
-    let corrupt = || ArchiveError::corrupt(&object, "its table is incomplete or malformed");
-    let mut read = || {
-        let (format, at) = front(bytes).ok_or_else(corrupt)?;
-        if format > FORMAT {
-            return Err(ArchiveError::NewerFormat(format));
-        }
-        let packed = bytes.get(at.clone()).ok_or_else(corrupt)?;
-        let (mut table, mut records) = (Vec::new(), bytes.slice(at.end..));
-        zstd::Decoder::new(packed)
-            .and_then(|decoder| decoder.take(BYTES_MAX * 2).read_to_end(&mut table))
-            .map_err(|_| corrupt())?;
-        let mut table = Bytes::from(table);
-        for number in span.first..=span.last {
-            let mut segment = Segment::parse(&object, number, &table)?;
-            table = std::mem::take(&mut segment.records);
-            let (size, length) = line(&table).ok_or_else(corrupt)?;
-            let size: usize = size.parse().map_err(|_| corrupt())?;
-            table = table.slice(length..);
-            segments.push(match has_records {
-                true => {
-                    segment.records = records.split_to(size.min(records.len()));
-                    segment.verified(&object)
-                }
-                false => Ok(segment),
-            });
-        }
-        Ok(())
-    };
-    let problem = read().err();
-    segments.extend(problem.map(Err));
+    let mut segments = Vec::new();
+    if let Err(problem) = decode_into(&mut segments, span, bytes, has_records) {
+        segments.push(Err(problem));
+    }
     segments
+}
+
+/// Adds the segments of an object to `segments`, and fails at the first corrupt header. Corrupt
+/// records affect only their own segment.
+fn decode_into(
+    segments: &mut Vec<Result<Segment, ArchiveError>>,
+    span: Span,
+    bytes: &Bytes,
+    has_records: bool,
+) -> Result<(), ArchiveError> {
+    let object = span.path();
+    let corrupt = || ArchiveError::corrupt(&object, "its table is incomplete or malformed");
+    let (format, at) = front(bytes).ok_or_else(corrupt)?;
+    if format > FORMAT {
+        return Err(ArchiveError::NewerFormat(format));
+    }
+
+    let packed = bytes.get(at.clone()).ok_or_else(corrupt)?;
+    let mut table = Vec::new();
+    zstd::Decoder::new(packed)
+        .and_then(|decoder| decoder.take(BYTES_MAX * 2).read_to_end(&mut table))
+        .map_err(|_| corrupt())?;
+
+    let mut table = Bytes::from(table);
+    let mut records = bytes.slice(at.end..);
+    for number in span.first..=span.last {
+        // `parse` takes all that follows the header for records. Here, that is the rest of the table.
+        let mut segment = Segment::parse(&object, number, &table)?;
+        table = std::mem::take(&mut segment.records);
+        let (size, length) = line(&table).ok_or_else(corrupt)?;
+        let size: usize = size.parse().map_err(|_| corrupt())?;
+        table = table.slice(length..);
+
+        if has_records {
+            segment.records = records.split_to(size.min(records.len()));
+            segments.push(segment.verified(&object));
+        } else {
+            segments.push(Ok(segment));
+        }
+    }
+    Ok(())
 }

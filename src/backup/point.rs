@@ -97,30 +97,42 @@ impl Point {
         let is_included = |base: &Base| target.includes(base.revision, base.time);
         point.bases.retain(is_included);
         let base = point.bases.last().unwrap_or(period.start());
-        let mut seen = Mark::at(base.revision, base.time);
-        let (mut previous, mut reached) = (base.previous.clone(), (base.revision, base.time));
         point.last_segment = base.first_segment.saturating_sub(1);
+
+        // Read the headers until the log reaches the target. `seen` is the last observation of the
+        // source that is not after the target.
+        let mut seen = Mark::at(base.revision, base.time);
+        let mut previous = base.previous.clone();
+        let mut reached_revision = base.revision;
+        let mut reached_time = base.time;
         let mut headers = pin!(archive.headers(base.first_segment..=period.end.number));
-        while !target.is_reached_by(reached.0, reached.1)
+        while !target.is_reached_by(reached_revision, reached_time)
             && let Some(header) = headers.next().await
         {
-            let header = header.and_then(|it| follow_chain(&mut previous, &it).map(|()| it));
-            let header = header.map_err(|error| intact_until(error, reached.0))?;
-            let is_seen =
-                |it: &&Mark| it.revision >= base.revision && target.includes(it.revision, it.from);
+            let broken = |error| intact_until(error, reached_revision);
+            let header = header.map_err(broken)?;
+            follow_chain(&mut previous, &header).map_err(broken)?;
+
+            let is_seen = |mark: &&Mark| {
+                mark.revision >= base.revision && target.includes(mark.revision, mark.from)
+            };
             seen = *header.marks.iter().rfind(is_seen).unwrap_or(&seen);
-            reached = (header.revision.max(base.revision), header.time);
+            reached_revision = header.revision.max(base.revision);
+            reached_time = header.time;
             point.last_segment = header.number;
         }
 
         (point.revision, point.time) = match target {
             Target::Revision(revision) => (revision, seen.to),
             Target::Time(time) => (seen.revision, seen.to.min(time)),
-            Target::Latest => reached,
+            Target::Latest => (reached_revision, reached_time),
         };
-        if matches!(target, Target::Time(time) if time.since(seen.to) > UNOBSERVED_MAX)
-            && reached.0 > seen.revision
-        {
+
+        // If the source changed while the backup did not see it, the times of those changes are
+        // unknown, and some of them may precede the requested time.
+        let is_unobserved =
+            matches!(target, Target::Time(time) if time.since(seen.to) > UNOBSERVED_MAX);
+        if is_unobserved && reached_revision > seen.revision {
             progress::warn(format_args!(
                 "the backup did not see the source at that time, so this is the state of {}; the \
                  revisions after {} can be selected by their numbers",

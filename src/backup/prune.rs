@@ -71,8 +71,10 @@ pub(crate) async fn prune(
         }
         bar.inc(1);
     }
-    let failed = |loss| BackupError::from(loss).context("some segments could not be merged");
-    loss.map(failed).map_or(Ok(pruned), Err)
+    match loss {
+        Some(loss) => Err(BackupError::from(loss).context("some segments could not be merged")),
+        None => Ok(pruned),
+    }
 }
 
 /// Deletes what has expired, and thins out the bases. The latest state always remains. Also returns
@@ -85,76 +87,121 @@ pub(super) async fn delete_unneeded(
     is_dry_run: bool,
 ) -> Result<(Pruned, Option<u64>)> {
     let catalog = Catalog::read_existing(archive).await?;
-    // The last state of a timeline stays the best one for the times in the gap after it.
     let bases = Vec::from_iter(catalog.bases());
-    let mut older = bases.iter().take_while(|it| it.time.age() >= keep).count();
-    if let Some(rollback) = (catalog.rollbacks(archive).iter()).find(|it| it.timeline > expirable) {
-        let (number, periods) = (rollback.timeline, catalog.periods.iter());
-        let earlier = periods.take_while(|it| it.end.timeline.number < number);
-        older = older.min(earlier.map(|it| it.bases.len()).sum::<usize>() + 1);
-        progress::warn(format_args!(
-            "{rollback}, and nothing in {} expires from that timeline on: {}. That lets the \
-             timeline be deleted for good, and so does `kvtool backup prune` with \
-             --expire-timeline {number}, so first save its last state with `kvtool backup \
-             restore`",
-            archive.url,
-            Rollback::TO_ACCEPT
-        ));
-    }
-    let first = bases[older.saturating_sub(1)];
-    let mut pruned = Pruned::default();
-    (pruned.first_revision, pruned.first_time) = (first.revision, first.time);
+    let old_bases = count_old_bases(archive, &catalog, keep, expirable);
+
+    // The newest of the old bases stays, because a restore to the start of the kept time needs it.
+    // That also holds if its timeline has ended by then: the last state of a timeline is the best
+    // one for the times in the gap after it.
+    let first = bases[old_bases.saturating_sub(1)];
     let mut pruner = Pruner {
         archive,
         is_dry_run,
-        pruned,
+        pruned: Pruned {
+            first_revision: first.revision,
+            first_time: first.time,
+            ..Pruned::default()
+        },
     };
+
+    // If no known base is old, an unreadable segment may announce an older one that the kept time
+    // needs. And before any base expires, the one that replaces it must be intact.
     let refusal = "nothing was deleted, because the oldest base to keep cannot be verified";
     let refused = |error: BackupError| error.context(refusal);
-    match catalog.problems.first() {
-        // The unreadable segment may announce an older base that the kept time needs.
-        Some(problem) if older == 0 => return Err(refused(problem.clone().into())),
-        _ if older <= 1 => {}
-        _ => pruner.verify(first, first).await.map_err(refused)?,
+    if old_bases == 0
+        && let Some(problem) = catalog.problems.first()
+    {
+        return Err(refused(problem.clone().into()));
     }
+    if old_bases > 1 {
+        pruner.verify(first, first).await.map_err(refused)?;
+    }
+
     pruner.expire(first).await?;
-    let mut failure = None;
-    for period in &catalog.periods {
-        let expired = (period.bases).partition_point(|it| it.first_segment < first.first_segment);
-        for (kept, others) in redundant(&period.bases[expired..], keep / SPACING_DIVISOR) {
-            failure = pruner.thin(kept, others).await.err().or(failure);
-        }
-    }
-    let may_merge = catalog.periods.last().is_some_and(|it| it.end.format > 1);
-    match failure {
-        Some(error) => Err(error.context("cannot thin out the old bases")),
-        None => Ok((pruner.pruned, may_merge.then_some(first.first_segment))),
-    }
+    let spacing = keep / SPACING_DIVISOR;
+    let thinned = pruner.thin_periods(&catalog, first, spacing).await;
+    thinned.map_err(|error| error.context("cannot thin out the old bases"))?;
+
+    let may_merge = catalog
+        .periods
+        .last()
+        .is_some_and(|period| period.end.format > 1);
+    Ok((pruner.pruned, may_merge.then_some(first.first_segment)))
+}
+
+/// Returns how many bases, from the oldest on, are old. All old bases but the newest one expire.
+///
+/// A base is old once it has the age `keep`. However, the timeline before a [`Rollback`] may have
+/// the only copy of the data. Unless its number is at most `expirable`, the count therefore ends at
+/// its first base, and this warns the operator.
+fn count_old_bases(archive: &Archive, catalog: &Catalog, keep: Duration, expirable: u64) -> usize {
+    let old_bases = catalog
+        .bases()
+        .take_while(|base| base.time.age() >= keep)
+        .count();
+
+    let rollbacks = catalog.rollbacks(archive);
+    let Some(rollback) = rollbacks
+        .iter()
+        .find(|rollback| rollback.timeline > expirable)
+    else {
+        return old_bases;
+    };
+    let number = rollback.timeline;
+    progress::warn(format_args!(
+        "{rollback}, and nothing in {} expires from that timeline on: {}. That lets the \
+         timeline be deleted for good, and so does `kvtool backup prune` with \
+         --expire-timeline {number}, so first save its last state with `kvtool backup \
+         restore`",
+        archive.url,
+        Rollback::TO_ACCEPT
+    ));
+
+    let earlier_bases: usize = catalog
+        .periods
+        .iter()
+        .take_while(|period| period.end.timeline.number < number)
+        .map(|period| period.bases.len())
+        .sum();
+    old_bases.min(earlier_bases + 1)
 }
 
 /// Returns pairs of a base to keep and the later bases that it and the log make redundant.
 fn redundant(mut bases: &[Base], spacing: Duration) -> Vec<(&Base, &[Base])> {
     let mut found = Vec::new();
     while let [kept, later @ ..] = bases {
-        let is_redundant = |pair: &&[Base]| {
-            let (base, next) = (&pair[0], &pair[1]);
-            let logged = next.logged_bytes.saturating_sub(kept.logged_bytes);
-            let segments = next.first_segment.saturating_sub(kept.first_segment);
-            let cost = logged.saturating_add(segments.saturating_mul(SEGMENT_COST_BYTES));
-            base.time.age() >= spacing
-                && next.time.since(kept.time) <= spacing
-                // With etcd 3.4, only the bases have the changes of users.
-                && base.auth.is_some()
-                && base.auth == kept.auth
-                && logged <= kept.log_bytes_max()
-                // A restore then takes at most three times as long as that of the base alone.
-                && cost / 3 * 2 <= kept.bytes.max(BASE_BYTES_MIN)
-        };
-        let others;
-        (others, bases) = later.split_at(later.windows(2).take_while(is_redundant).count());
-        found.extend((!others.is_empty()).then_some((kept, others)));
+        let count = later
+            .windows(2)
+            .take_while(|pair| is_redundant(kept, &pair[0], &pair[1], spacing))
+            .count();
+        let (others, rest) = later.split_at(count);
+        if !others.is_empty() {
+            found.push((kept, others));
+        }
+        bases = rest;
     }
     found
+}
+
+/// Returns whether `base` may be deleted, so that its states up to the base `next` are restored
+/// from the earlier base `kept` and the log.
+fn is_redundant(kept: &Base, base: &Base, next: &Base, spacing: Duration) -> bool {
+    let is_old = base.time.age() >= spacing;
+    let leaves_short_gap = next.time.since(kept.time) <= spacing;
+
+    // With etcd 3.4, only the bases have the changes of users.
+    let has_same_users = base.auth.is_some() && base.auth == kept.auth;
+
+    // A restored snapshot holds the whole log since its base, and must fit in etcd's quota.
+    let logged = next.logged_bytes.saturating_sub(kept.logged_bytes);
+    let fits_quota = logged <= kept.log_bytes_max();
+
+    // A restore may take at most three times as long as that of the base alone.
+    let segments = next.first_segment.saturating_sub(kept.first_segment);
+    let cost = logged.saturating_add(segments.saturating_mul(SEGMENT_COST_BYTES));
+    let restores_quickly = cost / 3 * 2 <= kept.bytes.max(BASE_BYTES_MIN);
+
+    is_old && leaves_short_gap && has_same_users && fits_quota && restores_quickly
 }
 
 struct Pruner<'a> {
@@ -171,7 +218,8 @@ impl Pruner<'_> {
             self.archive.add_to_index(kept.announced_in).await?;
         }
 
-        let (archive, base) = (self.archive.clone(), kept.clone());
+        let archive = self.archive.clone();
+        let base = kept.clone();
         crate::task::spawn_blocking(move || base::check(&archive, &base)).await??;
 
         let mut previous = kept.previous.clone();
@@ -212,6 +260,27 @@ impl Pruner<'_> {
         Ok(())
     }
 
+    /// Deletes the redundant bases from `first` on. A failure leaves only one group of bases in
+    /// place, so the others are still tried, and the last failure is returned.
+    async fn thin_periods(
+        &mut self,
+        catalog: &Catalog,
+        first: &Base,
+        spacing: Duration,
+    ) -> Result<()> {
+        let mut outcome = Ok(());
+        for period in &catalog.periods {
+            let is_expired = |base: &Base| base.first_segment < first.first_segment;
+            let expired = period.bases.partition_point(is_expired);
+            for (kept, others) in redundant(&period.bases[expired..], spacing) {
+                if let Err(error) = self.thin(kept, others).await {
+                    outcome = Err(error);
+                }
+            }
+        }
+        outcome
+    }
+
     /// Deletes `others`, whose states can also be restored from `kept`.
     async fn thin(&mut self, kept: &Base, others: &[Base]) -> Result<()> {
         if !self.is_dry_run {
@@ -241,8 +310,11 @@ impl Pruner<'_> {
     /// first deletes the index entries of the bases that it will delete, and then calls this. At
     /// least one of the two then misses the entry of its kept base, and stops.
     async fn confirm(&self, kept: &Base) -> Result<()> {
+        if self.is_dry_run {
+            return Ok(());
+        }
         for object in [path(INDEX, kept.announced_in), kept.object.as_str().into()] {
-            if !self.is_dry_run && !self.archive.has(&object).await? {
+            if !self.archive.has(&object).await? {
                 let text = "another command is pruning the archive: try again later";
                 return Err(anyhow!(text).into());
             }

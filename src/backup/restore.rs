@@ -1,9 +1,9 @@
 //! Builds the snapshot of a point from a base and the segments after it.
 
 use super::archive::{BASES, LOG, path};
-use super::catalog::Catalog;
+use super::catalog::{Catalog, Period};
 use super::encryption::Identities;
-use super::error::Result;
+use super::error::{BackupError, Result};
 use super::log::{follow_chain, gaps, missing};
 use super::point::{Point, intact_until, select};
 use super::segment::{Base, Record};
@@ -39,11 +39,10 @@ pub(crate) struct Restored {
 
 impl fmt::Display for Restored {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (revision, timeline) = (self.revision, self.timeline);
         write!(
             f,
-            "revision {revision} of timeline {timeline}, as of {}",
-            self.time
+            "revision {} of timeline {}, as of {}",
+            self.revision, self.timeline, self.time
         )
     }
 }
@@ -91,17 +90,24 @@ pub(crate) async fn latest(archive: &Archive) -> Result<Option<Latest>> {
     let catalog = Catalog::read(archive).await?;
     let has_no_log = catalog.last_segment == 0 && catalog.problems.is_empty();
     if has_no_log {
-        return match archive.numbers(BASES, 0).await?.is_empty() {
-            true => Ok(None),
-            false => Err(ArchiveError::Missing(format!("{LOG}/")).into()),
-        };
+        // Bases without a log mean that the log was lost, and not that the archive is new.
+        if !archive.numbers(BASES, 0).await?.is_empty() {
+            return Err(ArchiveError::Missing(format!("{LOG}/")).into());
+        }
+        return Ok(None);
     }
+
     let rollback = catalog.rollbacks(archive).first().copied();
-    let mut periods = match catalog.periods.is_empty() {
-        true => Catalog::read_existing(archive).await?.periods,
-        false => catalog.periods,
+    let mut periods = catalog.periods;
+    if periods.is_empty() {
+        // The archive has a log but no restorable state. This read fails with the reason.
+        periods = Catalog::read_existing(archive).await?.periods;
+    }
+    let Some(Period { end, .. }) = periods.pop() else {
+        return Ok(None);
     };
-    Ok(periods.pop().map(|it| it.end).map(|end| Latest {
+
+    Ok(Some(Latest {
         cluster: end.timeline.cluster,
         origin: end.origin,
         revision: end.revision,
@@ -156,7 +162,9 @@ async fn find(
     }
     let period = select(&catalog, timeline, target)?;
     let point = Point::find(archive, period, target).await?;
-    if let (Target::Latest, None, [_, _, ..]) = (target, timeline, &catalog.periods[..]) {
+
+    let is_default = matches!(target, Target::Latest) && timeline.is_none();
+    if is_default && catalog.periods.len() > 1 {
         progress::note(format_args!(
             "the newest timeline began at {} because {}; --timeline selects an older one",
             period.start().time,
@@ -214,19 +222,29 @@ pub(crate) async fn restore(
         return Ok(restored);
     };
 
-    if let Some(missing @ ArchiveError::Missing(_)) = error.data_loss()
-        && let Ok(later) = Catalog::read(&source).await
-        && later.has_pruned(missing)
-        && later.bases().all(|base| base.time > restored.time)
-    {
+    if was_pruned(&source, &error, restored.time).await {
         let reason = "that state was pruned during the restore";
         return Err(ArchiveError::NotCovered(reason.into()).into());
     }
     Err(error)
 }
 
+/// Returns whether the restore of the state of `time` has failed only because a prune has deleted
+/// that state meanwhile. Then the missing object is one that the archive no longer needs, and all
+/// remaining bases are newer than the state.
+async fn was_pruned(archive: &Archive, error: &BackupError, time: Time) -> bool {
+    let Some(missing @ ArchiveError::Missing(_)) = error.data_loss() else {
+        return false;
+    };
+    let Ok(later) = Catalog::read(archive).await else {
+        return false;
+    };
+    later.has_pruned(missing) && later.bases().all(|base| base.time > time)
+}
+
 fn append_hash(file: &File) -> std::io::Result<()> {
-    let (bar, bytes) = (progress::sized("hashing"), file.metadata()?.len());
+    let bar = progress::sized("hashing");
+    let bytes = file.metadata()?.len();
     bar.set_length(bytes);
     let hash = hash_of(file, bytes, &|count| bar.inc(count))?;
     file.write_all_at(hash.as_ref(), bytes)
@@ -267,13 +285,16 @@ pub(super) fn rebuild(
 
     let bar = progress::counted("applying", "segments");
     bar.set_length((point.last_segment + 1).saturating_sub(base.first_segment));
-    let (mut previous, mut reached) = (base.previous.clone(), base.revision);
+    let mut previous = base.previous.clone();
+    let mut reached = base.revision;
     let mut segments = pin!(archive.segments(base.first_segment..=point.last_segment));
     while let Some(segment) = Handle::current().block_on(segments.next()) {
-        let segment = segment.and_then(|it| follow_chain(&mut previous, &it.header).map(|()| it));
-        let segment = segment.map_err(|error| intact_until(error, reached))?;
+        let broken = |error| intact_until(error, reached);
+        let segment = segment.map_err(broken)?;
+        follow_chain(&mut previous, &segment.header).map_err(broken)?;
 
-        let (header, is_encrypted) = (segment.header, point.timeline.recipients.is_some());
+        let header = segment.header;
+        let is_encrypted = point.timeline.recipients.is_some();
         let records = identities.decode(&segment.records[..], is_encrypted)?;
         let mut records = BufReader::new(records);
         let corrupt = |error| ArchiveError::corrupt(path(LOG, header.number), error);

@@ -39,7 +39,8 @@ impl Retries {
     where
         F: Future<Output = Result<T>>,
     {
-        let (since, mut backoff) = (Instant::now(), Backoff::endless());
+        let since = Instant::now();
+        let mut backoff = Backoff::endless();
         loop {
             match with_refusal(request()).await {
                 Ok(response) => {
@@ -102,7 +103,8 @@ struct Download {
 
 impl Download {
     async fn next(mut self) -> Result<Option<(bytes::Bytes, Self)>> {
-        let (since, mut backoff) = (Instant::now(), Backoff::endless());
+        let since = Instant::now();
+        let mut backoff = Backoff::endless();
         loop {
             match with_refusal(self.chunks.try_next()).await {
                 Ok(Some(chunk)) => {
@@ -115,8 +117,9 @@ impl Download {
 
             backoff.pause().await;
             let rest = GetOptions::new().with_range(Some(self.left.clone()));
-            let (store, path) = (&self.store, &self.path);
-            let response = self.retries.retry(|| store.get_opts(path, rest.clone()));
+            let response = self
+                .retries
+                .retry(|| self.store.get_opts(&self.path, rest.clone()));
             self.chunks = response.await?.into_stream();
         }
     }

@@ -42,7 +42,8 @@ impl Catalog {
 fn undecided(periods: &[Period], is_tenant: bool) -> Vec<Rollback> {
     let mut found = Vec::<Rollback>::new();
     for (older, newer) in periods.iter().zip(periods.iter().skip(1)) {
-        let (end, to) = (&older.end, newer.start().revision);
+        let end = &older.end;
+        let to = newer.start().revision;
 
         // `force-new-cluster` also raises the revision, of whatever data its member has. So a raise
         // by such a recovery does not show that the operator has chosen a side.
@@ -50,7 +51,8 @@ fn undecided(periods: &[Period], is_tenant: bool) -> Vec<Rollback> {
         let is_recovery =
             origins.is_some_and(|(old, new)| new.ancestors.last() == Some(&old.generation));
         // An emptied source can pass the old revision by its own writes, but hardly by a billion.
-        if to - end.revision >= BUMP_MARGIN && !is_recovery {
+        let is_raised = to - end.revision >= BUMP_MARGIN;
+        if is_raised && !is_recovery {
             found.retain(|rollback| to <= rollback.from);
         }
 

@@ -104,8 +104,11 @@ pub(super) struct Mark {
 
 impl Mark {
     pub(super) fn at(revision: i64, time: Time) -> Self {
-        let (from, to) = (time, time);
-        Self { revision, from, to }
+        Self {
+            revision,
+            from: time,
+            to: time,
+        }
     }
 }
 
@@ -176,10 +179,10 @@ impl Segment {
 
     /// Fails unless the records match their hash.
     pub(super) fn verified(self, object: impl Display) -> Result<Self, ArchiveError> {
-        match sha256(&self.records) == self.header.records_sha256 {
-            true => Ok(self),
-            false => Err(ArchiveError::hash_mismatch(object)),
+        if sha256(&self.records) != self.header.records_sha256 {
+            return Err(ArchiveError::hash_mismatch(object));
         }
+        Ok(self)
     }
 }
 
@@ -235,9 +238,12 @@ impl Record {
         if records.fill_buf()?.is_empty() {
             return Ok(None);
         }
-        let (mut length, mut record) = ([0; 8], Vec::new());
+
+        let mut length = [0; 8];
         records.read_exact(&mut length)?;
         let length = u64::from_be_bytes(length);
+
+        let mut record = Vec::new();
         if records.take(length).read_to_end(&mut record)? as u64 != length {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
@@ -250,7 +256,8 @@ impl Header {
     pub(super) fn seal(&mut self, records: &[u8]) -> serde_json::Result<String> {
         self.records_sha256 = sha256(records);
         let line = serde_json::to_string(self)?;
-        (self.hash, self.format) = (sha256(line.as_bytes()), FORMAT);
+        self.hash = sha256(line.as_bytes());
+        self.format = FORMAT;
         Ok(format!("{MAGIC} {FORMAT} {}\n{line}\n", self.hash))
     }
 
@@ -273,7 +280,8 @@ impl Header {
 
         let mut header: Self =
             serde_json::from_slice(line).map_err(|_| corrupt("its header is malformed"))?;
-        (header.hash, header.format) = (hash.to_owned(), format);
+        header.hash = hash.to_owned();
+        header.format = format;
         Ok((header, rest))
     }
 }

@@ -1,6 +1,6 @@
 //! The objects with which an archive describes the instances of a source that has tenants.
 
-use super::catalog::Catalog;
+use super::catalog::{Catalog, Period};
 use super::error::BackupError;
 use super::{Archive, ArchiveError, Time};
 use crate::error::UsageError;
@@ -29,9 +29,15 @@ impl Catalog {
     /// Extends the period that was the latest at `time`, when the archive had all changes. Returns
     /// whether that period ended earlier.
     fn extend_to(&mut self, time: Time) -> bool {
-        let period = self.periods.iter_mut().rfind(|it| it.start().time <= time);
-        let period = period.filter(|it| it.lost_end.is_none() && it.end.time < time);
-        period.map(|it| it.end.time = time).is_some()
+        let has_begun = |period: &&mut Period| period.start().time <= time;
+        let Some(period) = self.periods.iter_mut().rfind(has_begun) else {
+            return false;
+        };
+        if period.lost_end.is_some() || period.end.time >= time {
+            return false;
+        }
+        period.end.time = time;
+        true
     }
 }
 
@@ -82,7 +88,10 @@ impl Archive {
         // Reading the shared record first therefore misses no time.
         let idle = root.idle().await?;
         let mut ends: Vec<Time> = self.read_json(IDLE_ENDS).await?;
-        ends.extend(idle.tenants.contains(name).then_some(idle.time));
+        if idle.tenants.contains(name) {
+            ends.push(idle.time);
+        }
+
         for time in ends {
             catalog.extend_to(time);
         }

@@ -114,7 +114,7 @@ impl Verified {
             // A timeline that was started because of a loss need not continue the chain of hashes.
             let follows_loss = header.timeline.cause == Cause::DataLoss
                 && header.timeline.first_segment == header.number;
-            if let Some(previous) = previous.as_mut().filter(|_| !follows_loss) {
+            if !follows_loss && let Some(previous) = &mut previous {
                 self.record(follow_chain(previous, &header))?;
             }
             previous = Some(header.hash);
@@ -125,7 +125,9 @@ impl Verified {
 
     fn check_hashes(&mut self, archive: &Archive, period: &Period) -> Result<()> {
         for base in &period.bases {
-            self.bases += u64::from(self.record(base::check(archive, base))?.is_some());
+            if self.record(base::check(archive, base))?.is_some() {
+                self.bases += 1;
+            }
         }
         self.not_verified.push(format!(
             "the contents of timeline {}, which is encrypted: add --identity",
@@ -155,15 +157,18 @@ impl Verified {
             };
             self.bases += 1;
 
-            if let Some(before) = before {
+            if let Some((older_base, older_snapshot)) = before {
                 let mut period = period.clone();
-                period.bases = vec![before.0.clone()];
+                period.bases = vec![older_base.clone()];
                 let point = Point::find(archive, &period, Target::Revision(base.revision));
                 let point = Handle::current().block_on(point);
-                let rebuilt = point.and_then(|it| build(before, &it));
+                let rebuilt = point.and_then(|point| build((older_base, older_snapshot), &point));
+
                 let is_kine = period.end.timeline.cluster == 0;
-                let compared = rebuilt.and_then(|it| compare(base, &snapshot, &it, is_kine));
-                self.rebuilt_bases += u64::from(self.record(compared)?.is_some());
+                let compared = rebuilt.and_then(|copy| compare(base, &snapshot, &copy, is_kine));
+                if self.record(compared)?.is_some() {
+                    self.rebuilt_bases += 1;
+                }
             }
             before = Some((base, snapshot));
         }
@@ -193,8 +198,10 @@ fn compare(
         });
         let mut pair = [a?, b?];
         // A listing of kine has no versions.
-        for kv in pair.iter_mut().flatten().filter(|_| is_kine) {
-            kv.version = 0;
+        if is_kine {
+            for kv in pair.iter_mut().flatten() {
+                kv.version = 0;
+            }
         }
 
         let Some(key) = pair.iter().flatten().map(|kv| &kv.key).min() else {
