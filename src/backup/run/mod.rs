@@ -146,15 +146,19 @@ impl Backup {
     async fn attempt(&self, is_overtaken: bool) -> Result<End> {
         check_creation(&self.archive.url, &self.dialer, false).await?;
         self.archive.check_writable().await?;
+
         let mut source = Upstream::connect(&self.dialer).await?;
         check_root_role(&mut source).await?;
         if !self.status.has_started() {
             warn_of_others(&self.dialer, &source.client, true).await?;
         }
+
         let instance = match &self.dialer.tenant {
             Some(name) => Some(name.clone()),
             // A proxy in front of etcd may refuse the unknown request.
-            None => (source.client.selection().await.ok().flatten()).map(|it| it.instance),
+            None => {
+                (source.client.selection().await.ok().flatten()).map(|selection| selection.instance)
+            }
         };
         if let Some(name) = instance {
             self.archive.reserve_for(&name).await?;
@@ -162,6 +166,7 @@ impl Backup {
         if !self.status.has_started() && source.range == KeyRange::prefix(b"/") {
             progress::warn(ONLY_SLASH_KEYS);
         }
+
         let identity = identify(&source.client, source.cluster).await?;
         if is_overtaken {
             let waiting = async {
@@ -174,6 +179,7 @@ impl Backup {
                 _ = self.stop.wait() => return Ok(End::Stopped),
             }
         }
+
         let (mut step, mut last) = self.inspect_archive(&identity).await?;
         loop {
             step = match step {
@@ -193,25 +199,35 @@ impl Backup {
         }
     }
 
-    /// Returns the first step of a backup of `source`, and the header that it must follow.
+    /// Returns the first step of a backup of `source`, and the header that it must follow. Fails if
+    /// the backup may not write to this archive.
     async fn inspect_archive(&self, source: &Source) -> Result<(Step, Header)> {
         let (catalog, candidate) = (Catalog::read(&self.archive).await?, self.candidate(source));
-        let is_encrypted = |it: object_store::ObjectMeta| it.location.extension() == Some("age");
+
+        // Plain data must not be added to an encrypted archive.
+        let is_encrypted =
+            |base: object_store::ObjectMeta| base.location.extension() == Some("age");
         let bases = self.archive.list(BASES, 0, is_encrypted).await?;
         candidate.check_keys(bases.iter().any(|(_, is_encrypted)| *is_encrypted))?;
+
+        // The source must be the cluster and the generation that own the archive. The cluster of a
+        // tenant is not checked, because on FoundationDB each restore gives it another cluster ID.
         let period = catalog.periods.last();
-        // On FoundationDB, each restore of a tenant gives it another cluster ID.
         if let Some(period) = period.filter(|_| !self.status.is_part()) {
             candidate.check_cluster(period.end.timeline.cluster)?;
         }
-        let mut last = period.map(|it| it.end.clone()).unwrap_or_default();
+        let mut last = period.map(|period| period.end.clone()).unwrap_or_default();
         candidate.check_generation(last.timeline.cluster, last.origin.as_ref(), last.time)?;
+
+        // A timeline is continued only if its latest state can still be restored.
         let step = match candidate.first_step(&catalog) {
             Step::Record(base) if !self.archive.has_all_from(&base, last.number).await? => {
                 Step::StartTimeline(Cause::DataLoss)
             }
             step => step,
         };
+
+        // The next segment follows the highest number in the log, even if that segment is unusable.
         last.number = catalog.last_segment;
         if matches!(step, Step::Record(_)) {
             last.origin = source.origin().or(last.origin);
@@ -226,25 +242,32 @@ impl Backup {
         last: &mut Header,
         cause: Cause,
     ) -> Result<Step> {
+        // A backup that still runs keeps its archive.
         let wait = (self.candidate(&Source::default())).takeover_wait(cause, last, Time::now());
         if !self.is_abandoned(last, wait).await? {
             return Ok(Step::End(End::Overtaken));
         }
-        // The server behind the endpoint may have been replaced since the connection was made.
+
+        // The server behind the endpoint may have been replaced since the connection was made, so
+        // its generation is checked again.
         *source = Upstream::connect(&self.dialer).await?;
         let identity = identify(&source.client, source.cluster).await?;
         let (owner, origin) = (last.timeline.cluster, last.origin.as_ref());
         (self.candidate(&identity)).check_generation(owner, origin, last.time)?;
+
+        // A source that has lost its data must not replace the archive's latest state.
         source.check_log().await?;
         let revision = source.revision().await?;
         if self.candidate(&identity).is_emptied(cause, last, revision) {
             return Err(anyhow!(EMPTIED).into());
         }
+
         let number = last.timeline.number.max(self.status.newest().timeline) + 1;
         if cause != Cause::First {
             progress::warn(format_args!("starting timeline {number}, because {cause}"));
         }
         let (base, fingerprint) = snapshots::store(self, source, revision, last).await?;
+
         let mut header = Header {
             number: base.first_segment,
             previous: base.previous.clone(),
@@ -265,12 +288,16 @@ impl Backup {
             base: Some(base.clone()),
             ..Header::default()
         };
+
+        // Another backup has won if it has taken the segment's number. That also holds if the number
+        // was free only because the other backup's segment has been merged.
         let segment = self.encode(&mut header, Vec::new()).await?;
         if !self.archive.append(&header, segment).await?
             || self.archive.is_merged_up_to(header.number).await?
         {
             return Ok(Step::End(End::Overtaken));
         }
+
         self.status.record(&header, Some(&base));
         *last = header;
         source.reconnect().await?;
@@ -286,6 +313,7 @@ impl Backup {
             let result = recipients.encode(&records[..], &mut encoded);
             result.map(|()| (encoded, records))
         };
+
         let (encoded, _records) = crate::task::spawn_blocking(encode).await??;
         let lines = Bytes::from(header.seal(&encoded)?);
         Ok(PutPayload::from_iter([lines, encoded.into()]))

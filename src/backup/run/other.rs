@@ -19,8 +19,9 @@ pub(super) const IN_USE: &str = "a backup with another source or other keys is w
 const WAITING_POLL: Duration = Duration::from_secs(1);
 
 impl Backup {
-    /// Returns whether no segment follows `last` within the time `wait`. Fails if the backup that
-    /// wrote `last` still runs.
+    /// Returns whether no segment follows `last` within the time `wait`. A segment of the same
+    /// timeline is an error, because the backup that wrote `last` still runs. A segment of another
+    /// timeline means that a third backup has taken over.
     pub(super) async fn is_abandoned(&self, last: &Header, wait: Duration) -> Result<bool> {
         if !wait.is_zero() {
             progress::note(
@@ -28,6 +29,7 @@ impl Backup {
                  whether its backup still runs",
             );
         }
+
         let started = Instant::now();
         while started.elapsed() < wait {
             match self.archive.single_header(last.number + 1).await {
@@ -40,8 +42,11 @@ impl Backup {
         Ok(true)
     }
 
-    /// Returns when the other backup no longer keeps the archive up to date with the source, which
-    /// has the current `revision`.
+    /// Returns when the other backup no longer keeps the archive up to date with the source, whose
+    /// current revision `revision` reads. Fails if that backup has another source or other keys.
+    ///
+    /// The other backup counts as alive while it writes segments. It also does while the source has
+    /// nothing new, until the segment that an idle backup writes is overdue.
     pub(super) async fn wait_for_other(
         &self,
         source: &Source,
@@ -53,6 +58,7 @@ impl Backup {
         if self.candidate(source).difference(&period.end).is_some() {
             return Err(UsageError::new(IN_USE).into());
         }
+
         self.status.record(&period.end, Some(period.newest_base()));
         let mut last = period.end;
         let (mut written_at, mut current_at) = (Instant::now(), Instant::now());
@@ -66,6 +72,7 @@ impl Backup {
                     continue;
                 }
             }
+
             if revision().await? == last.revision && written_at.elapsed() < IDLE_INTERVAL {
                 self.status.confirm(Time::now());
                 current_at = Instant::now();

@@ -100,7 +100,7 @@ impl Candidate<'_> {
 
     /// Returns whether the source has another generation than an archive of its cluster.
     pub(super) fn has_other_generation(&self, origin: Option<&Origin>) -> bool {
-        let owner = origin.map_or(self.source.cluster, |it| it.generation);
+        let owner = origin.map_or(self.source.cluster, |origin| origin.generation);
         (self.source.summary.as_ref()).is_some_and(|it| it.generation.id != owner)
     }
 

@@ -13,7 +13,7 @@ pub(super) struct Pending {
     pub(super) records: Vec<u8>,
     /// The timeline, revision, fingerprint, auth state and Raft index of the next header.
     pub(super) next: Header,
-    /// These wait until the log has their revisions.
+    /// A new base. Like each of the marks, it waits until the log has its revision.
     pub(super) base: Option<Base>,
     marks: Vec<Mark>,
 }
@@ -32,12 +32,14 @@ impl Pending {
 
     /// Notes that the source was at `revision` at `time`.
     pub(super) fn mark(&mut self, revision: i64, time: Time) {
-        // Marks of revisions without events are taken back.
+        // kine can report a revision that has no events. The reader then marks a lower revision,
+        // which replaces the marks of the higher ones.
         while self.marks.pop_if(|last| last.revision > revision).is_some() {}
         match self.marks.last_mut() {
             Some(last) if last.revision == revision => last.to = time,
             _ => self.marks.push(Mark::at(revision, time)),
         }
+
         if self.marks.len() > MARKS_MAX {
             self.marks = self.marks.iter().copied().step_by(2).collect();
         }
@@ -46,9 +48,10 @@ impl Pending {
     /// Returns the header and the records of the segment after `last`.
     pub(super) fn take(&mut self, last: &Header, is_final: bool) -> (Header, Vec<u8>) {
         let revision = self.next.revision;
-        let reached = self.marks.partition_point(|it| it.revision <= revision);
+        let reached = self.marks.partition_point(|mark| mark.revision <= revision);
         let marks = Vec::from_iter(self.marks.drain(..reached));
         let time = marks.last().map_or(last.time, |mark| mark.to);
+
         let is_reached = |base: &mut Base| base.revision <= revision && base.time <= time;
         let header = Header {
             number: last.number + 1,

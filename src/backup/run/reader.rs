@@ -58,6 +58,7 @@ impl Reader<'_> {
             if changes.is_empty() {
                 continue;
             }
+
             if cleared_at.elapsed() > UNVERSIONED_POLL {
                 (leases, cleared_at) = (HashSet::new(), Instant::now());
             }
@@ -101,6 +102,7 @@ impl Reader<'_> {
                 );
                 return Err(anyhow!(text).into());
             }
+
             self.link.send(Update::Mark(revision, time)).await;
             if is_done {
                 return Ok(());
@@ -134,6 +136,7 @@ impl Reader<'_> {
             let failed = |error: BackupError| error.context(format!("cannot read the {what}"));
             let result = read().await.map_err(failed);
             let mut pause = started.elapsed().max(UNVERSIONED_POLL);
+
             match result {
                 Ok(Some(record)) => self.link.send(Update::Record(record)).await,
                 Ok(None) => {}
@@ -143,6 +146,7 @@ impl Reader<'_> {
                     pause = timers::BACKUP_SNAPSHOT_PAUSE.get();
                 }
             }
+
             if is_last {
                 break;
             }

@@ -20,6 +20,7 @@ pub(super) async fn record(
     last: &mut Header,
     base: Base,
 ) -> Result<Step> {
+    // The source must have the history with which the archive ends.
     source.seen.raft_index = last.raft_index;
     source.revision_bytes_max = changes::revision_bytes_max();
     let (enabled, revision) = last.auth;
@@ -29,6 +30,7 @@ pub(super) async fn record(
         return Ok(Step::StartTimeline(cause));
     }
     source.check_health(last.revision).await?;
+
     backup.status.record(last, Some(&base));
     backup.status.set_active(true);
     let (from, to) = (source.client.url(), &backup.archive.url);
@@ -36,6 +38,7 @@ pub(super) async fn record(
         "backing up {from} to {to}, from revision {} of timeline {}",
         last.revision, last.timeline.number
     ));
+
     let source = &source;
     let take_base = async |last: &Header| {
         let mut source = source.clone();
@@ -44,6 +47,7 @@ pub(super) async fn record(
         let (base, _) = snapshots::store(backup, &source, last.revision, last).await?;
         Ok(base)
     };
+
     let (writer, link) = Writer::new(backup, last.clone(), base);
     let progress = link.progress.clone();
     // The writer ends when this future has dropped the link.
@@ -59,6 +63,7 @@ pub(super) async fn record(
             cause = upkeep::run(backup, link, take_base) => cause.map(Step::StartTimeline),
         }
     };
+
     let mut writing = pin!(writer.run());
     let step = tokio::select! {
         end = &mut writing => end.map(Step::End),

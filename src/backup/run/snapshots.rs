@@ -29,12 +29,14 @@ pub(super) async fn store(
         None => source.list(&directory, revision).await?,
     };
     let time = Time::now();
+
     let (file, recipients) = (database.file.try_clone()?, backup.recipients.clone());
     let read = move || read_contents(&database.file, &recipients);
     let (base, fingerprint) = crate::task::spawn_blocking(read).await??;
     if base.revision < revision {
         return Err(anyhow!("the snapshot came from a member that lags behind").into());
     }
+
     let (first_segment, recipients) = (last.number + 1, backup.recipients.clone());
     let (object, sha256) = base::upload(&backup.archive, recipients, file, first_segment).await?;
     let base = Base {
@@ -73,6 +75,7 @@ fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<S
         }
         Ok(())
     })?;
+
     let auth = Auth::read(&reader.database)?;
     let mut base = Base::default();
     (base.revision, base.auth) = (revision, Some((auth.enabled, auth.revision)));

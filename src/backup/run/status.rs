@@ -62,6 +62,7 @@ impl Status {
                 *problems.get_or_insert(0) += count;
             }
         }
+
         let mut state = self.0.lock();
         (state.newest.time, state.base_time, state.problems) = (time, base_time, problems);
     }
@@ -114,6 +115,8 @@ impl Status {
             state.damaged_at = Some(Instant::now());
             state.problems = state.problems.max(Some(1));
         }
+
+        // The backups of all tenants share one count of errors and one limit on warnings.
         let mut state = self.1.as_deref().unwrap_or(self).0.lock();
         state.errors += 1;
         let is_old = |at: Instant| at.elapsed() >= WARNING_INTERVAL;
@@ -130,6 +133,7 @@ impl Status {
         let (newest, age) = (state.newest, |time: Time| time.age().as_secs_f64());
         let mut gauge =
             |name, help, value: f64| page.gauge(&format!("kvtool_backup_{name}"), help, value);
+
         let help = "Age of the newest restorable point.";
         gauge("age_seconds", help, age(newest.time));
         let help = "Age of the newest base.";
@@ -146,6 +150,7 @@ impl Status {
             let help = "Number of the newest timeline.";
             gauge("timeline", help, newest.timeline as f64);
         }
+
         let help = "Failed attempts.";
         page.counter("kvtool_backup_errors_total", help, state.errors);
         page.into_text()

@@ -88,6 +88,7 @@ impl Backup {
         if let Some(old) = &manifest {
             self.wait_for_owner(old).await?;
         }
+
         let first = self.list(&mut manifest, stored.time, false).await?;
         let (listings, receiver) = watch::channel(first);
         let idle = watch::Sender::new(Idle::default());
@@ -106,6 +107,7 @@ impl Backup {
                 }
             }
         };
+
         let mut reports = idle.subscribe();
         let recording = async {
             while reports.changed().await.is_ok() {
@@ -116,6 +118,7 @@ impl Backup {
             }
             std::future::pending::<Infallible>().await
         };
+
         let (lost_sender, lost) = mpsc::channel(1);
         let count = tokio::select! {
             error = listing => return Err(error),
@@ -123,6 +126,7 @@ impl Backup {
             never = self.check_idle(&idle, lost_sender) => match never {},
             count = self.schedule(receiver, &idle, lost) => count?,
         };
+
         let idle = idle.borrow().clone();
         self.record_idle(&mut stored, idle).await?;
         Ok(count)
@@ -139,6 +143,7 @@ impl Backup {
         while let Some(ended) = ending.next().await {
             ended?;
         }
+
         self.archive.put_idle(&idle).await?;
         *stored = idle;
         Ok(())
@@ -167,8 +172,8 @@ impl Backup {
         }
     }
 
-    /// Lists the instances, and brings the archive's `manifest` up to date. That is from a list
-    /// that is not older than `listed_at`.
+    /// Lists the instances, and brings the archive's `manifest` up to date. The list that the
+    /// manifest was made from is not older than `listed_at`.
     async fn list(
         &self,
         manifest: &mut Option<Manifest>,
@@ -183,6 +188,7 @@ impl Backup {
         let source = identify(&client, listed.cluster_id).await?;
         let mut new = Manifest::of(&listed);
         new.origin = source.origin();
+
         // A second backup, or an upload with an unknown outcome, may have changed the owner.
         if manifest
             .as_ref()
@@ -197,14 +203,16 @@ impl Backup {
             }
             new.continue_from(old, &reserved, listed_at.millis(), time.millis());
         }
+
         if manifest.as_ref() != Some(&new) {
             self.archive.put_manifest(&new).await?;
             *manifest = Some(new);
         }
+
         self.status.set_active(true);
         Ok(Listing {
             listed,
-            generation: source.summary.map(|it| it.generation.id),
+            generation: source.summary.map(|summary| summary.generation.id),
             time,
             is_last,
         })
@@ -218,6 +226,7 @@ impl Backup {
         if old.cluster != source.cluster || !candidate.has_other_generation(origin) {
             return Ok(None);
         }
+
         let written = self.archive.idle().await?.time;
         candidate.check_generation(old.cluster, origin, written)?;
         Ok(Some(written))
@@ -232,6 +241,7 @@ impl Backup {
         let Some(written) = self.check_owner(&source, old).await? else {
             return Ok(());
         };
+
         // A backup that still runs records the idle instances within this time.
         let period = self
             .interval
@@ -264,6 +274,7 @@ impl Backup {
             let tenants = archived.map(|(name, _)| name.clone()).collect();
             idle.send_replace(Idle { time, tenants });
         };
+
         listings.mark_changed();
         loop {
             if listings.has_changed()? {
@@ -272,13 +283,16 @@ impl Backup {
                 (is_last, time) = (listing.is_last, listing.time);
                 report_idle(&parts, time);
             }
+
             for name in self.stop_idle_and_choose(&mut parts, is_last) {
                 if let Some(part) = parts.get_mut(&name).filter(|_| !failed.contains(&name)) {
                     running.push(self.start(name, part));
                 }
             }
-            self.status.summarize(parts.values().map(|it| &*it.status));
-            let has_ended = |(name, it): (_, &Part)| it.is_archived() || failed.contains(name);
+            self.status
+                .summarize(parts.values().map(|part| &*part.status));
+
+            let has_ended = |(name, part): (_, &Part)| part.is_archived() || failed.contains(name);
             if is_last && parts.iter().all(has_ended) {
                 report_idle(&parts, time);
                 match failed.is_empty() {
@@ -286,10 +300,11 @@ impl Backup {
                     false => bail!("the last changes of {} were not stored", some_of(&failed)),
                 }
             }
+
             let (name, is_stored): (String, bool) = tokio::select! {
                 _ = ticks.tick() => continue,
                 Some(name) = lost.recv() => {
-                    if let Some(part) = parts.get_mut(&name).filter(|it| it.is_archived()) {
+                    if let Some(part) = parts.get_mut(&name).filter(|part| part.is_archived()) {
                         let name = some_of(&[name]);
                         let error = anyhow!("objects have disappeared from the archive of {name}");
                         self.status.report(error);
@@ -300,6 +315,7 @@ impl Backup {
                 }
                 Some(Ok(ended)) = running.next() => ended,
             };
+
             if let Some(part) = parts.get_mut(&name) {
                 part.status.set_active(false);
                 let stopped_at = part.run.take().and_then(|run| run.stopped_at);
@@ -310,9 +326,10 @@ impl Backup {
         }
     }
 
+    /// Brings `parts` up to date with the instances in `listing`.
     fn update(&self, parts: &mut Parts, listing: &Listing) {
         let tenants = &listing.listed.tenants;
-        let names: HashSet<_> = tenants.iter().map(|it| it.name()).collect();
+        let names: HashSet<_> = tenants.iter().map(|tenant| tenant.name()).collect();
         parts.retain(|name, part| {
             if names.contains(&**name) {
                 return true;
@@ -321,8 +338,12 @@ impl Backup {
             progress::note(some_of(&[name]) + " was deleted, but its archive stays");
             false
         });
+
         for tenant in tenants {
-            let is_open = tenant.instance.as_ref().is_some_and(|it| it.open);
+            let is_open = tenant
+                .instance
+                .as_ref()
+                .is_some_and(|instance| instance.open);
             let new = || Part {
                 status: Arc::new(Status::part_of(&self.status)),
                 version: tenant.version.clone(),
@@ -330,6 +351,7 @@ impl Backup {
                 ..Part::default()
             };
             let part = parts.entry(tenant.name().to_owned()).or_insert_with(new);
+
             if listing.generation.is_some() && part.generation != listing.generation {
                 if let Some(run) = part.run.take() {
                     run.abort.abort();
@@ -340,6 +362,7 @@ impl Backup {
             if part.version != tenant.version {
                 (part.version, part.changed_at) = (tenant.version.clone(), Some(Instant::now()));
             }
+
             if part.is_archived() {
                 part.status.confirm(listing.time);
             }
@@ -356,6 +379,7 @@ impl Backup {
             let is_idle = is_last || part.changed_at.is_none_or(is_quiet);
             let may_retry = (part.failed_at).is_none_or(|at| has_passed(at, INTERVALS_PER_LIST));
             let is_due = may_retry && !part.is_archived();
+
             match &mut part.run {
                 Some(run) if !part.status.is_active() => {
                     // A backup that keeps failing must not hold up the others.
@@ -368,6 +392,8 @@ impl Backup {
                 _ => {}
             }
         }
+
+        // Instances without a failure go first, and among them those that were open or have changed.
         due.sort_unstable();
         due.truncate(STARTS_AT_ONCE.saturating_sub(starting));
         Vec::from_iter(due.into_iter().map(|(.., name)| name.clone()))
@@ -388,6 +414,7 @@ impl Backup {
             stop: Default::default(),
             ..*self
         });
+
         let shared = backup.clone();
         let (running, abort) = abortable(async move {
             let report = |error| shared.status.report(error);
@@ -395,6 +422,7 @@ impl Backup {
             let is_stored = progress::about(&name, running).await;
             (name, is_stored)
         });
+
         part.run = Some(Run {
             backup,
             started_at: Instant::now(),

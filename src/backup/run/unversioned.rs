@@ -12,7 +12,10 @@ use std::collections::{BTreeMap, HashMap};
 
 /// Returns the granted TTLs of leases.
 pub(super) fn ttls(leases: &[Lease]) -> BTreeMap<i64, i64> {
-    leases.iter().map(|it| (it.id, it.ttl_seconds)).collect()
+    leases
+        .iter()
+        .map(|lease| (lease.id, lease.ttl_seconds))
+        .collect()
 }
 
 /// Returns how the source's leases differ from the `known` ones, and updates those.
@@ -27,6 +30,7 @@ pub(super) async fn lease_changes(
     let Some(LeaseChanges { granted, ended }) = changes.filter(is_news) else {
         return Ok(None);
     };
+
     let record = Record {
         has_all_leases,
         granted: granted.iter().map(|lease| lease.id).collect(),
@@ -34,6 +38,7 @@ pub(super) async fn lease_changes(
         ttls: ttls(&granted),
         ..observation(source).await?
     };
+
     let known = known.get_or_insert_default();
     known.extend(&record.ttls);
     for id in &record.ended {
@@ -53,15 +58,17 @@ pub(super) async fn auth_changes(
     let Users::Changed(database) = source.users(state, &directory).await? else {
         return Ok(None);
     };
+
     let (auth, mut record) = (Auth::read(&database)?, observation(source).await?);
     *known = (auth.enabled, auth.revision);
     record.auth = Some(auth);
     Ok(Some(record))
 }
 
+/// Returns a record that has only the source's current revision and the time.
 async fn observation(source: &mut Upstream<'_>) -> Result<Record> {
     Ok(Record {
-        revision: logged_in(source, async |it| it.revision().await).await?,
+        revision: logged_in(source, async |source| source.revision().await).await?,
         millis: Time::now().millis(),
         ..Record::default()
     })

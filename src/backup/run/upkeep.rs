@@ -62,7 +62,12 @@ impl Upkeep<'_> {
             |progress: &Progress| base_delay(progress, self.backup.base_interval, Time::now());
         loop {
             let left = delay(&self.link.progress.borrow());
-            let _ = timeout(left, self.link.wait_for(|it| delay(it).is_zero())).await;
+            let _ = timeout(
+                left,
+                self.link.wait_for(|progress| delay(progress).is_zero()),
+            )
+            .await;
+
             while let Err(error) = self.store_base(&take_base).await {
                 self.report("cannot store a base", error);
                 sleep(timers::BACKUP_SNAPSHOT_PAUSE.get()).await;
@@ -73,15 +78,20 @@ impl Upkeep<'_> {
     async fn store_base(&self, take_base: impl AsyncFn(&Header) -> Result<Base>) -> Result<()> {
         // The source should not send snapshots that cannot be stored.
         self.backup.archive.check_writable().await?;
+
         let _storing = self.storing.lock().await;
         let last = self.link.progress.borrow().last.clone();
         let base = take_base(&last).await?;
         self.link.send(Update::Base(base.clone())).await;
-        self.link.wait_for(|it| it.base.object == base.object).await;
+        self.link
+            .wait_for(|progress| progress.base.object == base.object)
+            .await;
         progress::note(format_args!("stored a base at revision {}", base.revision));
         Ok(())
     }
 
+    /// Checks regularly that the latest state can be restored. Fails if one of its objects is
+    /// missing, and returns the cause for a new timeline if a read finds a loss.
     async fn check_latest(&self) -> Result<Cause> {
         let mut stamps = HashMap::new();
         loop {
@@ -94,7 +104,9 @@ impl Upkeep<'_> {
                 Ok(_) => {}
                 Err(error) => self.backup.status.report(error),
             }
-            // A base that has a successor may have been pruned.
+
+            // A base that has got a successor meanwhile may have been pruned, so a failure counts
+            // only while the base is still the newest.
             if let Err(error) = self.verify_altered(&base, last, &mut stamps).await
                 && self.newest().0.object == base.object
             {
@@ -117,8 +129,9 @@ impl Upkeep<'_> {
     ) -> Result<()> {
         let archive = &self.backup.archive;
         let stamps = archive.stamps(base.first_segment).await?;
-        let differs = |(it, new): (&String, _)| known.get(it).is_some_and(|old| old != new);
+        let differs = |(object, new): (&String, _)| known.get(object).is_some_and(|old| old != new);
         let is_altered = stamps.iter().any(differs);
+
         if is_altered || !known.contains_key(&base.object) {
             let (archive, base) = (archive.clone(), base.clone());
             crate::task::spawn_blocking(move || base::check(&archive, &base)).await??;
@@ -138,10 +151,13 @@ impl Upkeep<'_> {
         };
         let (mut tidied, mut first) = (Tidied::default(), 0);
         loop {
-            self.link.wait_for(|it| tidied.needs_merging(it)).await;
+            self.link
+                .wait_for(|progress| tidied.needs_merging(progress))
+                .await;
             let needs_pruning = tidied.needs_pruning(&self.link.progress.borrow());
             let (base, last) = self.newest();
             (tidied.base, tidied.segment) = (base.object, last);
+
             if needs_pruning && let Err(error) = self.prune_and_check(keep).await {
                 self.report("cannot check the archive", error);
             }
@@ -159,6 +175,7 @@ impl Upkeep<'_> {
         if let Err(error) = prune::delete_unneeded(archive, keep, 0, false).await {
             self.report("cannot prune the archive", error);
         }
+
         let mut catalog = Catalog::read(archive).await?;
         catalog.find_missing(archive).await?;
         status.set_problems(catalog.problems.len(), keep);
@@ -174,6 +191,7 @@ impl Upkeep<'_> {
         let storing = self.storing.lock().await;
         let (merges, next) = merge::plan(&self.backup.archive, first).await?;
         drop(storing);
+
         for merge in merges {
             self.link.wait_for(|progress| !progress.is_late).await;
             match merge.run(&self.backup.archive).await {

@@ -30,7 +30,7 @@ pub(super) enum Update {
 /// How far the writer has come.
 #[derive(Default)]
 pub(super) struct Progress {
-    /// The last revision that it has received, and whether it has room for more.
+    /// The last revision that it has received, and whether it can take no more records.
     pub(super) revision: i64,
     pub(super) is_full: bool,
     /// The last segment and the newest base in the archive.
@@ -94,6 +94,8 @@ impl<'a> Writer<'a> {
             let (header, records) = self.pending.take(&self.progress.borrow().last, is_final);
             self.publish();
             (started, had_news) = (Instant::now(), !records.is_empty());
+
+            // Updates for the next segment are received while this one is stored.
             let mut storing = pin!(store(self.backup, header, records, &mut stored_at));
             let stored = loop {
                 tokio::select! {
@@ -104,6 +106,7 @@ impl<'a> Writer<'a> {
             let Some(header) = stored else {
                 return Ok(End::Overtaken);
             };
+
             self.backup.status.record(&header, header.base.as_ref());
             self.progress.send_modify(|progress| {
                 progress.is_late = started.elapsed() > self.backup.interval.max(PAUSE_MAX);
@@ -184,6 +187,7 @@ async fn store(
         let has_paused = stored_at.is_none_or(|at| at.elapsed() > PAUSE_MAX);
         Ok::<_, ArchiveError>(is_created && !(has_paused && archive.is_merged_up_to(number).await?))
     };
+
     let (mut backoff, mut has_failed) = (Backoff::endless(), false);
     loop {
         match append().await {
@@ -195,6 +199,7 @@ async fn store(
         has_failed = true;
         backoff.pause().await;
     }
+
     if has_failed {
         progress::note("the store accepts segments again");
     }
