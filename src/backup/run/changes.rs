@@ -27,14 +27,20 @@ pub(super) async fn find_break(
     if last.fingerprint.is_none() {
         return Ok(None);
     }
-    let repeated = timeout(FIRST_EVENT_TIMEOUT, repeated).await;
-    Ok(
-        match fingerprint(recipients, &repeated.unwrap_or(Ok(Vec::new()))?) {
-            // An old etcd drops the deletions of the revision at which it compacts.
-            None => Some(Cause::Compacted),
-            found => (found != last.fingerprint).then_some(Cause::OtherHistory),
-        },
-    )
+
+    let repeated = match timeout(FIRST_EVENT_TIMEOUT, repeated).await {
+        Ok(changes) => changes?,
+        Err(_elapsed) => Vec::new(),
+    };
+    let found = fingerprint(recipients, &repeated);
+    if found.is_none() {
+        // An old etcd drops the deletions of the revision at which it compacts.
+        return Ok(Some(Cause::Compacted));
+    }
+    if found != last.fingerprint {
+        return Ok(Some(Cause::OtherHistory));
+    }
+    Ok(None)
 }
 
 /// Returns a hash of the changes of the last revision in `changes`.

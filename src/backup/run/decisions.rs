@@ -36,10 +36,12 @@ pub(super) fn segment_delay(pending: &Pending, had_news: bool, interval: Duratio
 /// Returns the time until the next base is due.
 pub(super) fn base_delay(progress: &Progress, base_interval: Duration, now: Time) -> Duration {
     let Progress { base, last, .. } = progress;
-    match last.logged_bytes > base.logged_bytes.saturating_add(base.log_bytes_max()) {
-        true => Duration::ZERO,
-        false => base_interval.saturating_sub(now.since(base.time)),
+    let is_log_too_long =
+        last.logged_bytes > base.logged_bytes.saturating_add(base.log_bytes_max());
+    if is_log_too_long {
+        return Duration::ZERO;
     }
+    base_interval.saturating_sub(now.since(base.time))
 }
 
 /// The newest base and the last segment when the previous round of pruning and merging began.

@@ -111,18 +111,22 @@ pub(crate) async fn check_creation(url: &str, dialer: &Dialer, is_all: bool) -> 
 impl Backup {
     /// Runs until it is stopped, or until an error [is fatal](decisions::is_fatal).
     pub(crate) async fn run(&self) -> Result<()> {
-        let (mut backoff, mut is_overtaken) = (Backoff::endless(), false);
+        let mut backoff = Backoff::endless();
+        let mut is_overtaken = false;
         loop {
             let error = match self.attempt(is_overtaken).await {
                 Ok(End::Stopped) => return Ok(()),
-                end => end.err(),
+                Ok(End::Overtaken) => {
+                    is_overtaken = true;
+                    self.status.set_active(false);
+                    progress::note(other::OVERTAKEN);
+                    continue;
+                }
+                Err(error) => error,
             };
-            is_overtaken = error.is_none();
+
+            is_overtaken = false;
             self.status.set_active(false);
-            let Some(error) = error else {
-                progress::note(other::OVERTAKEN);
-                continue;
-            };
             if decisions::is_fatal(&error, self.status.has_started(), self.stop.initialized()) {
                 return Err(error);
             }
@@ -184,11 +188,13 @@ impl Backup {
         loop {
             step = match step {
                 Step::Record(base) => {
-                    let recorded = recorder::record(self, source.clone(), &mut last, base).await;
-                    recorded.or_else(|error| match error.kind {
-                        Kind::Break(cause) => Ok(Step::StartTimeline(cause)),
-                        _ => Err(error),
-                    })?
+                    match recorder::record(self, source.clone(), &mut last, base).await {
+                        Ok(step) => step,
+                        Err(error) => match error.kind {
+                            Kind::Break(cause) => Step::StartTimeline(cause),
+                            _ => return Err(error),
+                        },
+                    }
                 }
                 Step::StartTimeline(cause) => tokio::select! {
                     step = self.start_timeline(&mut source, &mut last, cause) => step?,
@@ -202,7 +208,8 @@ impl Backup {
     /// Returns the first step of a backup of `source`, and the header that it must follow. Fails if
     /// the backup may not write to this archive.
     async fn inspect_archive(&self, source: &Source) -> Result<(Step, Header)> {
-        let (catalog, candidate) = (Catalog::read(&self.archive).await?, self.candidate(source));
+        let catalog = Catalog::read(&self.archive).await?;
+        let candidate = self.candidate(source);
 
         // Plain data must not be added to an encrypted archive.
         let is_encrypted =
@@ -213,7 +220,9 @@ impl Backup {
         // The source must be the cluster and the generation that own the archive. The cluster of a
         // tenant is not checked, because on FoundationDB each restore gives it another cluster ID.
         let period = catalog.periods.last();
-        if let Some(period) = period.filter(|_| !self.status.is_part()) {
+        if !self.status.is_part()
+            && let Some(period) = period
+        {
             candidate.check_cluster(period.end.timeline.cluster)?;
         }
         let mut last = period.map(|period| period.end.clone()).unwrap_or_default();
@@ -243,7 +252,9 @@ impl Backup {
         cause: Cause,
     ) -> Result<Step> {
         // A backup that still runs keeps its archive.
-        let wait = (self.candidate(&Source::default())).takeover_wait(cause, last, Time::now());
+        let wait = self
+            .candidate(&Source::default())
+            .takeover_wait(cause, last, Time::now());
         if !self.is_abandoned(last, wait).await? {
             return Ok(Step::End(End::Overtaken));
         }
@@ -252,8 +263,11 @@ impl Backup {
         // its generation is checked again.
         *source = Upstream::connect(&self.dialer).await?;
         let identity = identify(&source.client, source.cluster).await?;
-        let (owner, origin) = (last.timeline.cluster, last.origin.as_ref());
-        (self.candidate(&identity)).check_generation(owner, origin, last.time)?;
+        self.candidate(&identity).check_generation(
+            last.timeline.cluster,
+            last.origin.as_ref(),
+            last.time,
+        )?;
 
         // A source that has lost its data must not replace the archive's latest state.
         source.check_log().await?;
@@ -332,7 +346,10 @@ async fn identify(client: &Client, cluster: u64) -> Result<Source> {
 /// Fails now if the user could watch the keys, but not download the next base.
 async fn check_root_role(source: &mut Upstream<'_>) -> anyhow::Result<()> {
     let request = source.client.request(AuthUserListRequest {});
-    let refusal = source.client.auth.user_list(request).await.err();
-    let denial = refusal.filter(|status| status.code() == Code::PermissionDenied);
-    (denial.map_or(Ok(()), Err)).context("the user of a backup needs the root role")
+    match source.client.auth.user_list(request).await {
+        Err(status) if status.code() == Code::PermissionDenied => {
+            Err(status).context("the user of a backup needs the root role")
+        }
+        _ => Ok(()),
+    }
 }

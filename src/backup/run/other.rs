@@ -61,14 +61,16 @@ impl Backup {
 
         self.status.record(&period.end, Some(period.newest_base()));
         let mut last = period.end;
-        let (mut written_at, mut current_at) = (Instant::now(), Instant::now());
+        let mut written_at = Instant::now();
+        let mut current_at = Instant::now();
         while current_at.elapsed() < self.interval + TAKEOVER_DELAY {
             match self.archive.single_header(last.number + 1).await {
                 Err(ArchiveError::Missing(_)) => {}
                 header => {
                     last = header?;
                     self.status.record(&last, last.base.as_ref());
-                    (written_at, current_at) = (Instant::now(), Instant::now());
+                    written_at = Instant::now();
+                    current_at = Instant::now();
                     continue;
                 }
             }

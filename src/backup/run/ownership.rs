@@ -55,7 +55,8 @@ impl Candidate<'_> {
     /// latest state of that cluster, and later prune all of its states.
     pub(super) fn check_cluster(&self, old: u64) -> Result<(), UsageError> {
         let new = self.source.cluster;
-        if old != new && self.new_cluster != Some(new) && !self.has_started {
+        let is_allowed = old == new || self.new_cluster == Some(new) || self.has_started;
+        if !is_allowed {
             return Err(UsageError::new(format!(
                 "the archive belongs to the cluster {old:x}, but the source is the cluster {new:x}: \
                  check --endpoints and the URL, or add --new-cluster-id {new:x} if the source \
@@ -73,21 +74,32 @@ impl Candidate<'_> {
         origin: Option<&Origin>,
         time: Time,
     ) -> Result<(), UsageError> {
-        let summary = self.source.summary.as_ref();
-        // A recovery learns from the manifest whose writes the archive has, so that must change first.
-        let listed = self.take_over.filter(|_| self.is_part).zip(summary);
-        if listed.is_some_and(|(id, it)| id != it.generation.id) {
+        // Only a Raft member of kvtool has a generation.
+        let Some(Summary { generation, .. }) = &self.source.summary else {
+            return Ok(());
+        };
+        let id = generation.id;
+
+        // A recovery learns from the manifest which generation's writes the archive has. So the
+        // backup of an instance must not write for a new generation before the manifest names it.
+        let is_unlisted = self.is_part && self.take_over.is_some_and(|listed| listed != id);
+        if is_unlisted {
             let text =
                 "the source has a new generation: waiting for the next list of its instances";
             return Err(UsageError::new(text));
         }
-        let Some(Summary { generation, .. }) = summary.filter(|_| cluster == self.source.cluster)
-        else {
+
+        // Generations are compared only within one cluster.
+        if cluster != self.source.cluster {
             return Ok(());
+        }
+
+        let (owner, time_ms) = match origin {
+            Some(origin) => (origin.generation, time.millis()),
+            // An earlier release records no origin, and may have written the states of this very
+            // generation. So the time of the last write is not held against the source.
+            None => (cluster, 0),
         };
-        // An earlier release may have written the states of this very generation.
-        let (owner, time_ms) = origin.map_or((cluster, 0), |it| (it.generation, time.millis()));
-        let id = generation.id;
         if generation.may_continue(owner, time_ms) || self.take_over == Some(id) {
             return Ok(());
         }
@@ -101,7 +113,8 @@ impl Candidate<'_> {
     /// Returns whether the source has another generation than an archive of its cluster.
     pub(super) fn has_other_generation(&self, origin: Option<&Origin>) -> bool {
         let owner = origin.map_or(self.source.cluster, |origin| origin.generation);
-        (self.source.summary.as_ref()).is_some_and(|it| it.generation.id != owner)
+        let summary = self.source.summary.as_ref();
+        summary.is_some_and(|summary| summary.generation.id != owner)
     }
 
     /// Returns why the candidate cannot continue after `last`, if its source or its keys differ.
@@ -113,19 +126,32 @@ impl Candidate<'_> {
         if self.has_other_generation(last.origin.as_ref()) {
             return Some(Cause::OtherHistory);
         }
-        (timeline.recipients != *self.recipients).then_some(Cause::OtherKeys)
+        if timeline.recipients != *self.recipients {
+            return Some(Cause::OtherKeys);
+        }
+        None
     }
 
     /// Returns whether the candidate continues the newest timeline, or starts one.
     pub(super) fn first_step(&self, catalog: &Catalog) -> Step {
-        let is_first = catalog.last_segment == 0 && !self.has_started;
-        match catalog.periods.last() {
-            Some(period) if period.lost_end.is_none() => match self.difference(&period.end) {
-                Some(cause) => Step::StartTimeline(cause),
-                None => Step::Record(period.newest_base().clone()),
-            },
-            None if is_first => Step::StartTimeline(Cause::First),
-            _ => Step::StartTimeline(Cause::DataLoss),
+        let Some(period) = catalog.periods.last() else {
+            // An archive without a period is new only if it has no log, and if this process has
+            // seen no timeline in it. Otherwise it has lost its objects.
+            let is_first = catalog.last_segment == 0 && !self.has_started;
+            let cause = if is_first {
+                Cause::First
+            } else {
+                Cause::DataLoss
+            };
+            return Step::StartTimeline(cause);
+        };
+        if period.lost_end.is_some() {
+            return Step::StartTimeline(Cause::DataLoss);
+        }
+
+        match self.difference(&period.end) {
+            Some(cause) => Step::StartTimeline(cause),
+            None => Step::Record(period.newest_base().clone()),
         }
     }
 
@@ -134,7 +160,8 @@ impl Candidate<'_> {
     /// exempt, because it is empty after it was deleted and created again.
     pub(super) fn is_emptied(&self, cause: Cause, last: &Header, revision: i64) -> bool {
         let is_replaced = matches!(cause, Cause::OtherCluster | Cause::OtherHistory);
-        is_replaced && self.has_started && !self.is_part && revision <= 1 && last.revision > 1
+        let has_lost_all_writes = revision <= 1 && last.revision > 1;
+        is_replaced && has_lost_all_writes && self.has_started && !self.is_part
     }
 
     /// Returns how long the archive must get no segment after `last` before the candidate may start
@@ -144,9 +171,13 @@ impl Candidate<'_> {
             Cause::OtherCluster | Cause::OtherHistory | Cause::OtherKeys => true,
             Cause::First | Cause::Compacted | Cause::DataLoss | Cause::LargeRevision => false,
         };
-        match is_other && !last.is_final && !self.has_started {
-            true => (IDLE_INTERVAL + TAKEOVER_DELAY).saturating_sub(now.since(last.time)),
-            false => Duration::ZERO,
+
+        // After a final segment, the archive's backup has stopped or has lost its source. And a
+        // process that has started is the archive's backup itself, or has waited for it.
+        let other_may_run = !last.is_final && !self.has_started;
+        if !is_other || !other_may_run {
+            return Duration::ZERO;
         }
+        (IDLE_INTERVAL + TAKEOVER_DELAY).saturating_sub(now.since(last.time))
     }
 }

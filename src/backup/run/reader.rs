@@ -51,22 +51,34 @@ impl Reader<'_> {
     async fn read_changes(&self, mut watch: Changes) -> Result<()> {
         let mut source = self.source.clone();
         // Leases are looked up again from time to time, because a client can reuse an ID.
-        let (mut leases, mut cleared_at) = (HashSet::new(), Instant::now());
+        let mut leases = HashSet::new();
+        let mut cleared_at = Instant::now();
         loop {
             let mut changes = watch.next().await?;
-            changes.retain(|kv| !source.is_kine() || kv.key != kine::COMPACTION_KEY);
+            if source.is_kine() {
+                changes.retain(|kv| kv.key != kine::COMPACTION_KEY);
+            }
             if changes.is_empty() {
                 continue;
             }
 
             if cleared_at.elapsed() > UNVERSIONED_POLL {
-                (leases, cleared_at) = (HashSet::new(), Instant::now());
+                leases = HashSet::new();
+                cleared_at = Instant::now();
             }
-            let ids = changes.iter().map(|kv| kv.lease);
-            let ids = Vec::from_iter(ids.filter(|id| *id != 0 && leases.insert(*id)));
-            let ttls = unversioned::ttls(&source.live_leases(&ids).await?);
-            let mut record = Record::default();
-            (record.changes, record.ttls) = (changes, ttls);
+            let mut new_leases = Vec::new();
+            for kv in &changes {
+                if kv.lease != 0 && leases.insert(kv.lease) {
+                    new_leases.push(kv.lease);
+                }
+            }
+            let ttls = unversioned::ttls(&source.live_leases(&new_leases).await?);
+
+            let record = Record {
+                changes,
+                ttls,
+                ..Record::default()
+            };
             self.link.send(Update::Record(record)).await;
         }
     }
@@ -74,31 +86,41 @@ impl Reader<'_> {
     /// Records when the source had which revision. After a request to stop, it returns once the
     /// revision of that moment has been read.
     async fn poll_revision(&self, responses: &Cell<u64>) -> Result<()> {
-        let (mut source, progress) = (self.source.clone(), &self.link.progress);
-        let (mut had, mut heard_at, mut stop_at) = ((0, 0), Instant::now(), None);
+        let mut source = self.source.clone();
+        let progress = &self.link.progress;
+        let mut last_heard = (0, 0);
+        let mut heard_at = Instant::now();
+        let mut stop_at = None;
         loop {
-            let (has, is_stopping) = (progress.borrow().revision, self.backup.stop.initialized());
-            let mut revision = logged_in(&mut source, async |it| it.revision().await).await?;
+            let received = progress.borrow().revision;
+            let is_stopping = self.backup.stop.initialized();
+            let mut revision =
+                logged_in(&mut source, async |source| source.revision().await).await?;
             let time = Time::now();
-            if revision < has && !source.is_kine() {
-                Err(anyhow!("the revision of the source went back"))?;
+            if revision < received && !source.is_kine() {
+                return Err(anyhow!("the revision of the source went back").into());
             }
-            let heard = (has, responses.get());
-            if heard != had || revision <= has || progress.borrow().is_full {
-                (had, heard_at) = (heard, Instant::now());
+
+            // The watch is silent only while events are due, the writer can take them, and nothing
+            // arrives.
+            let heard = (received, responses.get());
+            if heard != last_heard || revision <= received || progress.borrow().is_full {
+                last_heard = heard;
+                heard_at = Instant::now();
             }
+
             if is_stopping {
                 stop_at.get_or_insert(revision);
             }
             let is_silent = source.is_kine() && heard_at.elapsed() > KINE_SILENCE;
-            let is_done = stop_at.is_some_and(|wanted| has >= wanted || is_silent);
+            let is_done = stop_at.is_some_and(|wanted| received >= wanted || is_silent);
             if is_silent {
                 // The writer stores a mark only after the events of its revision, and this one has
                 // none.
-                revision = has;
+                revision = received;
             } else if heard_at.elapsed() > SILENCE_MAX {
                 let text = format!(
-                    "the source is at revision {revision}, but sends no events after {has}"
+                    "the source is at revision {revision}, but sends no events after {received}"
                 );
                 return Err(anyhow!(text).into());
             }
@@ -112,13 +134,15 @@ impl Reader<'_> {
     }
 
     async fn poll_leases(&self) -> Result<()> {
-        let (mut source, mut known) = (self.source.clone(), None);
+        let mut source = self.source.clone();
+        let mut known = None;
         let read = async || unversioned::lease_changes(&mut source, &mut known).await;
         self.poll("leases", read).await
     }
 
     async fn poll_auth(&self) -> Result<()> {
-        let (mut source, mut known) = (self.source.clone(), self.link.progress.borrow().last.auth);
+        let mut source = self.source.clone();
+        let mut known = self.link.progress.borrow().last.auth;
         let read = async || unversioned::auth_changes(&mut source, &mut known).await;
         self.poll("users and roles", read).await
     }
@@ -132,7 +156,8 @@ impl Reader<'_> {
     ) -> Result<()> {
         // kine supports neither lease lists nor auth, and logs an error for each such request.
         while !self.source.is_kine() {
-            let (started, is_last) = (Instant::now(), self.backup.stop.initialized());
+            let started = Instant::now();
+            let is_last = self.backup.stop.initialized();
             let failed = |error: BackupError| error.context(format!("cannot read the {what}"));
             let result = read().await.map_err(failed);
             let mut pause = started.elapsed().max(UNVERSIONED_POLL);

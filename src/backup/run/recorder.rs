@@ -33,7 +33,8 @@ pub(super) async fn record(
 
     backup.status.record(last, Some(&base));
     backup.status.set_active(true);
-    let (from, to) = (source.client.url(), &backup.archive.url);
+    let from = source.client.url();
+    let to = &backup.archive.url;
     progress::note(format_args!(
         "backing up {from} to {to}, from revision {} of timeline {}",
         last.revision, last.timeline.number

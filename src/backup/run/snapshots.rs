@@ -30,14 +30,16 @@ pub(super) async fn store(
     };
     let time = Time::now();
 
-    let (file, recipients) = (database.file.try_clone()?, backup.recipients.clone());
+    let file = database.file.try_clone()?;
+    let recipients = backup.recipients.clone();
     let read = move || read_contents(&database.file, &recipients);
     let (base, fingerprint) = crate::task::spawn_blocking(read).await??;
     if base.revision < revision {
         return Err(anyhow!("the snapshot came from a member that lags behind").into());
     }
 
-    let (first_segment, recipients) = (last.number + 1, backup.recipients.clone());
+    let first_segment = last.number + 1;
+    let recipients = backup.recipients.clone();
     let (object, sha256) = base::upload(&backup.archive, recipients, file, first_segment).await?;
     let base = Base {
         object,
@@ -56,13 +58,15 @@ pub(super) async fn store(
 /// may have moved on since any request.
 fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<String>)> {
     let reader = SnapshotReader::new(database(file)?.0)?;
-    let (mut revision, mut last) = (reader.compacted.max(1), Vec::new());
+    let mut revision = reader.compacted.max(1);
+    let mut last = Vec::new();
     let mut last_bytes = 0;
     reader.changes::<Error>(|change| {
         let mut change = change?;
         change.kv.mod_revision = change.at.main;
         if change.at.main > revision {
-            (revision, last_bytes) = (change.at.main, 0);
+            revision = change.at.main;
+            last_bytes = 0;
             last.clear();
         }
         if change.at.main == revision {
@@ -77,9 +81,15 @@ fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<S
     })?;
 
     let auth = Auth::read(&reader.database)?;
-    let mut base = Base::default();
-    (base.revision, base.auth) = (revision, Some((auth.enabled, auth.revision)));
+    let base = Base {
+        revision,
+        auth: Some((auth.enabled, auth.revision)),
+        ..Base::default()
+    };
+
     // A file that is compacted at its last revision may lack some of its changes.
-    let fingerprint = fingerprint(recipients, &last).filter(|_| revision > reader.compacted);
-    Ok((base, fingerprint))
+    if revision <= reader.compacted {
+        return Ok((base, None));
+    }
+    Ok((base, fingerprint(recipients, &last)))
 }

@@ -14,9 +14,13 @@ use std::time::{Duration, Instant};
 /// The shortest time between two warnings.
 const WARNING_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The state of a backup, and that of all tenants if the backup is for one of them.
+/// The state of a backup.
 #[derive(Debug, Default)]
-pub(crate) struct Status(Mutex<State>, Option<Arc<Status>>);
+pub(crate) struct Status {
+    state: Mutex<State>,
+    /// The status of the backup of all tenants, if this backup is for one of them.
+    whole: Option<Arc<Status>>,
+}
 
 #[derive(Debug, Default)]
 struct State {
@@ -41,19 +45,24 @@ pub(crate) struct Newest {
 
 impl Status {
     pub(super) fn part_of(whole: &Arc<Self>) -> Self {
-        Self(Mutex::default(), Some(whole.clone()))
+        Self {
+            state: Mutex::default(),
+            whole: Some(whole.clone()),
+        }
     }
 
     pub(super) fn is_part(&self) -> bool {
-        self.1.is_some()
+        self.whole.is_some()
     }
 
     /// Combines the states of the tenants' backups by taking the worst of each value. An idle
     /// tenant needs no new base.
     pub(super) fn summarize<'a>(&self, parts: impl Iterator<Item = &'a Self>) {
-        let (mut time, mut base_time, mut problems) = (Time::now(), Time::now(), None);
+        let mut time = Time::now();
+        let mut base_time = Time::now();
+        let mut problems = None;
         for part in parts {
-            let part = part.0.lock();
+            let part = part.state.lock();
             time = time.min(part.newest.time);
             if part.is_active {
                 base_time = base_time.min(part.base_time);
@@ -63,16 +72,18 @@ impl Status {
             }
         }
 
-        let mut state = self.0.lock();
-        (state.newest.time, state.base_time, state.problems) = (time, base_time, problems);
+        let mut state = self.state.lock();
+        state.newest.time = time;
+        state.base_time = base_time;
+        state.problems = problems;
     }
 
     pub(super) fn is_active(&self) -> bool {
-        self.0.lock().is_active
+        self.state.lock().is_active
     }
 
     pub(crate) fn newest(&self) -> Newest {
-        self.0.lock().newest
+        self.state.lock().newest
     }
 
     pub(super) fn has_started(&self) -> bool {
@@ -80,44 +91,46 @@ impl Status {
     }
 
     pub(super) fn set_active(&self, is_active: bool) {
-        self.0.lock().is_active = is_active;
+        self.state.lock().is_active = is_active;
     }
 
     /// Records the number of lost objects that a listing shows. A loss that only a read has found
     /// is reported until `keep` has passed.
     pub(super) fn set_problems(&self, listed: usize, keep: Duration) {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         let is_damaged = state.damaged_at.is_some_and(|at| at.elapsed() < keep);
         state.problems = Some(listed.max(is_damaged.into()));
     }
 
     /// Notes the archive's last segment, and its newest base if that has changed.
     pub(super) fn record(&self, last: &Header, base: Option<&Base>) {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         state.newest = Newest {
             timeline: last.timeline.number,
             revision: last.revision,
             time: last.time,
         };
-        state.base_time = base.map_or(state.base_time, |base| base.time);
+        if let Some(base) = base {
+            state.base_time = base.time;
+        }
     }
 
     /// Notes that the source still had the archive's revision at `time`.
     pub(super) fn confirm(&self, time: Time) {
-        self.0.lock().newest.time = time;
+        self.state.lock().newest.time = time;
     }
 
     /// Counts and logs an error after which the backup tries again.
     pub(super) fn report(&self, error: impl Into<BackupError>) {
         let error = error.into();
         if error.data_loss().is_some() {
-            let mut state = self.0.lock();
+            let mut state = self.state.lock();
             state.damaged_at = Some(Instant::now());
             state.problems = state.problems.max(Some(1));
         }
 
         // The backups of all tenants share one count of errors and one limit on warnings.
-        let mut state = self.1.as_deref().unwrap_or(self).0.lock();
+        let mut state = self.whole.as_deref().unwrap_or(self).state.lock();
         state.errors += 1;
         let is_old = |at: Instant| at.elapsed() >= WARNING_INTERVAL;
         if state.warned_at.is_none_or(is_old) {
@@ -129,8 +142,10 @@ impl Status {
 
     /// Returns the metrics in Prometheus' text format.
     pub(crate) fn page(&self) -> String {
-        let (mut page, state) = (Page::default(), self.0.lock());
-        let (newest, age) = (state.newest, |time: Time| time.age().as_secs_f64());
+        let mut page = Page::default();
+        let state = self.state.lock();
+        let newest = state.newest;
+        let age = |time: Time| time.age().as_secs_f64();
         let mut gauge =
             |name, help, value: f64| page.gauge(&format!("kvtool_backup_{name}"), help, value);
 

@@ -74,6 +74,32 @@ impl Part {
     fn is_archived(&self) -> bool {
         self.run.is_none() && self.archived.as_ref() == Some(&self.version)
     }
+
+    /// Stops the instance's backup if it runs, because the source has a new `generation`. What the
+    /// archive has of the old one does not count for the new one.
+    fn restart_for(&mut self, generation: Option<u64>) {
+        if let Some(run) = self.run.take() {
+            run.abort.abort();
+        }
+        self.status.set_active(false);
+        self.generation = generation;
+        self.archived = None;
+        self.failed_at = None;
+    }
+
+    /// Notes that the instance's backup has ended. Only a backup that was asked to stop and has
+    /// succeeded is known to have stored a version.
+    fn finish(&mut self, is_stored: bool) {
+        self.status.set_active(false);
+        let stopped_at = self.run.take().and_then(|run| run.stopped_at);
+        if is_stored {
+            self.archived = stopped_at;
+            self.failed_at = None;
+        } else {
+            self.archived = None;
+            self.failed_at = Some(Instant::now());
+        }
+    }
 }
 
 impl Backup {
@@ -135,7 +161,8 @@ impl Backup {
     /// Replaces the `stored` record of the idle instances. One that is no longer idle may have been
     /// deleted or replaced, so its own archive first learns how long it was idle.
     async fn record_idle(&self, stored: &mut Idle, idle: Idle) -> Result<(), ArchiveError> {
-        let (ended, time) = (stored.tenants.difference(&idle.tenants), stored.time);
+        let ended = stored.tenants.difference(&idle.tenants);
+        let time = stored.time;
         let archives = Vec::from_iter(ended.map(|name| self.archive.of_tenant(Some(name))));
         let end = |archive: Archive| async move { archive.end_idle(time).await };
         let ending = stream::iter(Vec::from_iter(archives.into_iter().map(end)));
@@ -221,7 +248,8 @@ impl Backup {
     /// Fails unless `source` may replace the manifest `old`. If that changes the generation, returns
     /// when the archive was last written.
     async fn check_owner(&self, source: &Source, old: &Manifest) -> Result<Option<Time>> {
-        let (candidate, origin) = (self.candidate(source), old.origin.as_ref());
+        let candidate = self.candidate(source);
+        let origin = old.origin.as_ref();
         candidate.check_cluster(old.cluster)?;
         if old.cluster != source.cluster || !candidate.has_other_generation(origin) {
             return Ok(None);
@@ -247,14 +275,16 @@ impl Backup {
             .interval
             .saturating_mul(IDLE_INTERVALS + 2 * INTERVALS_PER_LIST);
         let wait = period.saturating_sub(Time::now().since(written));
-        if !wait.is_zero() {
-            progress::note(
-                "the archive has another generation; waiting to see whether its backup still runs",
-            );
-            sleep(wait).await;
-            if self.archive.idle().await?.time > written {
-                return Err(UsageError::new(IN_USE).into());
-            }
+        if wait.is_zero() {
+            return Ok(());
+        }
+
+        progress::note(
+            "the archive has another generation; waiting to see whether its backup still runs",
+        );
+        sleep(wait).await;
+        if self.archive.idle().await?.time > written {
+            return Err(UsageError::new(IN_USE).into());
         }
         Ok(())
     }
@@ -266,9 +296,13 @@ impl Backup {
         idle: &watch::Sender<Idle>,
         mut lost: mpsc::Receiver<String>,
     ) -> anyhow::Result<usize> {
-        let (mut parts, mut running) = (BTreeMap::new(), FuturesUnordered::new());
-        let (mut ticks, mut failed) = (interval(SCHEDULE_INTERVAL), Vec::new());
-        let (mut is_last, mut time) = (false, Time::default());
+        let mut parts = Parts::new();
+        let mut running = FuturesUnordered::new();
+        let mut ticks = interval(SCHEDULE_INTERVAL);
+        // The instances whose backups have failed after the last listing. They are not retried.
+        let mut failed = Vec::new();
+        let mut is_last = false;
+        let mut time = Time::default();
         let report_idle = |parts: &Parts, time| {
             let archived = parts.iter().filter(|(_, part)| part.is_archived());
             let tenants = archived.map(|(name, _)| name.clone()).collect();
@@ -280,12 +314,15 @@ impl Backup {
             if listings.has_changed()? {
                 let listing = listings.borrow_and_update();
                 self.update(&mut parts, &listing);
-                (is_last, time) = (listing.is_last, listing.time);
+                is_last = listing.is_last;
+                time = listing.time;
                 report_idle(&parts, time);
             }
 
             for name in self.stop_idle_and_choose(&mut parts, is_last) {
-                if let Some(part) = parts.get_mut(&name).filter(|_| !failed.contains(&name)) {
+                if !failed.contains(&name)
+                    && let Some(part) = parts.get_mut(&name)
+                {
                     running.push(self.start(name, part));
                 }
             }
@@ -295,10 +332,10 @@ impl Backup {
             let has_ended = |(name, part): (_, &Part)| part.is_archived() || failed.contains(name);
             if is_last && parts.iter().all(has_ended) {
                 report_idle(&parts, time);
-                match failed.is_empty() {
-                    true => return Ok(parts.len()),
-                    false => bail!("the last changes of {} were not stored", some_of(&failed)),
+                if !failed.is_empty() {
+                    bail!("the last changes of {} were not stored", some_of(&failed));
                 }
+                return Ok(parts.len());
             }
 
             let (name, is_stored): (String, bool) = tokio::select! {
@@ -317,11 +354,10 @@ impl Backup {
             };
 
             if let Some(part) = parts.get_mut(&name) {
-                part.status.set_active(false);
-                let stopped_at = part.run.take().and_then(|run| run.stopped_at);
-                part.archived = stopped_at.filter(|_| is_stored);
-                part.failed_at = (!is_stored).then(Instant::now);
-                failed.extend((is_last && !is_stored).then_some(name));
+                part.finish(is_stored);
+                if is_last && !is_stored {
+                    failed.push(name);
+                }
             }
         }
     }
@@ -334,7 +370,9 @@ impl Backup {
             if names.contains(&**name) {
                 return true;
             }
-            part.run.iter().for_each(|run| run.abort.abort());
+            if let Some(run) = &part.run {
+                run.abort.abort();
+            }
             progress::note(some_of(&[name]) + " was deleted, but its archive stays");
             false
         });
@@ -353,14 +391,11 @@ impl Backup {
             let part = parts.entry(tenant.name().to_owned()).or_insert_with(new);
 
             if listing.generation.is_some() && part.generation != listing.generation {
-                if let Some(run) = part.run.take() {
-                    run.abort.abort();
-                }
-                part.status.set_active(false);
-                (part.generation, part.archived, part.failed_at) = (listing.generation, None, None);
+                part.restart_for(listing.generation);
             }
             if part.version != tenant.version {
-                (part.version, part.changed_at) = (tenant.version.clone(), Some(Instant::now()));
+                part.version = tenant.version.clone();
+                part.changed_at = Some(Instant::now());
             }
 
             if part.is_archived() {
@@ -373,20 +408,29 @@ impl Backup {
     fn stop_idle_and_choose(&self, parts: &mut Parts, is_last: bool) -> Vec<String> {
         let has_passed =
             |since: Instant, count| since.elapsed() >= self.interval.saturating_mul(count);
-        let (mut due, mut starting) = (Vec::new(), 0);
+        let mut due = Vec::new();
+        let mut starting = 0;
         for (name, part) in parts {
             let is_quiet = |at| has_passed(at, IDLE_INTERVALS);
             let is_idle = is_last || part.changed_at.is_none_or(is_quiet);
-            let may_retry = (part.failed_at).is_none_or(|at| has_passed(at, INTERVALS_PER_LIST));
+            let may_retry = part
+                .failed_at
+                .is_none_or(|at| has_passed(at, INTERVALS_PER_LIST));
             let is_due = may_retry && !part.is_archived();
 
             match &mut part.run {
                 Some(run) if !part.status.is_active() => {
-                    // A backup that keeps failing must not hold up the others.
-                    starting += usize::from(!has_passed(run.started_at, IDLE_INTERVALS));
+                    // A backup that keeps failing must not hold up the others, so it counts as
+                    // starting only for a while.
+                    if !has_passed(run.started_at, IDLE_INTERVALS) {
+                        starting += 1;
+                    }
                 }
-                Some(run) if is_idle && run.backup.stop.set(()).is_ok() => {
-                    run.stopped_at = Some(part.version.clone());
+                Some(run) if is_idle => {
+                    let is_first_request = run.backup.stop.set(()).is_ok();
+                    if is_first_request {
+                        run.stopped_at = Some(part.version.clone());
+                    }
                 }
                 None if is_due => due.push((part.failed_at, part.changed_at.is_none(), name)),
                 _ => {}
@@ -417,8 +461,15 @@ impl Backup {
 
         let shared = backup.clone();
         let (running, abort) = abortable(async move {
-            let report = |error| shared.status.report(error);
-            let running = async { Box::pin(shared.run()).await.map_err(report).is_ok() };
+            let running = async {
+                match Box::pin(shared.run()).await {
+                    Ok(()) => true,
+                    Err(error) => {
+                        shared.status.report(error);
+                        false
+                    }
+                }
+            };
             let is_stored = progress::about(&name, running).await;
             (name, is_stored)
         });
@@ -436,14 +487,15 @@ impl Backup {
 /// Returns whether an archive has all objects of its latest state.
 async fn has_latest_state(archive: &Archive) -> Result<bool, ArchiveError> {
     let catalog = Catalog::read(archive).await?;
-    match catalog.periods.last().filter(|it| it.lost_end.is_none()) {
-        Some(last) => {
-            archive
-                .has_all_from(last.newest_base(), last.end.number)
-                .await
-        }
-        None => Ok(false),
+    let Some(last) = catalog.periods.last() else {
+        return Ok(false);
+    };
+    if last.lost_end.is_some() {
+        return Ok(false);
     }
+    archive
+        .has_all_from(last.newest_base(), last.end.number)
+        .await
 }
 
 #[cfg(test)]

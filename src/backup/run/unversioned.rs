@@ -23,13 +23,16 @@ pub(super) async fn lease_changes(
     source: &mut Upstream<'_>,
     known: &mut Option<HashMap<i64, i64>>,
 ) -> Result<Option<Record>> {
-    let (has_all_leases, none) = (known.is_none(), HashMap::new());
+    let has_all_leases = known.is_none();
+    let none = HashMap::new();
     let old = known.as_ref().unwrap_or(&none);
     let changes = source.lease_changes(old).await?;
-    let is_news = |it: &LeaseChanges| has_all_leases || it.granted.len() + it.ended.len() > 0;
-    let Some(LeaseChanges { granted, ended }) = changes.filter(is_news) else {
+    let Some(LeaseChanges { granted, ended }) = changes else {
         return Ok(None);
     };
+    if !has_all_leases && granted.is_empty() && ended.is_empty() {
+        return Ok(None);
+    }
 
     let record = Record {
         has_all_leases,
@@ -59,7 +62,8 @@ pub(super) async fn auth_changes(
         return Ok(None);
     };
 
-    let (auth, mut record) = (Auth::read(&database)?, observation(source).await?);
+    let auth = Auth::read(&database)?;
+    let mut record = observation(source).await?;
     *known = (auth.enabled, auth.revision);
     record.auth = Some(auth);
     Ok(Some(record))

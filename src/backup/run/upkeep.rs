@@ -133,7 +133,8 @@ impl Upkeep<'_> {
         let is_altered = stamps.iter().any(differs);
 
         if is_altered || !known.contains_key(&base.object) {
-            let (archive, base) = (archive.clone(), base.clone());
+            let archive = archive.clone();
+            let base = base.clone();
             crate::task::spawn_blocking(move || base::check(&archive, &base)).await??;
         }
         if is_altered {
@@ -149,14 +150,16 @@ impl Upkeep<'_> {
         let Some(keep) = self.backup.keep else {
             return std::future::pending().await;
         };
-        let (mut tidied, mut first) = (Tidied::default(), 0);
+        let mut tidied = Tidied::default();
+        let mut first = 0;
         loop {
             self.link
                 .wait_for(|progress| tidied.needs_merging(progress))
                 .await;
             let needs_pruning = tidied.needs_pruning(&self.link.progress.borrow());
             let (base, last) = self.newest();
-            (tidied.base, tidied.segment) = (base.object, last);
+            tidied.base = base.object;
+            tidied.segment = last;
 
             if needs_pruning && let Err(error) = self.prune_and_check(keep).await {
                 self.report("cannot check the archive", error);
@@ -171,14 +174,16 @@ impl Upkeep<'_> {
 
     /// Prunes, and then counts the losses in the whole archive, which a new base cannot make up for.
     async fn prune_and_check(&self, keep: Duration) -> Result<()> {
-        let (archive, status) = (&self.backup.archive, &self.backup.status);
+        let archive = &self.backup.archive;
         if let Err(error) = prune::delete_unneeded(archive, keep, 0, false).await {
             self.report("cannot prune the archive", error);
         }
 
         let mut catalog = Catalog::read(archive).await?;
         catalog.find_missing(archive).await?;
-        status.set_problems(catalog.problems.len(), keep);
+        self.backup
+            .status
+            .set_problems(catalog.problems.len(), keep);
         if let Some(problem) = catalog.problems.last() {
             progress::warn(problem.to_string() + "; `kvtool backup list` shows all problems");
         }
@@ -197,7 +202,8 @@ impl Upkeep<'_> {
             match merge.run(&self.backup.archive).await {
                 Err(error) if error.is_data_loss() => {
                     self.report("cannot merge segments", error);
-                    if merge.span.last >= self.newest().0.first_segment {
+                    let (newest_base, _) = self.newest();
+                    if merge.span.last >= newest_base.first_segment {
                         return Ok(ControlFlow::Break(Cause::DataLoss));
                     }
                 }

@@ -7,9 +7,10 @@ use super::{Backup, End};
 use crate::backup::archive::{LOG, path};
 use crate::backup::error::Result;
 use crate::backup::segment::{Base, Header, Record};
-use crate::backup::{ArchiveError, Time};
+use crate::backup::{Archive, ArchiveError, Time};
 use crate::output::progress;
 use crate::retry::Backoff;
+use object_store::PutPayload;
 use std::pin::pin;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -71,8 +72,13 @@ pub(super) struct Writer<'a> {
 
 impl<'a> Writer<'a> {
     pub(super) fn new(backup: &'a Backup, last: Header, base: Base) -> (Self, Link) {
-        let (pending, mut start) = (Pending::after(&last), Progress::default());
-        (start.revision, start.last, start.base) = (last.revision, last, base);
+        let pending = Pending::after(&last);
+        let start = Progress {
+            revision: last.revision,
+            last,
+            base,
+            ..Progress::default()
+        };
         let (updates, received) = mpsc::channel(1);
         let (published, progress) = watch::channel(start);
         let writer = Self {
@@ -87,13 +93,16 @@ impl<'a> Writer<'a> {
 
     /// Writes segments until the link is dropped, and then a final one.
     pub(super) async fn run(mut self) -> Result<End> {
-        let (mut started, mut had_news, mut stored_at) = (Instant::now(), false, None);
+        let mut started = Instant::now();
+        let mut had_news = false;
+        let mut stored_at = None;
         loop {
             self.collect(started, had_news).await;
             let is_final = !self.is_open;
             let (header, records) = self.pending.take(&self.progress.borrow().last, is_final);
             self.publish();
-            (started, had_news) = (Instant::now(), !records.is_empty());
+            started = Instant::now();
+            had_news = !records.is_empty();
 
             // Updates for the next segment are received while this one is stored.
             let mut storing = pin!(store(self.backup, header, records, &mut stored_at));
@@ -163,8 +172,10 @@ impl<'a> Writer<'a> {
     }
 
     fn publish(&self) {
-        let state = (self.pending.next.revision, self.pending.is_full());
-        (self.progress).send_modify(|it| (it.revision, it.is_full) = state);
+        self.progress.send_modify(|progress| {
+            progress.revision = self.pending.next.revision;
+            progress.is_full = self.pending.is_full();
+        });
     }
 }
 
@@ -176,21 +187,12 @@ async fn store(
     records: Vec<u8>,
     stored_at: &mut Option<Instant>,
 ) -> Result<Option<Header>> {
-    let (archive, number) = (&backup.archive, header.number);
     let segment = backup.encode(&mut header, records).await?;
-    let append = async || {
-        // The number may be free only because that part of the log was pruned or deleted.
-        if !archive.has(&path(LOG, number - 1)).await? {
-            archive.header(number - 1).await?;
-        }
-        let is_created = archive.append(&header, segment.clone()).await?;
-        let has_paused = stored_at.is_none_or(|at| at.elapsed() > PAUSE_MAX);
-        Ok::<_, ArchiveError>(is_created && !(has_paused && archive.is_merged_up_to(number).await?))
-    };
 
-    let (mut backoff, mut has_failed) = (Backoff::endless(), false);
+    let mut backoff = Backoff::endless();
+    let mut has_failed = false;
     loop {
-        match append().await {
+        match append(&backup.archive, &header, segment.clone(), *stored_at).await {
             Ok(true) => break,
             Ok(false) => return Ok(None),
             Err(error) if error.is_data_loss() || error.needs_restart() => Err(error)?,
@@ -205,4 +207,31 @@ async fn store(
     }
     *stored_at = Some(Instant::now());
     Ok(Some(header))
+}
+
+/// Makes one attempt to append a segment. Returns `false` if another backup has overtaken this one.
+///
+/// A free number alone does not prove that this backup owns the end of the log, because pruning and
+/// merging free numbers too.
+async fn append(
+    archive: &Archive,
+    header: &Header,
+    segment: PutPayload,
+    stored_at: Option<Instant>,
+) -> Result<bool, ArchiveError> {
+    // The preceding segment must exist, single or merged. Otherwise this part of the log was pruned
+    // or deleted.
+    let number = header.number;
+    if !archive.has(&path(LOG, number - 1)).await? {
+        archive.header(number - 1).await?;
+    }
+
+    if !archive.append(header, segment).await? {
+        return Ok(false);
+    }
+
+    // During a pause, another backup may have written this number and merged its segment.
+    let has_paused = stored_at.is_none_or(|at| at.elapsed() > PAUSE_MAX);
+    let is_overtaken = has_paused && archive.is_merged_up_to(number).await?;
+    Ok(!is_overtaken)
 }
