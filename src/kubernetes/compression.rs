@@ -25,16 +25,20 @@ pub(super) fn expand(frame: &[u8]) -> Result<Cow<'_, [u8]>, &'static str> {
     if u32::from_le_bytes(*checksum) != crc32c::crc32c_append(crc32c::crc32c(head), body) {
         return Err(CORRUPT);
     }
+
     match head[MAGIC.len()] {
         STORED => return Ok(body.into()),
         DEFLATE => {}
         _ => return Err("the value is compressed with an algorithm that kvtool does not know"),
     }
+
     let length = prost::decode_length_delimiter(&mut body).map_err(|_| CORRUPT)?;
     if length > EXPANDED_BYTES_MAX {
         return Err("the compressed value expands to more than 8 MiB");
     }
-    // The stream is expanded only into the capacity. One more byte shows that it is too long.
+
+    // `decompress_vec` fills only the vector's capacity. That has one spare byte, so that a stream
+    // that is longer than `length` is noticed.
     let (mut plain, mut stream) = (Vec::with_capacity(length + 1), Decompress::new(false));
     let status = stream.decompress_vec(body, &mut plain, FlushDecompress::Finish);
     let is_whole = plain.len() == length && stream.total_in() == body.len() as u64;

@@ -144,6 +144,7 @@ pub(crate) fn label(value: &[u8]) -> String {
     let Some(rest) = value.strip_prefix(ENCRYPTED) else {
         return "identity (no encryption)".to_owned();
     };
+
     let mut parts = rest.splitn(4, |byte| *byte == b':');
     let name = Vec::from_iter(parts.by_ref().take(3)).join(&b':');
     let envelope = parts.next().filter(|_| name.starts_with(b"kms:v2:"));
@@ -179,6 +180,7 @@ impl Rule {
                 }
             }
         }
+
         let resources = items(node, "resources").filter_map(text);
         Ok(Self {
             resources: resources.map(str::to_owned).collect(),

@@ -33,6 +33,7 @@ impl Form {
                 object["metadata"].take(),
             ),
             Decoded::Envelope(envelope) => {
+                // An object of an unknown kind may be intact. One of a known kind is malformed.
                 let message = format!("{}.{}", envelope.api_version, envelope.kind);
                 if envelope.kind.is_empty() || schema::message(&message).is_some() {
                     return None;
@@ -41,6 +42,7 @@ impl Form {
             }
             Decoded::Encrypted(_) => return None,
         };
+
         Some(Self {
             api_version,
             kind,

@@ -31,14 +31,17 @@ pub(crate) fn parts<'k>(key: &'k [u8], prefix: &str) -> Option<Parts<'k>> {
     let key = std::str::from_utf8(key).ok()?;
     let prefix = prefix.trim_end_matches('/');
     let path = key.strip_prefix(prefix)?.strip_prefix('/')?;
+
     let mut renamed = RENAMED.iter();
     let renamed = renamed.find_map(|(stored, name)| Some((*name, path.strip_prefix(stored)?)));
     let (first, rest) = renamed.or_else(|| path.split_once('/'))?;
+
     // Only the name of a group contains a dot.
     let (group, plural, rest) = match rest.split_once('/') {
         Some((plural, rest)) if first.contains('.') => (Some(first), plural, rest),
         _ => (None, first, rest),
     };
+
     let (namespace, name) = rest.split_once('/').unzip();
     Some(Parts {
         prefix: &key[..prefix.len()],

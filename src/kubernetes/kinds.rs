@@ -64,7 +64,7 @@ impl Kind {
         let group = definition["spec"]["group"].as_str()?;
         let names = &definition["spec"]["names"];
         let short = names["shortNames"].as_array().into_iter().flatten();
-        let all = short.chain(["kind", "singular", "plural"].map(|it| &names[it]));
+        let all = short.chain(["kind", "singular", "plural"].map(|field| &names[field]));
         Some(Self {
             names: Vec::from_iter(all.filter_map(Value::as_str).map(str::to_lowercase)),
             group: group.to_owned(),
@@ -75,7 +75,11 @@ impl Kind {
     /// Returns whether `NAME` or `NAME.GROUP` means this kind.
     pub(crate) fn is_called(&self, text: &str) -> bool {
         let (name, group) = text.split_once('.').unwrap_or((text, &self.group));
-        group == self.group && self.names.iter().any(|it| it.eq_ignore_ascii_case(name))
+        group == self.group
+            && self
+                .names
+                .iter()
+                .any(|known| known.eq_ignore_ascii_case(name))
     }
 }
 
@@ -108,12 +112,14 @@ impl Definition {
         let Kind {
             group, directory, ..
         } = Kind::custom(&object)?;
+
         let spec = &object["spec"];
         let with_group = |name: &Value| Some(format!("{group}/{}", name.as_str()?));
         let name = |version: &Value| with_group(&version["name"]);
         let versions = spec["versions"].as_array()?;
         let storage = versions.iter().find(|version| version["storage"] == true);
         let stored = object["status"]["storedVersions"].as_array();
+
         Some(Self {
             directory,
             kind: spec["names"]["kind"].as_str()?.to_owned(),

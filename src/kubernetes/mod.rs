@@ -101,6 +101,7 @@ fn decode_stored(value: &[u8]) -> Option<Decoded> {
     if let Some(envelope) = value.strip_prefix(protobuf::MAGIC) {
         return Some(protobuf::decode(envelope));
     }
+
     if let Some(rest) = value.strip_prefix(ENCRYPTED) {
         let mut parts = rest.splitn(4, |byte| *byte == b':');
         let mut part = || Some(String::from_utf8_lossy(parts.next()?).into_owned());
@@ -111,6 +112,7 @@ fn decode_stored(value: &[u8]) -> Option<Decoded> {
         };
         return Some(Decoded::Encrypted(encrypted));
     }
+
     let object = document(value)?;
     let is_object = object["apiVersion"].is_string() && object["kind"].is_string();
     is_object.then_some(Decoded::Object {
@@ -142,16 +144,16 @@ impl Decoded {
                     count => format!("{kind}, without {count} fields that kvtool does not know"),
                 }
             }
-            Self::Encrypted(it) => {
+            Self::Encrypted(encryption) => {
                 format!(
                     "encrypted by {} {} with key {}",
-                    it.provider, it.version, it.key
+                    encryption.provider, encryption.version, encryption.key
                 )
             }
-            Self::Envelope(it) => {
+            Self::Envelope(envelope) => {
                 let text = format!(
                     "{} {}, {} bytes: {}",
-                    it.api_version, it.kind, it.bytes, it.error
+                    envelope.api_version, envelope.kind, envelope.bytes, envelope.error
                 );
                 text.trim_start_matches([' ', ',']).to_owned()
             }

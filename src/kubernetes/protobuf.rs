@@ -33,6 +33,7 @@ impl<'a> Fields<'a> {
         let mut fields = Vec::new();
         while !message.is_empty() {
             let tag = decode_varint(&mut message).ok()?;
+            // The low three bits are the wire type, and the others are the field's number.
             let length = match tag & 7 {
                 0 => {
                     fields.push((tag >> 3, Wire::Number(decode_varint(&mut message).ok()?)));
@@ -57,7 +58,7 @@ impl<'a> Fields<'a> {
 
     /// Returns every occurrence of a field.
     fn get(&self, number: u64) -> Vec<Wire<'a>> {
-        let found = self.0.iter().filter(|(it, _)| *it == number);
+        let found = self.0.iter().filter(|(other, _)| *other == number);
         found.map(|(_, wire)| *wire).collect()
     }
 }
@@ -92,6 +93,7 @@ pub(super) fn decode(encoded: &[u8]) -> Decoded {
         };
         return Decoded::Envelope(envelope);
     };
+
     let mut decoder = Decoder::default();
     let message = schema::message(&format!("{api_version}.{kind}"));
     let error = match message.map(|message| decoder.message(message, body)) {
@@ -106,6 +108,7 @@ pub(super) fn decode(encoded: &[u8]) -> Decoded {
         Some(None) => "the object is malformed",
         None => "kvtool does not know this kind",
     };
+
     let envelope = Envelope {
         api_version,
         kind,
@@ -140,9 +143,11 @@ impl Decoder {
             return None;
         }
         self.depth += 1;
+
         let fields = Fields::parse(encoded)?;
         let is_unknown = |number: u64| known.iter().all(|field| field.number != number);
         self.unknown_fields += fields.0.iter().filter(|it| is_unknown(it.0)).count();
+
         let mut object = Map::new();
         for field in known {
             match self.value(field.kind, &fields.get(field.number))? {
@@ -154,6 +159,7 @@ impl Decoder {
                 }
             }
         }
+
         self.depth -= 1;
         Some(object)
     }
@@ -171,6 +177,7 @@ impl Decoder {
             let entries = field.iter().map(|entry| self.entry(kind, *entry));
             return entries.collect::<Option<_>>().map(Value::Object);
         }
+
         Some(match kind.trim_start_matches('*') {
             "string" => text(field)?.into(),
             "bytes" => STANDARD.encode(bytes(field)?).into(),

@@ -21,8 +21,7 @@ const PUBLIC_ANNOTATIONS: [&str; 2] = [
 const SEARCHED_BYTES_MIN: usize = 4;
 
 /// Redacts each Secret in a document, at any depth and also as JSON or YAML within a string, which
-/// may be in base64.
-/// Returns whether there was one.
+/// may be in base64. Returns whether there was one.
 pub(crate) fn redact(document: &mut Value) -> bool {
     match document {
         Value::String(text) if has_manifest(text) || has_encoded_manifest(text) => {
@@ -31,6 +30,7 @@ pub(crate) fn redact(document: &mut Value) -> bool {
         }
         Value::Array(items) => redact_each(items.iter_mut()),
         Value::Object(fields) => {
+            // All three must run, so this is `|` rather than `||`.
             let has_secret =
                 redact_secret(fields) | redact_list(fields) | redact_each(fields.values_mut());
             let metadata = fields.get_mut("metadata").filter(|_| has_secret);

@@ -33,6 +33,7 @@ fn objects_in(list: Option<&mut Value>) -> impl Iterator<Item = &mut Map<String,
 fn convert_definition(spec: &mut Map<String, Value>) {
     spec.remove("version");
     spec.retain(|name, value| name != "preserveUnknownFields" || *value == true);
+
     for (old, new) in [
         ("validation", "schema"),
         ("subresources", "subresources"),
@@ -45,6 +46,7 @@ fn convert_definition(spec: &mut Map<String, Value>) {
             }
         }
     }
+
     for version in objects_in(spec.get_mut("versions")) {
         for column in objects_in(version.get_mut("additionalPrinterColumns")) {
             if let Some(path) = column.remove("JSONPath") {
@@ -52,6 +54,7 @@ fn convert_definition(spec: &mut Map<String, Value>) {
             }
         }
     }
+
     if let Some(Value::Object(conversion)) = spec.get_mut("conversion")
         && let Some(config) = conversion.remove("webhookClientConfig")
     {

@@ -113,6 +113,7 @@ impl SourceArgs {
 
     /// Returns the source, and the server to which a command writes what it reads there.
     pub(crate) fn location_and_target(&mut self) -> Result<(Location, ClientArgs), UsageError> {
+        // Here `--endpoints` names the target, so it does not conflict with another source.
         self.endpoints_flag.0 = false;
         let location = match &self.snapshot {
             Some(path) => Location::Snapshot(path.clone()),
@@ -133,6 +134,7 @@ impl SourceArgs {
                 "--tenant applies to a server or an archive: in a store, use --instance",
             ));
         }
+
         #[cfg(feature = "backup")]
         if let Some(url) = &self.backup.backup {
             return match self.endpoints_flag.0 {
@@ -142,6 +144,7 @@ impl SourceArgs {
                 false => Ok(Location::Backup(Archived::new(url, &self.backup))),
             };
         }
+
         Ok(match &self.snapshot {
             Some(path) => Location::Snapshot(path.clone()),
             None if is_store => match self.backend()? {
@@ -177,6 +180,7 @@ impl SourceArgs {
         if Archive::is_named_by(operand) {
             return Ok(Location::Backup(Archived::new(operand, &self.backup)));
         }
+
         let path = Path::new(operand);
         let port = operand.rsplit_once(':').map(|(_, port)| port);
         if operand.is_empty() {
@@ -188,7 +192,7 @@ impl SourceArgs {
         } else if let Some(instance) = operand.strip_prefix("fdb:") {
             let backend = Backend::Fdb(Box::new(self.fdb.options()?));
             Ok(Location::Store(backend, Some(instance.to_owned())))
-        } else if operand.contains("://") || port.is_some_and(|it| it.parse::<u16>().is_ok()) {
+        } else if operand.contains("://") || port.is_some_and(|port| port.parse::<u16>().is_ok()) {
             let mut client = self.client.clone();
             client.endpoints = operand.split(',').map(str::to_owned).collect();
             Ok(Location::Server(Box::new(client)))

@@ -56,6 +56,7 @@ impl Archived {
             Archive::open(url, args.credentials)?.of_tenant(tenant::selected().as_deref()),
             args.identities.load()?,
         );
+
         let file = TemporaryFile::new(Path::new(""))?.file;
         let restored = restore(
             archive,
@@ -66,6 +67,7 @@ impl Archived {
         )
         .await?;
         progress::note(format_args!("reading {restored}"));
+
         let reader = SnapshotReader::new(database(&file)?.0)?;
         Ok(Snapshot::new(Path::new(url), reader, file))
     }

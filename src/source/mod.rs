@@ -83,6 +83,7 @@ impl Source {
                 "{name} is a directory: use --data-dir"
             )));
         }
+
         let failed = || format!("cannot read {name}");
         let input = Input::open(path)
             .map_err(snapshot::unreadable)
@@ -97,7 +98,11 @@ impl Source {
     pub(crate) async fn warn_of_others(&self) {
         // The first read reports a server that is unavailable.
         if let Self::Server(server) = self
-            && server.dialer.endpoints().iter().any(|it| it.is_encrypted())
+            && server
+                .dialer
+                .endpoints()
+                .iter()
+                .any(|endpoint| endpoint.is_encrypted())
             && let Ok(client) = server.dialer.connect().await
         {
             warn_of_own_only(&server.dialer, &client).await;
@@ -142,7 +147,7 @@ impl Source {
             return Ok(None);
         };
         let snapshot = server.history_snapshot().await?;
-        Ok(snapshot.map(|it| Self::Snapshot(Arc::new(it))))
+        Ok(snapshot.map(|snapshot| Self::Snapshot(Arc::new(snapshot))))
     }
 
     async fn read(&self, query: Query, is_history: bool) -> Result<Records> {

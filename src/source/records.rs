@@ -80,12 +80,15 @@ impl Records {
         if self.left == 0 {
             return Ok(None);
         }
+
         let Some(mut batch) = self.batches.recv().await else {
+            // The channel also closes if the task fails, and that must not look like the end.
             if let Some(task) = self.task.take() {
                 task.await??;
             }
             return Ok(None);
         };
+
         batch.truncate(self.left);
         self.left -= batch.len();
         Ok(Some(batch))

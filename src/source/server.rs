@@ -81,6 +81,7 @@ impl Server {
         if scan.may_omit_keys() {
             progress::warn(kine::ONLY_SLASH_KEYS);
         }
+
         let count = match query.wants_count {
             true => scan.count().await.ok(),
             false => None,
@@ -90,6 +91,7 @@ impl Server {
             compacted: 0,
             count,
         });
+
         while let Some(batch) = scan.next().await? {
             sink.send(batch).await?;
         }
@@ -103,6 +105,7 @@ impl Server {
         if self.denies_snapshots.initialized() {
             return Ok(None);
         }
+
         let mut client = self.connect().await?;
         // After this linearizable read, the member's snapshot has every acknowledged write.
         let is_kine = Kine::detect(&mut client).await?.is_some();
@@ -110,6 +113,7 @@ impl Server {
         if is_kine || size.is_ok_and(|it| it <= WATCHED_BYTES_MAX) || !client.is_etcd().await {
             return Ok(None);
         }
+
         match Snapshot::download(&client).await {
             Err(error)
                 if error
@@ -135,6 +139,7 @@ impl Server {
         }
         let (revision, newest) = self.newest_change(query).await?;
         let client = self.connect().await?;
+
         let mut head = Head {
             revision,
             ..Head::default()
@@ -194,6 +199,7 @@ impl Server {
         if self.is_kine().await? {
             return Ok(Some(ids.iter().copied().map(kine::ttl_of).collect()));
         }
+
         let mut kept = self.client.lock().await;
         let mut ttls = Vec::with_capacity(ids.len());
         let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
@@ -202,6 +208,7 @@ impl Server {
                 Some(client) => client,
                 None => self.dialer.connect().await?,
             };
+
             let next = &ids[ttls.len()..ids.len().min(ttls.len() + LEASES_AT_ONCE)];
             let mut lookups = Vec::new();
             for id in next {
@@ -221,6 +228,7 @@ impl Server {
     }
 }
 
+/// Converts an event to a record of the history, in which only a deletion has the version 0.
 fn record(event: Event) -> Option<KeyValue> {
     let is_put = event.r#type() == EventType::Put;
     let mut kv = event.kv?;

@@ -51,6 +51,7 @@ impl Snapshot {
             if let Err(TryLockError::WouldBlock) = file.try_lock_shared() {
                 bail!("an etcd is using it: stop that etcd, or read it with --endpoints");
             }
+
             let database = Database::open(file.try_clone()?, file.metadata()?.len());
             let reader = SnapshotReader::new(database.map_err(Error::from)?)?;
             if hash == HashCheck::Verify && matches_hash(&file, &|_| ())? == Some(false) {
@@ -61,6 +62,7 @@ impl Snapshot {
             Ok((reader, file))
         };
         let (reader, file) = open().with_context(|| format!("cannot read {name}"))?;
+
         match unapplied_entries(path, &reader.database) {
             Ok(0) => {}
             Ok(count) => progress::note(format!(
@@ -135,9 +137,11 @@ impl Snapshot {
             compacted,
             count: None,
         });
+
         if compacted > 0 {
             self.send(self.reader.index(&range, compacted)?, query.values, sink)?;
         }
+
         let walked = self.reader.changes::<anyhow::Error>(|change| {
             let change = change?;
             let (mut kv, main) = (change.kv, change.at.main);
@@ -154,6 +158,7 @@ impl Snapshot {
             }
             Ok(())
         });
+
         match walked.map_err(|error| error.downcast::<BoltError>()) {
             Ok(()) => sink.blocking_flush(),
             Err(Ok(error)) => Err(Error::from(error).into()),

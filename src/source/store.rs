@@ -62,6 +62,7 @@ impl OpenStore {
                 path.display()
             ));
         }
+
         let (original, copy) = (path.to_owned(), scratch.path());
         let opened = crate::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
         let names = (
@@ -112,6 +113,7 @@ impl Stored {
             Some(path) => path.display().to_string(),
             None => format!("fdb:{instance}"),
         };
+
         let estimate = opened.store.estimated_size(&prefix).await;
         let reader = KeyspaceReader::open(opened.store, prefix).await;
         let copy = opened.scratch.as_ref().map(Scratch::path);
@@ -140,6 +142,7 @@ impl Stored {
             revision: cursor.revision(),
             ..Head::default()
         });
+
         while let Some(page) = cursor.next_page().await? {
             let mut page = page.into_iter();
             loop {
@@ -169,11 +172,13 @@ impl Stored {
             0 => state.revision,
             revision => revision,
         };
+
         sink.start(&Head {
             revision,
             compacted,
             count: None,
         });
+
         if compacted > 0 {
             let oldest = Query {
                 revision: compacted,
@@ -181,6 +186,7 @@ impl Stored {
             };
             self.keys(&oldest, sink).await?;
         }
+
         let range = query.span();
         let mut next = Some(self.reader.changes_after(compacted));
         while let Some(start) = next {
@@ -192,6 +198,7 @@ impl Stored {
     }
 }
 
+/// Returns the name and the prefix of the `wanted` instance, or else of the default or the only one.
 async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, Bytes)> {
     let name = wanted.unwrap_or(DEFAULT_INSTANCE);
     if let Some(prefix) = store.find_instance(name).await.map_err(Error::from)? {
@@ -208,10 +215,12 @@ async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, B
         }
         return Ok((name.to_owned(), prefix));
     }
+
     let all = store.instances().await.map_err(Error::from)?;
     if let ([only], None) = (&all[..], wanted) {
         return Ok(only.clone());
     }
+
     let names = all.iter().take(LISTED_INSTANCES_MAX);
     let names = Vec::from_iter(names.map(|(name, _)| printable(name.as_bytes(), NAME_CHARS_MAX)));
     let hint = match names.is_empty() {

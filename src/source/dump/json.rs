@@ -37,6 +37,7 @@ pub(super) fn parse(input: impl BufRead, visit: Visit<'_>) -> Result<Option<i64>
         line: 1,
         last_line: 1,
     };
+
     let (mut json, mut revision) = (Vec::new(), None);
     while let Some(first) = scanner.peek()? {
         let line = scanner.line;
@@ -55,6 +56,7 @@ pub(super) fn parse(input: impl BufRead, visit: Visit<'_>) -> Result<Option<i64>
                 scanner.input.consume(1);
                 scanner.array(visit)?;
             }
+            // The YAML of a dump begins with its field `revision`.
             b'r' => return yaml::parse(scanner.input, line, visit).map(Some),
             _ => return Err(invalid(line, NOT_A_DUMP)),
         }
@@ -130,6 +132,7 @@ impl<R: BufRead> Scanner<R> {
                     break;
                 }
             }
+
             self.input.consume(json.len() - before);
             self.last_line = self.line;
             match stop {

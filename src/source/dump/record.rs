@@ -45,6 +45,7 @@ impl Record {
                 (_, within) => format!("the record is malformed in its line {within}: {cause}"),
             }
         })?;
+
         let key = decode("key", [fields.key, fields.key_base64, fields.key_hex])?;
         let key = key.ok_or("the record has no key, so the input is not from `kvtool dump`")?;
         let value = decode(
@@ -54,10 +55,12 @@ impl Record {
         let value = value.ok_or(
             "the record has no value: make the dump without --keys-only, --history and --decode",
         )?;
+
         let lease = match fields.lease {
             Some(id) => u64::from_str_radix(&id, 16).map_err(|_| "the lease is not hexadecimal")?,
             None => 0,
         };
+
         let kv = KeyValue {
             key: key.into(),
             value: value.into(),

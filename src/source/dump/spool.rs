@@ -44,6 +44,7 @@ impl<T> Spool<T> {
             let problem = format!("the dump has more than {RECORDS_MAX} keys: dump it in parts");
             return Err(invalid(record.line, problem));
         }
+
         let values = match &mut self.values {
             Some(values) => values,
             none => none.insert(TemporaryFile::new(&self.path)?),
@@ -51,6 +52,7 @@ impl<T> Spool<T> {
         let (position, value) = (values.bytes, std::mem::take(&mut record.kv.value));
         let written = values.write_all(&value);
         written.context("cannot write a temporary file")?;
+
         let kept = Kept {
             note,
             record,

@@ -49,6 +49,7 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
     let revision = lines.line().strip_prefix(b"revision: ");
     let revision = revision.and_then(|number| std::str::from_utf8(number).ok()?.parse().ok());
     let revision = revision.ok_or_else(|| invalid(line, NOT_A_DUMP))?;
+
     let (mut json, mut start, mut is_whole) = (Vec::new(), 0, false);
     loop {
         let has_line = lines.advance()?;
@@ -60,6 +61,8 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
             is_whole = line.ends_with(b"[]");
             continue;
         }
+
+        // A record ends where the next one begins, or at the end of the input.
         let is_first_field = line.starts_with(b"- ");
         if !is_whole && (!has_line || (is_first_field && !json.is_empty())) {
             return Err(invalid(lines.number, "the dump is truncated"));
@@ -72,6 +75,7 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
         if !has_line {
             return Ok(revision);
         }
+
         let field = line.get(2..).unwrap_or_default();
         let colon = field.iter().position(|byte| *byte == b':');
         let Some((name, value)) = colon.map(|colon| field.split_at(colon)) else {
@@ -80,6 +84,7 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
         if serde_json::from_slice::<IgnoredAny>(&value[1..]).is_err() {
             return Err(invalid(lines.number, REFORMATTED));
         }
+
         if is_first_field {
             (start, is_whole) = (lines.number, false);
         }
