@@ -39,7 +39,8 @@ pub(super) fn expand(frame: &[u8]) -> Result<Cow<'_, [u8]>, &'static str> {
 
     // `decompress_vec` fills only the vector's capacity. That has one spare byte, so that a stream
     // that is longer than `length` is noticed.
-    let (mut plain, mut stream) = (Vec::with_capacity(length + 1), Decompress::new(false));
+    let mut plain = Vec::with_capacity(length + 1);
+    let mut stream = Decompress::new(false);
     let status = stream.decompress_vec(body, &mut plain, FlushDecompress::Finish);
     let is_whole = plain.len() == length && stream.total_in() == body.len() as u64;
     match status {

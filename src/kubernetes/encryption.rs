@@ -133,7 +133,8 @@ pub(crate) fn reader(providers: &[Provider], key: &[u8], value: &[u8]) -> Option
             return Some(position);
         }
         if let Some(plain) = provider.decrypt(key, value) {
-            return (!is_encrypted(value) || is_object(&plain)).then_some(position);
+            let is_readable = !is_encrypted(value) || is_object(&plain);
+            return is_readable.then_some(position);
         }
     }
     None
@@ -147,8 +148,13 @@ pub(crate) fn label(value: &[u8]) -> String {
 
     let mut parts = rest.splitn(4, |byte| *byte == b':');
     let name = Vec::from_iter(parts.by_ref().take(3)).join(&b':');
-    let envelope = parts.next().filter(|_| name.starts_with(b"kms:v2:"));
-    match envelope.and_then(|envelope| protobuf::text_field(envelope, KMS_KEY_ID)) {
+    let key_id = match parts.next() {
+        Some(envelope) if name.starts_with(b"kms:v2:") => {
+            protobuf::text_field(envelope, KMS_KEY_ID)
+        }
+        _ => None,
+    };
+    match key_id {
         Some(id) => format!("{} (key ID {id:?})", name.escape_ascii()),
         None => name.escape_ascii().to_string(),
     }
@@ -193,7 +199,8 @@ impl Provider {
     /// Returns `None` if the value needs another provider or a KMS.
     pub(crate) fn decrypt(&self, key: &[u8], value: &[u8]) -> Option<Vec<u8>> {
         match self {
-            Self::Identity => (!is_encrypted(value)).then(|| value.to_vec()),
+            Self::Identity if is_encrypted(value) => None,
+            Self::Identity => Some(value.to_vec()),
             Self::Kms(_) => None,
             Self::Local(local) => local.decrypt(key, value.strip_prefix(&local.prefix[..])?),
         }
@@ -212,16 +219,20 @@ impl Provider {
 impl Key {
     fn new(provider_name: &'static str, cipher: Cipher, node: &Node) -> Result<Self, Error> {
         let text = |name| field(node, name).and_then(text).unwrap_or_default();
-        let (name, secret) = (text("name"), STANDARD.decode(text("secret")));
+        let name = text("name");
         let (lengths, expected): (&[usize], _) = match cipher {
             Cipher::Secretbox => (&[32], "32"),
             _ => (&[16, 24, 32], "16, 24 or 32"),
         };
-        let secret = secret.ok().filter(|it| lengths.contains(&it.len()));
+        let secret = match STANDARD.decode(text("secret")) {
+            Ok(secret) if lengths.contains(&secret.len()) => secret,
+            _ => return Err(Error::Secret(provider_name, name.into(), expected)),
+        };
+
         Ok(Self {
             prefix: [ENCRYPTED, format!("{provider_name}:v1:{name}:").as_bytes()].concat(),
             cipher,
-            secret: secret.ok_or_else(|| Error::Secret(provider_name, name.into(), expected))?,
+            secret,
         })
     }
 
@@ -276,7 +287,8 @@ impl Key {
             Cipher::AesGcm => {
                 let (nonce, text) = data.split_first_chunk()?;
                 let secret = LessSafeKey::new(UnboundKey::new(gcm, &self.secret).ok()?);
-                let (nonce, mut text) = (Nonce::assume_unique_for_key(*nonce), text.to_vec());
+                let nonce = Nonce::assume_unique_for_key(*nonce);
+                let mut text = text.to_vec();
                 // The key in etcd is authenticated, so that a value cannot be moved to another one.
                 let plain = secret.open_in_place(nonce, Aad::from(key), &mut text);
                 Some(plain.ok()?.to_vec())
@@ -299,7 +311,10 @@ fn text(node: &Node) -> Option<&str> {
 
 fn field<'a>(node: &'a Node, name: &str) -> Option<&'a Node> {
     match node {
-        Node::Map(fields) => fields.iter().find(|it| it.0 == name).map(|it| &it.1),
+        Node::Map(fields) => fields
+            .iter()
+            .find(|(key, _)| key == name)
+            .map(|(_, value)| value),
         _ => None,
     }
 }

@@ -35,28 +35,37 @@ impl Kind {
     pub(crate) fn built_in() -> impl Iterator<Item = Self> {
         schema::kinds()
             .chain(EXTENSIONS)
-            .map(|(api_version, kind)| {
-                let group = api_version.split_once('/').unwrap_or_default().0.to_owned();
-                let kind = kind.to_lowercase();
-                let plural = match kind.strip_suffix('y') {
-                    Some(stem) => format!("{stem}ies"),
-                    None if kind.ends_with("ss") => format!("{kind}es"),
-                    None => format!("{}s", kind.trim_end_matches('s')),
-                };
-                let has_group = EXTENSIONS.iter().any(|it| it.0 == api_version);
-                let directory = match RENAMED.iter().find(|it| it.1 == plural) {
-                    Some((stored, _)) => stored.trim_end_matches('/').to_owned(),
-                    None if has_group => format!("{group}/{plural}"),
-                    None => plural.clone(),
-                };
-                let short = SHORT_NAMES.split(' ').filter_map(|it| it.split_once('='));
-                let short = short.filter(|it| it.1 == kind).map(|it| it.0.to_owned());
-                Self {
-                    names: short.chain([kind.clone(), plural]).collect(),
-                    group,
-                    directory,
-                }
-            })
+            .map(|(api_version, kind)| Self::of_built_in(api_version, kind))
+    }
+
+    fn of_built_in(api_version: &str, kind: &str) -> Self {
+        let (group, _) = api_version.split_once('/').unwrap_or_default();
+        let kind = kind.to_lowercase();
+        let plural = match kind.strip_suffix('y') {
+            Some(stem) => format!("{stem}ies"),
+            None if kind.ends_with("ss") => format!("{kind}es"),
+            None => format!("{}s", kind.trim_end_matches('s')),
+        };
+
+        let has_group = EXTENSIONS
+            .iter()
+            .any(|(version, _)| *version == api_version);
+        let directory = match RENAMED.iter().find(|(_, name)| *name == plural) {
+            Some((stored, _)) => stored.trim_end_matches('/').to_owned(),
+            None if has_group => format!("{group}/{plural}"),
+            None => plural.clone(),
+        };
+
+        let short_names = SHORT_NAMES
+            .split(' ')
+            .filter_map(|pair| pair.split_once('='))
+            .filter(|(_, long)| *long == kind)
+            .map(|(short, _)| short.to_owned());
+        Self {
+            names: short_names.chain([kind.clone(), plural]).collect(),
+            group: group.to_owned(),
+            directory,
+        }
     }
 
     /// Returns the kind that a CustomResourceDefinition defines.

@@ -73,9 +73,10 @@ impl Envelope {
 
 /// Decodes a value, or returns `None` if it does not look like one of Kubernetes'.
 pub(crate) fn decode(value: &[u8]) -> Option<Decoded> {
-    let mut decoded = match value.starts_with(compression::MAGIC) {
-        true => decode_frame(value),
-        false => decode_stored(value)?,
+    let mut decoded = if value.starts_with(compression::MAGIC) {
+        decode_frame(value)
+    } else {
+        decode_stored(value)?
     };
     if let Decoded::Object { object, .. } = &mut decoded {
         served::convert(object);

@@ -7,9 +7,10 @@
 use super::{Decoded, Envelope, document, schema};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use humantime::Rfc3339Timestamp;
 use prost::encoding::decode_varint;
 use serde_json::{Map, Value};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The bytes that precede the envelope.
 pub(super) const MAGIC: &[u8] = b"k8s\0";
@@ -146,7 +147,11 @@ impl Decoder {
 
         let fields = Fields::parse(encoded)?;
         let is_unknown = |number: u64| known.iter().all(|field| field.number != number);
-        self.unknown_fields += fields.0.iter().filter(|it| is_unknown(it.0)).count();
+        self.unknown_fields += fields
+            .0
+            .iter()
+            .filter(|(number, _)| is_unknown(*number))
+            .count();
 
         let mut object = Map::new();
         for field in known {
@@ -184,8 +189,8 @@ impl Decoder {
             "int" => integer(field)?.into(),
             "bool" => (integer(field)? != 0).into(),
             "time" | "microtime" | "json" if bytes(field)?.is_empty() => Value::Null,
-            "time" => time(&Fields::of(field)?, false)?,
-            "microtime" => time(&Fields::of(field)?, true)?,
+            "time" => time(&Fields::of(field)?, humantime::format_rfc3339_seconds)?,
+            "microtime" => time(&Fields::of(field)?, humantime::format_rfc3339_micros)?,
             "json" => document(bytes(&Fields::of(field)?.get(1))?)?,
             "quantity" if field.is_empty() => "0".into(),
             "quantity" => text(&Fields::of(field)?.get(1))?.into(),
@@ -213,16 +218,13 @@ impl Decoder {
 }
 
 /// Formats a timestamp. One outside the years 1970 to 9999 becomes its number of seconds.
-fn time(timestamp: &Fields<'_>, has_micros: bool) -> Option<Value> {
+fn time(timestamp: &Fields<'_>, format: fn(SystemTime) -> Rfc3339Timestamp) -> Option<Value> {
     let seconds = integer(&timestamp.get(1))?;
     let nanos = integer(&timestamp.get(2))?.clamp(0, 999_999_999) as u32;
     Some(match u64::try_from(seconds) {
         Ok(seconds) if seconds < SECONDS_MAX => {
             let time = UNIX_EPOCH + Duration::new(seconds, nanos);
-            match has_micros {
-                true => humantime::format_rfc3339_micros(time).to_string().into(),
-                false => humantime::format_rfc3339_seconds(time).to_string().into(),
-            }
+            format(time).to_string().into()
         }
         _ => seconds.into(),
     })

@@ -52,6 +52,6 @@ pub(super) fn kinds() -> impl Iterator<Item = (&'static str, &'static str)> {
     let is_metadata = |field: &Field| field.kind.ends_with(".ObjectMeta");
     let kinds = MESSAGES
         .iter()
-        .filter(move |it| it.1.iter().any(is_metadata));
+        .filter(move |(_, fields)| fields.iter().any(is_metadata));
     kinds.filter_map(|(name, _)| name.rsplit_once('.'))
 }

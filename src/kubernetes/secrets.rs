@@ -33,8 +33,10 @@ pub(crate) fn redact(document: &mut Value) -> bool {
             // All three must run, so this is `|` rather than `||`.
             let has_secret =
                 redact_secret(fields) | redact_list(fields) | redact_each(fields.values_mut());
-            let metadata = fields.get_mut("metadata").filter(|_| has_secret);
-            if let Some(Value::Object(all)) = metadata.and_then(|it| it.get_mut("annotations")) {
+            if has_secret
+                && let Some(metadata) = fields.get_mut("metadata")
+                && let Some(Value::Object(all)) = metadata.get_mut("annotations")
+            {
                 hide_except(all, &PUBLIC_ANNOTATIONS);
             }
             has_secret
@@ -44,43 +46,60 @@ pub(crate) fn redact(document: &mut Value) -> bool {
 }
 
 fn redact_each<'a>(documents: impl Iterator<Item = &'a mut Value>) -> bool {
-    documents.map(redact).filter(|found| *found).count() > 0
+    let mut has_secret = false;
+    for document in documents {
+        has_secret |= redact(document);
+    }
+    has_secret
 }
 
 /// Hides the values of an object if it is a Secret, and returns whether it is one.
 fn redact_secret(fields: &mut Map<String, Value>) -> bool {
     // A reference to a Secret has the same kind, but none of these fields.
-    let mut contents = ["data", "stringData", "metadata"].into_iter();
-    if fields.get("kind").is_none_or(|kind| *kind != "Secret")
-        || !contents.any(|name| fields.contains_key(name))
-    {
+    let is_secret = fields.get("kind").is_some_and(|kind| *kind == "Secret");
+    let contents = ["data", "stringData", "metadata"];
+    if !is_secret || !contents.iter().any(|name| fields.contains_key(*name)) {
         return false;
     }
+
+    hide_copies_in_labels(fields);
+    hide_except(fields, &PUBLIC_FIELDS);
+    true
+}
+
+/// Hides each label of a Secret that contains one of its values, as it is stored or decoded.
+fn hide_copies_in_labels(fields: &mut Map<String, Value>) {
     let stored = |name: &str| {
         let values = fields.get(name).and_then(Value::as_object).into_iter();
         values.flat_map(Map::values).filter_map(Value::as_str)
     };
-    let plain = stored("data").filter_map(|it| String::from_utf8(STANDARD.decode(it).ok()?).ok());
+    let decode = |text| String::from_utf8(STANDARD.decode(text).ok()?).ok();
+    let plain = stored("data").filter_map(decode);
     let written = stored("data").chain(stored("stringData"));
     let mut values: Vec<String> = written.map(str::to_owned).chain(plain).collect();
     values.retain(|value| value.len() >= SEARCHED_BYTES_MIN);
+
     let metadata = fields.get_mut("metadata");
-    if let Some(Value::Object(labels)) = metadata.and_then(|it| it.get_mut("labels")) {
-        let is_copy = |text: &str| values.iter().any(|value| text.contains(value.trim_end()));
-        let labels = labels.values_mut();
-        labels
-            .filter(|it| it.as_str().is_some_and(is_copy))
-            .for_each(hide);
+    let Some(Value::Object(labels)) = metadata.and_then(|metadata| metadata.get_mut("labels"))
+    else {
+        return;
+    };
+    let is_copy = |text: &str| values.iter().any(|value| text.contains(value.trim_end()));
+    for label in labels.values_mut() {
+        if label.as_str().is_some_and(is_copy) {
+            hide(label);
+        }
     }
-    hide_except(fields, &PUBLIC_FIELDS);
-    true
 }
 
 /// Hides the items of an object if it is a list of Secrets, whose items need not name their kind.
 fn redact_list(fields: &mut Map<String, Value>) -> bool {
     let is_list = fields.get("kind").is_some_and(|kind| *kind == "SecretList");
-    let items = fields.get_mut("items").filter(|_| is_list);
-    items.map(hide).is_some()
+    if is_list && let Some(items) = fields.get_mut("items") {
+        hide(items);
+        return true;
+    }
+    false
 }
 
 fn hide_except(fields: &mut Map<String, Value>, public: &[&str]) {
@@ -106,10 +125,8 @@ fn has_manifest(text: &str) -> bool {
         let rest = (value.strip_prefix("SecretList")).or(value.strip_prefix("Secret"));
         rest.is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
     };
-    values_of(text, "kind").any(is_secret)
-        && (values_of(text, "data").chain(values_of(text, "stringData")))
-            .next()
-            .is_some()
+    let has_field = |field| values_of(text, field).next().is_some();
+    values_of(text, "kind").any(is_secret) && (has_field("data") || has_field("stringData"))
 }
 
 fn has_encoded_manifest(text: &str) -> bool {
@@ -123,8 +140,11 @@ fn values_of<'a>(text: &'a str, field: &'a str) -> impl Iterator<Item = &'a str>
     text.match_indices(field).filter_map(move |(at, _)| {
         let before = &text[..at];
         let is_word = !before.ends_with(char::is_alphanumeric) || before.ends_with("\\n");
+        if !is_word {
+            return None;
+        }
         let rest = text[at + field.len()..].trim_start_matches(is_filler);
-        let value = rest.strip_prefix(':').filter(|_| is_word)?;
+        let value = rest.strip_prefix(':')?;
         Some(value.trim_start_matches(is_filler))
     })
 }

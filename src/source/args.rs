@@ -124,12 +124,13 @@ impl SourceArgs {
 
     fn selected(&self) -> Result<Location, UsageError> {
         let is_store = self.store.is_some() || self.data_dir.is_some();
-        if self.endpoints_flag.0 && (is_store || self.snapshot.is_some()) {
+        let is_offline = is_store || self.snapshot.is_some();
+        if self.endpoints_flag.0 && is_offline {
             return Err(UsageError::new(
                 "--endpoints conflicts with --snapshot, --data-dir and --store: give one source",
             ));
         }
-        if tenant::selected().is_some() && (is_store || self.snapshot.is_some()) {
+        if tenant::selected().is_some() && is_offline {
             return Err(UsageError::new(
                 "--tenant applies to a server or an archive: in a store, use --instance",
             ));
@@ -137,12 +138,12 @@ impl SourceArgs {
 
         #[cfg(feature = "backup")]
         if let Some(url) = &self.backup.backup {
-            return match self.endpoints_flag.0 {
-                true => Err(UsageError::new(
+            if self.endpoints_flag.0 {
+                return Err(UsageError::new(
                     "--endpoints conflicts with --backup: give one source",
-                )),
-                false => Ok(Location::Backup(Archived::new(url, &self.backup))),
-            };
+                ));
+            }
+            return Ok(Location::Backup(Archived::new(url, &self.backup)));
         }
 
         Ok(match &self.snapshot {
@@ -162,15 +163,16 @@ impl SourceArgs {
 
     /// Finds the data in a directory. After a takeover, kvtool's data is newer than etcd's.
     fn directory(&self, path: &Path) -> Location {
-        let (taken, database) = (path.join(TAKEOVER_DIR), path.join(ETCD_DATABASE));
-        let path = if taken.join(FORMAT).is_file() {
-            taken
-        } else if database.is_file() && !path.join(FORMAT).is_file() {
+        let taken = path.join(TAKEOVER_DIR);
+        if taken.join(FORMAT).is_file() {
+            return Location::Store(Backend::Raft(taken), self.instance.clone());
+        }
+
+        let database = path.join(ETCD_DATABASE);
+        if database.is_file() && !path.join(FORMAT).is_file() {
             return Location::Snapshot(database);
-        } else {
-            path.to_owned()
-        };
-        Location::Store(Backend::Raft(path), self.instance.clone())
+        }
+        Location::Store(Backend::Raft(path.to_owned()), self.instance.clone())
     }
 
     /// Returns the source that an operand names: a path, endpoints or `fdb:INSTANCE`. An empty
@@ -182,7 +184,9 @@ impl SourceArgs {
         }
 
         let path = Path::new(operand);
-        let port = operand.rsplit_once(':').map(|(_, port)| port);
+        let has_port = operand
+            .rsplit_once(':')
+            .is_some_and(|(_, port)| port.parse::<u16>().is_ok());
         if operand.is_empty() {
             self.selected()
         } else if path.is_dir() {
@@ -192,7 +196,7 @@ impl SourceArgs {
         } else if let Some(instance) = operand.strip_prefix("fdb:") {
             let backend = Backend::Fdb(Box::new(self.fdb.options()?));
             Ok(Location::Store(backend, Some(instance.to_owned())))
-        } else if operand.contains("://") || port.is_some_and(|port| port.parse::<u16>().is_ok()) {
+        } else if operand.contains("://") || has_port {
             let mut client = self.client.clone();
             client.endpoints = operand.split(',').map(str::to_owned).collect();
             Ok(Location::Server(Box::new(client)))
@@ -232,7 +236,8 @@ impl FromArgMatches for EndpointsFlag {
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        Self::from_arg_matches(matches).map(|flag| *self = flag)
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
     }
 }
 

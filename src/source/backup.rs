@@ -52,10 +52,9 @@ impl Archived {
 
     pub(super) async fn open(&self) -> Result<Snapshot> {
         let Self { url, target, args } = self;
-        let (archive, identities) = (
-            Archive::open(url, args.credentials)?.of_tenant(tenant::selected().as_deref()),
-            args.identities.load()?,
-        );
+        let archive =
+            Archive::open(url, args.credentials)?.of_tenant(tenant::selected().as_deref());
+        let identities = args.identities.load()?;
 
         let file = TemporaryFile::new(Path::new(""))?.file;
         let restored = restore(

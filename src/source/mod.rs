@@ -43,6 +43,13 @@ impl HashCheck {
     }
 }
 
+/// Which versions of the keys a read yields.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Versions {
+    Live,
+    History,
+}
+
 /// An open source.
 pub(crate) enum Source {
     Server(Arc<Server>),
@@ -61,7 +68,8 @@ impl Source {
         Ok(match location {
             Location::Server(client) => Self::Server(Arc::new(Server::new(client)?)),
             Location::Snapshot(path) | Location::File(path) => {
-                let (path, may_be_dump) = (path.clone(), matches!(location, Location::File(_)));
+                let path = path.clone();
+                let may_be_dump = matches!(location, Location::File(_));
                 let open = move || Self::open_file(&path, may_be_dump, hash);
                 tokio::task::spawn_blocking(open).await??
             }
@@ -88,10 +96,11 @@ impl Source {
         let input = Input::open(path)
             .map_err(snapshot::unreadable)
             .with_context(failed)?;
-        Ok(match may_be_dump && forms::is_text(input.head()) {
-            true => Self::Dump(Arc::new(Dump::open(input, path).with_context(failed)?)),
-            false => Self::Snapshot(Arc::new(Snapshot::open(input, path, hash)?)),
-        })
+        if may_be_dump && forms::is_text(input.head()) {
+            let dump = Dump::open(input, path).with_context(failed)?;
+            return Ok(Self::Dump(Arc::new(dump)));
+        }
+        Ok(Self::Snapshot(Arc::new(Snapshot::open(input, path, hash)?)))
     }
 
     /// Says which instances of a server with tenants the source leaves out.
@@ -129,7 +138,7 @@ impl Source {
 
     /// Reads the keys that are live at the query's revision, in key order.
     pub(crate) async fn keys(&self, query: Query) -> Result<Records> {
-        self.read(query, false).await
+        self.read(query, Versions::Live).await
     }
 
     /// Reads every retained version up to the query's revision: first the keys that were live at
@@ -137,7 +146,8 @@ impl Source {
     /// deletion has the version 0.
     pub(crate) async fn history(&self, query: Query) -> Result<Records> {
         let snapshot = self.for_history().await?;
-        snapshot.as_ref().unwrap_or(self).read(query, true).await
+        let source = snapshot.as_ref().unwrap_or(self);
+        source.read(query, Versions::History).await
     }
 
     /// Returns the snapshot through which [`history`](Self::history) would read a running etcd, so
@@ -150,29 +160,31 @@ impl Source {
         Ok(snapshot.map(|snapshot| Self::Snapshot(Arc::new(snapshot))))
     }
 
-    async fn read(&self, query: Query, is_history: bool) -> Result<Records> {
+    async fn read(&self, query: Query, versions: Versions) -> Result<Records> {
         let (mut sink, pending) = Sink::new(&query);
         let task = match self {
             Self::Server(server) => {
                 let server = server.clone();
                 crate::task::spawn(async move {
-                    match is_history {
-                        true => server.history(&query, &mut sink).await,
-                        false => server.keys(&query, &mut sink).await,
+                    match versions {
+                        Versions::History => server.history(&query, &mut sink).await,
+                        Versions::Live => server.keys(&query, &mut sink).await,
                     }
                 })
             }
             Self::Snapshot(snapshot) => {
                 let snapshot = snapshot.clone();
                 tokio::task::spawn_blocking(move || {
-                    let read = match is_history {
-                        true => snapshot.history(&query, &mut sink),
-                        false => snapshot.keys(&query, &mut sink),
+                    let read = match versions {
+                        Versions::History => snapshot.history(&query, &mut sink),
+                        Versions::Live => snapshot.keys(&query, &mut sink),
                     };
                     read.with_context(|| format!("cannot read {}", snapshot.name))
                 })
             }
-            Self::Dump(_) if is_history => bail!(UsageError::new("a dump has no history")),
+            Self::Dump(_) if versions == Versions::History => {
+                bail!(UsageError::new("a dump has no history"))
+            }
             Self::Dump(dump) => {
                 let dump = dump.clone();
                 tokio::task::spawn_blocking(move || {
@@ -183,9 +195,9 @@ impl Source {
             Self::Store { stored, .. } => {
                 let stored = stored.clone();
                 crate::task::spawn(async move {
-                    let read = match is_history {
-                        true => stored.history(&query, &mut sink).await,
-                        false => stored.keys(&query, &mut sink).await,
+                    let read = match versions {
+                        Versions::History => stored.history(&query, &mut sink).await,
+                        Versions::Live => stored.keys(&query, &mut sink).await,
                     };
                     read.map_err(|error| stored.explain(error))
                 })

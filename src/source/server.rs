@@ -82,9 +82,10 @@ impl Server {
             progress::warn(kine::ONLY_SLASH_KEYS);
         }
 
-        let count = match query.wants_count {
-            true => scan.count().await.ok(),
-            false => None,
+        let count = if query.wants_count {
+            scan.count().await.ok()
+        } else {
+            None
         };
         sink.start(&Head {
             revision: scan.revision(),
@@ -109,28 +110,34 @@ impl Server {
         let mut client = self.connect().await?;
         // After this linearizable read, the member's snapshot has every acknowledged write.
         let is_kine = Kine::detect(&mut client).await?.is_some();
-        let size = client.status().await.map(|it| it.0.db_size_in_use);
-        if is_kine || size.is_ok_and(|it| it <= WATCHED_BYTES_MAX) || !client.is_etcd().await {
+        let size = client
+            .status()
+            .await
+            .map(|(status, _)| status.db_size_in_use);
+        let is_small = size.is_ok_and(|bytes| bytes <= WATCHED_BYTES_MAX);
+        if is_kine || is_small || !client.is_etcd().await {
             return Ok(None);
         }
 
-        match Snapshot::download(&client).await {
-            Err(error)
-                if error
-                    .downcast_ref()
-                    .is_some_and(|it| !may_succeed_later(it)) =>
-            {
-                progress::warn(format_args!(
-                    "{}; reading the history through a watch instead, which can multiply etcd's \
-                     memory and delay its writes: use a user with the root role to avoid that",
-                    error_message(&error)
-                ));
-                // A concurrent read may have set the cell already.
-                let _ = self.denies_snapshots.set(());
-                Ok(None)
-            }
-            downloaded => downloaded.map(Some),
+        let error = match Snapshot::download(&client).await {
+            Ok(snapshot) => return Ok(Some(snapshot)),
+            Err(error) => error,
+        };
+        let is_denied = error
+            .downcast_ref()
+            .is_some_and(|status| !may_succeed_later(status));
+        if !is_denied {
+            return Err(error);
         }
+
+        progress::warn(format_args!(
+            "{}; reading the history through a watch instead, which can multiply etcd's \
+             memory and delay its writes: use a user with the root role to avoid that",
+            error_message(&error)
+        ));
+        // A concurrent read may have set the cell already.
+        let _ = self.denies_snapshots.set(());
+        Ok(None)
     }
 
     pub(super) async fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
@@ -152,7 +159,9 @@ impl Server {
                     bail!("the history was compacted while it was read: run the command again")
                 }
                 Step::StartsAt(start) => {
-                    (head.compacted, seen) = (start, start);
+                    // The history begins with the keys that were live at the compacted revision.
+                    head.compacted = start;
+                    seen = start;
                     sink.start(&head);
                     let oldest = Query {
                         revision: start,
@@ -217,7 +226,8 @@ impl Server {
             match try_join_all(lookups).await {
                 Ok(found) => {
                     ttls.extend(found.iter().map(|lease| lease.granted_ttl));
-                    (*kept, backoff) = (Some(client), Backoff::for_command(RETRY_TIMEOUT));
+                    *kept = Some(client);
+                    backoff = Backoff::for_command(RETRY_TIMEOUT);
                 }
                 Err(status) if !may_succeed_later(&status) => return Ok(None),
                 Err(_) if backoff.may_retry() => backoff.pause().await,

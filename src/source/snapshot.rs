@@ -76,7 +76,8 @@ impl Snapshot {
 
     /// Downloads a member's database to an unnamed file. This needs no quorum.
     pub(crate) async fn download(client: &Client) -> Result<Self> {
-        let (file, url) = (TemporaryFile::new(Path::new(""))?.file, client.url());
+        let file = TemporaryFile::new(Path::new(""))?.file;
+        let url = client.url();
         let fetched = fetch(client, &file, check_room).await;
         fetched.with_context(|| format!("cannot copy the database of {url} to TMPDIR"))?;
         let reader = SnapshotReader::new(database(&file)?.0)?;
@@ -130,7 +131,8 @@ impl Snapshot {
     }
 
     pub(super) fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
-        let (range, compacted) = (query.span(), self.reader.compacted);
+        let range = query.span();
+        let compacted = self.reader.compacted;
         let revision = self.reader.resolve(query.revision)?;
         sink.start(&Head {
             revision,
@@ -144,7 +146,8 @@ impl Snapshot {
 
         let walked = self.reader.changes::<anyhow::Error>(|change| {
             let change = change?;
-            let (mut kv, main) = (change.kv, change.at.main);
+            let mut kv = change.kv;
+            let main = change.at.main;
             if main > compacted && main <= revision && range.contains(&kv.key) {
                 kv.mod_revision = main;
                 kv.version = if change.is_deletion {

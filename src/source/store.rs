@@ -63,7 +63,8 @@ impl OpenStore {
             ));
         }
 
-        let (original, copy) = (path.to_owned(), scratch.path());
+        let original = path.to_owned();
+        let copy = scratch.path();
         let opened = crate::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
         let names = (
             scratch.path().display().to_string(),
@@ -204,14 +205,7 @@ async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, B
     if let Some(prefix) = store.find_instance(name).await.map_err(Error::from)? {
         // The other instances in FoundationDB usually belong to other clusters.
         if wanted.is_none() && store.is_on_disk() {
-            let all = store.instances().await.map_err(Error::from)?.into_iter();
-            let others = Vec::from_iter(all.map(|it| it.0).filter(|it| it != name));
-            if !others.is_empty() {
-                let others = some_of(&others);
-                progress::warn(format_args!(
-                    "the instances {others} are left out: choose one with --instance"
-                ));
-            }
+            warn_of_other_instances(store, name).await?;
         }
         return Ok((name.to_owned(), prefix));
     }
@@ -223,11 +217,25 @@ async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, B
 
     let names = all.iter().take(LISTED_INSTANCES_MAX);
     let names = Vec::from_iter(names.map(|(name, _)| printable(name.as_bytes(), NAME_CHARS_MAX)));
-    let hint = match names.is_empty() {
-        true => "it is empty".to_owned(),
-        false => format!("select one with --instance, such as {}", names.join(", ")),
+    let hint = if names.is_empty() {
+        "it is empty".to_owned()
+    } else {
+        format!("select one with --instance, such as {}", names.join(", "))
     };
     bail!(UsageError::new(format!(
         "the store has no instance {name}: {hint}"
     )))
+}
+
+async fn warn_of_other_instances(store: &Store, selected: &str) -> Result<()> {
+    let all = store.instances().await.map_err(Error::from)?;
+    let names = all.into_iter().map(|(name, _)| name);
+    let others = Vec::from_iter(names.filter(|name| name != selected));
+    if !others.is_empty() {
+        let others = some_of(&others);
+        progress::warn(format_args!(
+            "the instances {others} are left out: choose one with --instance"
+        ));
+    }
+    Ok(())
 }

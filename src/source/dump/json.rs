@@ -38,13 +38,20 @@ pub(super) fn parse(input: impl BufRead, visit: Visit<'_>) -> Result<Option<i64>
         last_line: 1,
     };
 
-    let (mut json, mut revision) = (Vec::new(), None);
+    let mut json = Vec::new();
+    let mut revision = None;
     while let Some(first) = scanner.peek()? {
         let line = scanner.line;
         json.clear();
         match first {
-            b'{' if scanner.object(&mut json, 0)? == Stop::End => visit(line, &json)?,
             b'{' => {
+                if scanner.object(&mut json, 0)? == Stop::End {
+                    visit(line, &json)?;
+                    continue;
+                }
+
+                // The object is a document. Its records are visited one by one, and the rest is
+                // parsed with an empty list in their place.
                 scanner.array(visit)?;
                 json.push(b']');
                 scanner.object(&mut json, 1)?;
@@ -108,7 +115,9 @@ impl<R: BufRead> Scanner<R> {
     /// Appends the rest of an object to `json`, in which `depth` brackets are open. It also stops
     /// at the end of the input, which leaves `json` truncated.
     fn object(&mut self, json: &mut Vec<u8>, mut depth: usize) -> Result<Stop> {
-        let (start, mut is_quoted, mut is_escaped) = (self.line, false, false);
+        let start = self.line;
+        let mut is_quoted = false;
+        let mut is_escaped = false;
         loop {
             let buffer = self.input.fill_buf();
             let buffer = buffer.map_err(|error| invalid(self.line, error))?;
@@ -135,10 +144,11 @@ impl<R: BufRead> Scanner<R> {
 
             self.input.consume(json.len() - before);
             self.last_line = self.line;
-            match stop {
-                _ if json.len() > RECORD_BYTES_MAX => return Err(too_long(start)),
-                Some(stop) => return Ok(stop),
-                None => {}
+            if json.len() > RECORD_BYTES_MAX {
+                return Err(too_long(start));
+            }
+            if let Some(stop) = stop {
+                return Ok(stop);
             }
         }
     }

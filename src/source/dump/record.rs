@@ -33,18 +33,7 @@ struct Fields {
 impl Record {
     /// Decodes the JSON of a record, or returns what is wrong with it.
     pub(super) fn parse(line: u64, json: &[u8]) -> Result<Self, String> {
-        let fields: Fields = serde_json::from_slice(json).map_err(|error| {
-            let text = error.to_string();
-            let cause = text.rsplit_once(" at line ").map_or(&text[..], |it| it.0);
-            match (error.is_eof(), error.line()) {
-                (true, _) => "the record is truncated".to_owned(),
-                (_, 1) => format!(
-                    "the record is malformed at column {}: {cause}",
-                    error.column()
-                ),
-                (_, within) => format!("the record is malformed in its line {within}: {cause}"),
-            }
-        })?;
+        let fields: Fields = serde_json::from_slice(json).map_err(describe_malformed)?;
 
         let key = decode("key", [fields.key, fields.key_base64, fields.key_hex])?;
         let key = key.ok_or("the record has no key, so the input is not from `kvtool dump`")?;
@@ -68,12 +57,32 @@ impl Record {
             lease: lease as i64,
             ..KeyValue::default()
         };
-        let lease_ttl = fields.lease_ttl.filter(|_| lease != 0);
+        let lease_ttl = if lease == 0 { None } else { fields.lease_ttl };
         Ok(Self {
             line,
             kv,
             lease_ttl,
         })
+    }
+}
+
+/// Says what is wrong with the JSON of a record. serde's position counts from the start of the
+/// record, so it is reworded.
+fn describe_malformed(error: serde_json::Error) -> String {
+    if error.is_eof() {
+        return "the record is truncated".to_owned();
+    }
+
+    let text = error.to_string();
+    let cause = text
+        .rsplit_once(" at line ")
+        .map_or(&text[..], |(cause, _)| cause);
+    match error.line() {
+        1 => format!(
+            "the record is malformed at column {}: {cause}",
+            error.column()
+        ),
+        within => format!("the record is malformed in its line {within}: {cause}"),
     }
 }
 

@@ -49,7 +49,8 @@ impl<T> Spool<T> {
             Some(values) => values,
             none => none.insert(TemporaryFile::new(&self.path)?),
         };
-        let (position, value) = (values.bytes, std::mem::take(&mut record.kv.value));
+        let position = values.bytes;
+        let value = std::mem::take(&mut record.kv.value);
         let written = values.write_all(&value);
         written.context("cannot write a temporary file")?;
 
@@ -65,7 +66,8 @@ impl<T> Spool<T> {
 
     /// Returns a record of the index with its value.
     pub(crate) fn record(&self, kept: &Kept<T>) -> Result<Record> {
-        let (mut record, mut value) = (kept.record.clone(), vec![0; kept.value_bytes]);
+        let mut record = kept.record.clone();
+        let mut value = vec![0; kept.value_bytes];
         if let Some(values) = &self.values {
             let read = values.file.read_exact_at(&mut value, kept.position);
             read.context("cannot read a temporary file")?;

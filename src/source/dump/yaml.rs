@@ -50,7 +50,11 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
     let revision = revision.and_then(|number| std::str::from_utf8(number).ok()?.parse().ok());
     let revision = revision.ok_or_else(|| invalid(line, NOT_A_DUMP))?;
 
-    let (mut json, mut start, mut is_whole) = (Vec::new(), 0, false);
+    // The fields of the current record as JSON, and the line on which that record starts.
+    let mut json = Vec::new();
+    let mut start = 0;
+    // Whether the input may end here.
+    let mut is_whole = false;
     loop {
         let has_line = lines.advance()?;
         let line = lines.line();
@@ -64,10 +68,11 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
 
         // A record ends where the next one begins, or at the end of the input.
         let is_first_field = line.starts_with(b"- ");
-        if !is_whole && (!has_line || (is_first_field && !json.is_empty())) {
+        let ends_record = !json.is_empty() && (!has_line || is_first_field);
+        if !is_whole && (!has_line || ends_record) {
             return Err(invalid(lines.number, "the dump is truncated"));
         }
-        if !json.is_empty() && (!has_line || is_first_field) {
+        if ends_record {
             json.push(b'}');
             visit(start, &json)?;
             json.clear();
@@ -86,7 +91,8 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
         }
 
         if is_first_field {
-            (start, is_whole) = (lines.number, false);
+            start = lines.number;
+            is_whole = false;
         }
         // Every record has a version, and only its lease follows.
         is_whole |= name == b"version";
