@@ -44,6 +44,7 @@ fn open(path: &Path) -> io::Result<File> {
     if let Some(stream) = standard_stream(path) {
         return stream.map(File::from);
     }
+
     let mut options = File::options();
     options.append(true).create(true).mode(0o600);
     // A named pipe without a reader must fail instead of blocking the start.
@@ -75,10 +76,16 @@ impl Writer {
             notice =
                 json!({"time": now(), "action": "dropped", "lines": dropped}).to_string() + "\n";
         }
+
         let written = self.file.write_all(notice.as_bytes());
         if let Err(error) = written.and_then(|()| self.file.write_all(lines)) {
-            // A full disk leaves a part of a line. Only a regular file can be truncated.
-            if self.file.metadata().is_ok_and(|it| it.len() > before) {
+            // A full disk leaves a part of a line, which is removed here. That fails unless the log
+            // is a regular file.
+            if self
+                .file
+                .metadata()
+                .is_ok_and(|metadata| metadata.len() > before)
+            {
                 let _ = self.file.set_len(before);
             }
             return Err(error);
@@ -89,7 +96,7 @@ impl Writer {
     /// Opens the path again if the file was renamed or deleted. Returns the length of the file.
     fn reopen_if_rotated(&mut self) -> io::Result<u64> {
         let own = self.file.metadata()?;
-        let is_own = |it: fs::Metadata| (it.dev(), it.ino()) == (own.dev(), own.ino());
+        let is_own = |file: fs::Metadata| (file.dev(), file.ino()) == (own.dev(), own.ino());
         if fs::metadata(&self.path).is_ok_and(is_own) {
             return Ok(own.len());
         }

@@ -96,7 +96,9 @@ impl LineQueue {
             let (lines, count) = std::mem::take(&mut state.waiting);
             let (dropped, is_last) = (state.dropped, state.is_closing);
             drop(state);
+
             let written = write(&lines, dropped - reported);
+
             let mut state = self.state.lock();
             match written {
                 Ok(()) => (state.written, reported) = (state.written + count, dropped),
@@ -106,6 +108,7 @@ impl LineQueue {
             state.is_stalled &= state.finished < state.queued;
             state.is_closed = is_last;
             drop(state);
+
             self.changed.notify_all();
             if is_last {
                 return;

@@ -40,7 +40,7 @@ pub(crate) fn private_key(file: &[u8]) -> Result<PrivateKeyDer<'static>, pem::Er
 
 /// Returns the first public key in a file, which may be that of a certificate.
 pub(crate) fn public_key(file: &[u8]) -> Option<Vec<u8>> {
-    // The parser skips the sections of PKCS #1 keys.
+    // The parser would skip the section of a PKCS #1 key, so that section gets the usual label.
     let text = String::from_utf8(ascii(file)).ok()?;
     let text = text.replace(" RSA PUBLIC KEY-", " PUBLIC KEY-");
     let mut sections = PemObject::pem_slice_iter(text.as_bytes()).map_while(Result::ok);

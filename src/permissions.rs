@@ -41,11 +41,12 @@ pub(crate) fn restrict(path: &Path) -> bool {
 /// A data directory that belongs to another user, as a Kubernetes volume often does, keeps its mode
 /// because this process may depend on it. The subdirectories protect the data then.
 pub(crate) fn restrict_data_dir(path: &Path, holds_data: impl Fn(&str) -> bool) {
-    let is_own = fs::metadata(path).is_ok_and(|it| it.uid() == geteuid().as_raw());
+    let is_own = fs::metadata(path).is_ok_and(|metadata| metadata.uid() == geteuid().as_raw());
     if is_own && restrict(path) {
         let directory = path.display();
         tracing::info!(%directory, "made the data directory private to its owner");
     }
+
     for entry in fs::read_dir(path).into_iter().flatten().flatten() {
         if entry.file_name().to_str().is_some_and(&holds_data) {
             restrict(&entry.path());

@@ -38,8 +38,8 @@ tokio::task_local! {
 /// The limit for all tasks without [`READERS`].
 static OTHER_READERS: LazyLock<Arc<Semaphore>> = LazyLock::new(|| Arc::new(Semaphore::new(32)));
 
-/// Runs `read` on a blocking thread once it is its turn. Returns `None` if it panics or the runtime
-/// shuts down.
+/// Runs `read` on a blocking thread once it has a permit of [`READERS`]. Returns `None` if it panics
+/// or the runtime shuts down.
 pub(crate) async fn read_blocking<T: Send + 'static>(
     read: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
@@ -54,7 +54,9 @@ pub(crate) async fn read_blocking<T: Send + 'static>(
     if let Ok(permit) = readers.clone().try_acquire_owned() {
         return start(permit).await.ok();
     }
-    // A caller that is not polled for a while must not hold a turn meanwhile.
+
+    // The caller may not be polled for a while. If it waited for the permit itself, it would hold
+    // that permit unused meanwhile, so a task of its own waits instead.
     let mut waiting = JoinSet::new();
     waiting.spawn(async move { start(readers.acquire_owned().await.ok()?).await.ok() }.boxed());
     waiting.join_next().await?.ok()?

@@ -89,6 +89,7 @@ impl Document {
         if text.matches(['[', '{']).count() > BRACKETS_MAX {
             return Err(Error::TooManyBrackets);
         }
+
         let mut found = Vec::new();
         let mut used = Used::default();
         for (index, document) in serde_yaml::Deserializer::from_str(&text).enumerate() {
@@ -102,6 +103,7 @@ impl Document {
                 root => found.push((index, root)),
             }
         }
+
         let has_more = found.len() > 1;
         let (index, mut root) = found.into_iter().next().unwrap_or((0, Node::Null));
         let mut document = Self {
@@ -135,12 +137,14 @@ fn decode(bytes: &[u8]) -> String {
         let (pairs, _) = bytes.as_chunks();
         String::from_utf16_lossy(&pairs.iter().copied().map(unit).collect::<Vec<_>>())
     };
+
     // Without a byte-order mark, the first character of a YAML file is ASCII.
     let text = match bytes {
         [0xff, 0xfe, ..] | [_, 0, ..] => utf16(u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, _, ..] => utf16(u16::from_be_bytes),
         _ => String::from_utf8_lossy(bytes).into_owned(),
     };
+
     // Concatenated files have a byte-order mark at the start of each part.
     let lines = text.split_inclusive('\n');
     lines
@@ -163,6 +167,7 @@ fn explain(error: &serde_yaml::Error, text: &str) -> String {
             is_fence.then_some("is a Markdown code fence: remove it")
         }
     };
+
     // The parser may notice a mistake only in a later line.
     let last = error.location().map_or(0, |location| location.line());
     let lines = (1..=last).zip(text.lines());

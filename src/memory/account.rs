@@ -71,13 +71,15 @@ impl Account {
 
     fn take(&self, share: Share, bytes: usize) -> Result<(), Refusal> {
         let held = self.held_bytes[share as usize].fetch_add(bytes, Relaxed) + bytes;
-        let held_in_all: usize = self.held_bytes.iter().map(|it| it.load(Relaxed)).sum();
+        let held_in_all: usize = self.held_bytes.iter().map(|held| held.load(Relaxed)).sum();
+
         // One request may exceed the share, so that the share does not limit the size of a request.
         let used = self.memory.tally(share).fetch_add(bytes, Relaxed);
         let needed = match bytes <= SMALL_BYTES {
             true => used,
             false => used / 7 * 8,
         };
+
         let refusal = if held_in_all > self.bytes_max {
             Refusal::Connection
         } else if held > GUARANTEED_BYTES && !self.memory.fits(share, needed) {

@@ -160,13 +160,14 @@ impl Memory {
 
     /// Returns what a share may hold at present.
     fn limit_bytes(&self, share: Share) -> usize {
-        let others = Share::ALL.into_iter().filter(|it| *it != share);
-        let taken = others.map(|it| self.used_bytes(it)).sum();
+        let others = Share::ALL.into_iter().filter(|other| *other != share);
+        let taken = others.map(|other| self.used_bytes(other)).sum();
         let left = self.usable_bytes().saturating_sub(taken);
         left.max(self.guaranteed_bytes())
     }
 
-    /// Returns whether a share may hold `bytes`. Usually that reads no other share's cache line.
+    /// Returns whether a share may hold `bytes`. The guarantee is tested first, because that usually
+    /// decides without reading the cache lines of the other shares.
     fn fits(&self, share: Share, bytes: usize) -> bool {
         bytes < self.guaranteed_bytes() || bytes < self.limit_bytes(share)
     }

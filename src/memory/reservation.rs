@@ -66,7 +66,7 @@ impl Memory {
     /// Takes `bytes` for a read if they are free.
     fn try_take_for_read(&self, bytes: usize) -> bool {
         let limit = self.limit_bytes(Share::Reads);
-        let take = |used: usize| Some(used + bytes).filter(|it| *it <= limit);
+        let take = |used: usize| Some(used + bytes).filter(|total| *total <= limit);
         let tally = self.tally(Share::Reads);
         tally.fetch_update(Relaxed, Relaxed, take).is_ok()
     }
@@ -80,6 +80,7 @@ impl Memory {
                 self.0.fetch_sub(1, Relaxed);
             }
         }
+
         self.reads.waiters.fetch_add(1, Relaxed);
         let _waiter = Waiter(&self.reads.waiters);
         let _first = self.reads.line.lock().await;
@@ -93,8 +94,8 @@ impl Memory {
     }
 }
 
-/// The places of one connection in the queue for memory. Its further large reads wait for a place,
-/// so that they are not ahead of the reads of other connections.
+/// The slots of one connection in the queue for memory. Its further large reads wait for a slot, so
+/// that they do not get ahead of the reads of other connections.
 #[derive(Debug, Clone)]
 pub(crate) struct ReadSlots(Arc<Semaphore>);
 
@@ -160,6 +161,7 @@ impl Reservation {
             let max = self.own_bytes_max;
             return Err(Error::ReadTooLarge { max });
         }
+
         self.try_cover().ok_or(Error::MemoryLimit)
     }
 
@@ -189,6 +191,7 @@ impl Reservation {
         }
     }
 
+    /// Reserves what the read needs so far, if that is possible without waiting.
     fn try_cover(&mut self) -> Option<()> {
         let Some(memory) = self.memory.as_ref().filter(|_| self.is_large()) else {
             return Some(());
@@ -234,9 +237,11 @@ impl Reservation {
             self.held_bytes, 0,
             "a read must not hold memory while it waits"
         );
+
         if let (Some(slots), None) = (&self.slots, &self.slot) {
             self.slot = slots.0.clone().acquire_owned().await.ok();
         }
+
         let (started, limit) = (Instant::now(), WAIT_MAX.saturating_sub(self.waited));
         let taken = timeout(limit, memory.take_for_read(needed, wanted)).await;
         self.waited += started.elapsed();
@@ -258,7 +263,7 @@ impl Reservation {
         self._builders = self
             .memory
             .as_ref()
-            .and_then(|it| it.builders(self.own_bytes));
+            .and_then(|memory| memory.builders(self.own_bytes));
     }
 
     /// Pairs the finished read's `response` with the memory that it needs.

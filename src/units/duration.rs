@@ -11,8 +11,8 @@ use std::time::Duration;
 pub fn parse(text: &str) -> Result<Duration, String> {
     // humantime takes `5M` for months, which is more likely a mistake for minutes.
     let is_ambiguous = text
-        .split(|it: char| !it.is_alphabetic())
-        .any(|it| it == "M");
+        .split(|c: char| !c.is_alphabetic())
+        .any(|unit| unit == "M");
     let spelled_out = humantime::parse_duration(text)
         .ok()
         .filter(|_| !is_ambiguous);
@@ -27,6 +27,7 @@ pub(crate) fn parse_compact(text: &str) -> Result<Duration, String> {
     if text.is_empty() {
         return Err(expected("an empty string"));
     }
+
     let mut rest = text;
     let mut seconds = 0.0;
     while !rest.is_empty() {
