@@ -26,7 +26,7 @@ pub(crate) fn start(path: &Path) -> io::Result<Arc<LineQueue>> {
     let mut has_failed = false;
     LineQueue::start("kvtool-audit", WRITE_PAUSE, move |lines, dropped| {
         let written = writer.write(lines, dropped);
-        if let (Err(error), false) = (&written, has_failed) {
+        if !has_failed && let Err(error) = &written {
             let file = writer.path.display();
             tracing::error!(%error, %file, "cannot write the audit log; dropping its lines");
         }

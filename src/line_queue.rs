@@ -21,7 +21,8 @@ pub(crate) struct LineQueue {
 #[derive(Debug, Default)]
 struct State {
     /// The waiting lines, and their number.
-    waiting: (Vec<u8>, u64),
+    waiting: Vec<u8>,
+    waiting_count: u64,
     /// The numbers of all lines that have entered the queue, and that have left it.
     queued: u64,
     finished: u64,
@@ -50,15 +51,15 @@ impl LineQueue {
 
     /// Queues one line, without its line break.
     pub(crate) fn append(&self, line: &[u8]) {
-        let state = &mut *self.state.lock();
-        let (lines, count) = &mut state.waiting;
-        if lines.len() >= WAITING_BYTES_MAX {
+        let mut state = self.state.lock();
+        if state.waiting.len() >= WAITING_BYTES_MAX {
             state.dropped += 1;
             return;
         }
-        lines.extend_from_slice(line);
-        lines.push(b'\n');
-        *count += 1;
+
+        state.waiting.extend_from_slice(line);
+        state.waiting.push(b'\n');
+        state.waiting_count += 1;
         state.queued += 1;
         self.changed.notify_all();
     }
@@ -84,24 +85,31 @@ impl LineQueue {
         let mut state = self.state.lock();
         state.is_closing = true;
         self.changed.notify_all();
-        (self.changed).wait_while_for(&mut state, |state| !state.is_closed, CLOSE_TIMEOUT);
+        let is_open = |state: &mut State| !state.is_closed;
+        self.changed
+            .wait_while_for(&mut state, is_open, CLOSE_TIMEOUT);
     }
 
     fn run(&self, pause: Duration, mut write: impl FnMut(&[u8], u64) -> io::Result<()>) {
         let mut reported = 0;
         loop {
             let mut state = self.state.lock();
-            let is_idle = |state: &mut State| state.waiting.1 == 0 && !state.is_closing;
+            let is_idle = |state: &mut State| state.waiting_count == 0 && !state.is_closing;
             self.changed.wait_while(&mut state, is_idle);
-            let (lines, count) = std::mem::take(&mut state.waiting);
-            let (dropped, is_last) = (state.dropped, state.is_closing);
+            let lines = std::mem::take(&mut state.waiting);
+            let count = std::mem::take(&mut state.waiting_count);
+            let dropped = state.dropped;
+            let is_last = state.is_closing;
             drop(state);
 
             let written = write(&lines, dropped - reported);
 
             let mut state = self.state.lock();
             match written {
-                Ok(()) => (state.written, reported) = (state.written + count, dropped),
+                Ok(()) => {
+                    state.written += count;
+                    reported = dropped;
+                }
                 Err(_) => state.dropped += count,
             }
             state.finished += count;

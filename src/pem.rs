@@ -27,10 +27,10 @@ pub(crate) fn ascii(file: &[u8]) -> Vec<u8> {
 /// Returns the certificates in a file, of which there must be at least one.
 pub(crate) fn certificates(file: &[u8]) -> Result<Vec<CertificateDer<'static>>, pem::Error> {
     let found = CertificateDer::pem_slice_iter(&ascii(file)).collect::<Result<Vec<_>, _>>()?;
-    match found.is_empty() {
-        true => Err(pem::Error::NoItemsFound),
-        false => Ok(found),
+    if found.is_empty() {
+        return Err(pem::Error::NoItemsFound);
     }
+    Ok(found)
 }
 
 /// Returns the first private key in a file.
@@ -75,13 +75,13 @@ pub(crate) fn read(path: &Path, content: Content) -> io::Result<Vec<u8>> {
         Content::PrivateKey => private_key(&file).is_ok(),
         Content::PublicKey => contains(&file, "PUBLIC KEY-----") || certificates(&file).is_ok(),
     };
-    match is_valid {
-        true => Ok(file),
-        false => Err(io::Error::new(
+    if !is_valid {
+        return Err(io::Error::new(
             io::ErrorKind::InvalidData,
             explain(&file, content),
-        )),
+        ));
     }
+    Ok(file)
 }
 
 /// Says why a file does not have the expected content, and how to convert it.

@@ -15,25 +15,29 @@ const OTHERS: u32 = 0o077;
 /// A failure is only logged, because some file systems have no permissions, and a process that is
 /// not the owner may depend on them.
 pub(crate) fn restrict(path: &Path) -> bool {
-    let change = || {
-        let metadata = fs::metadata(path)?;
-        let mode = metadata.permissions().mode();
-        if mode & OTHERS == 0 || !(metadata.is_file() || metadata.is_dir()) {
-            return Ok(false);
-        }
-        fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS)).map(|()| true)
-    };
-    change().unwrap_or_else(|error| {
-        if error.kind() != ErrorKind::NotFound {
+    match try_restrict(path) {
+        Ok(has_changed) => has_changed,
+        Err(error) if error.kind() == ErrorKind::NotFound => false,
+        Err(error) => {
             tracing::warn!(
                 %error,
                 "other users may be able to read the keys and values in {0}: run `chmod go= {0}` \
                  as its owner",
                 path.display()
             );
+            false
         }
-        false
-    })
+    }
+}
+
+fn try_restrict(path: &Path) -> io::Result<bool> {
+    let metadata = fs::metadata(path)?;
+    let mode = metadata.permissions().mode();
+    if mode & OTHERS == 0 || !(metadata.is_file() || metadata.is_dir()) {
+        return Ok(false);
+    }
+    fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS))?;
+    Ok(true)
 }
 
 /// Restricts a data directory and those of its subdirectories that `holds_data` selects by name.

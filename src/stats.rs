@@ -28,10 +28,11 @@ impl Throttle {
     /// Returns whether the warning may be logged again, and if so records the time.
     pub(crate) fn is_due(&self) -> bool {
         let mut warned_at = self.0.lock();
-        warned_at.take_if(|at| at.elapsed() >= Duration::from_secs(60));
-        let is_due = warned_at.is_none();
-        warned_at.get_or_insert_with(std::time::Instant::now);
-        is_due
+        if warned_at.is_some_and(|at| at.elapsed() < Duration::from_secs(60)) {
+            return false;
+        }
+        *warned_at = Some(std::time::Instant::now());
+        true
     }
 }
 

@@ -67,10 +67,11 @@ pub(crate) struct Document {
 impl Document {
     /// Reads a file that contains at most one document that is not empty.
     pub(crate) fn read(path: &Path) -> Result<Self, Error> {
-        match Self::read_first(path)? {
-            (document, false) => Ok(document),
-            (_, true) => Err(Error::SeveralDocuments),
+        let (document, has_more) = Self::read_first(path)?;
+        if has_more {
+            return Err(Error::SeveralDocuments);
         }
+        Ok(document)
     }
 
     /// Reads the first document that is not empty, and returns whether another one follows.

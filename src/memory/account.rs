@@ -75,9 +75,12 @@ impl Account {
 
         // One request may exceed the share, so that the share does not limit the size of a request.
         let used = self.memory.tally(share).fetch_add(bytes, Relaxed);
-        let needed = match bytes <= SMALL_BYTES {
-            true => used,
-            false => used / 7 * 8,
+        // A large reservation counts the share as fuller than it is, which leaves the last eighth to
+        // the small ones.
+        let needed = if bytes <= SMALL_BYTES {
+            used
+        } else {
+            used / 7 * 8
         };
 
         let refusal = if held_in_all > self.bytes_max {

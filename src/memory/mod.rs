@@ -207,10 +207,10 @@ impl Memory {
 
     /// Rejects a large response while the share for queues is used up.
     pub(crate) fn admit_response(&self, bytes: usize) -> Result<(), Error> {
-        match bytes <= SMALL_RESPONSE_BYTES || self.can_queue(0) {
-            true => Ok(()),
-            false => Err(self.reject(Share::Queues)),
+        if bytes > SMALL_RESPONSE_BYTES && !self.can_queue(0) {
+            return Err(self.reject(Share::Queues));
         }
+        Ok(())
     }
 
     /// Counts a request that is rejected because `share` is used up, and returns its error.

@@ -130,7 +130,8 @@ impl Reservation {
     /// Creates an empty reservation for a read on the connection that has `slots`.
     pub(crate) fn new(memory: &Arc<Memory>, slots: Option<ReadSlots>) -> Self {
         let mut reservation = Self::up_to(memory.pool_bytes());
-        (reservation.memory, reservation.slots) = (Some(memory.clone()), slots);
+        reservation.memory = Some(memory.clone());
+        reservation.slots = slots;
         reservation
     }
 
@@ -162,7 +163,10 @@ impl Reservation {
             return Err(Error::ReadTooLarge { max });
         }
 
-        self.try_cover().ok_or(Error::MemoryLimit)
+        if !self.try_cover() {
+            return Err(Error::MemoryLimit);
+        }
+        Ok(())
     }
 
     /// Like [`add`](Self::add), for `bytes` in the cache. Such bytes take further memory only if
@@ -184,7 +188,9 @@ impl Reservation {
     /// Gives up all memory beyond `bytes`.
     fn shrink_to(&mut self, bytes: usize) {
         let surplus = self.held_bytes.saturating_sub(bytes);
-        if let Some(memory) = self.memory.as_ref().filter(|_| surplus > 0) {
+        if surplus > 0
+            && let Some(memory) = &self.memory
+        {
             self.held_bytes = bytes;
             memory.give_back(Share::Reads, surplus);
             memory.reads.freed.notify_one();
@@ -192,25 +198,37 @@ impl Reservation {
     }
 
     /// Reserves what the read needs so far, if that is possible without waiting.
-    fn try_cover(&mut self) -> Option<()> {
-        let Some(memory) = self.memory.as_ref().filter(|_| self.is_large()) else {
-            return Some(());
+    fn try_cover(&mut self) -> bool {
+        let Some(memory) = &self.memory else {
+            return true;
         };
-        if let (Some(slots), None) = (&self.slots, &self.slot) {
-            self.slot = Some(slots.0.clone().try_acquire_owned().ok()?);
+        if !self.is_large() {
+            return true;
         }
+
+        if let (Some(slots), None) = (&self.slots, &self.slot) {
+            let Ok(slot) = slots.0.clone().try_acquire_owned() else {
+                return false;
+            };
+            self.slot = Some(slot);
+        }
+
         let lacking = self.needed_bytes().saturating_sub(self.held_bytes);
         if lacking > 0 {
+            // Reads that wait already go first.
             let more = lacking.next_multiple_of(UNIT_BYTES);
-            (!memory.reads.has_waiters() && memory.try_take_for_read(more)).then_some(())?;
+            if memory.reads.has_waiters() || !memory.try_take_for_read(more) {
+                return false;
+            }
             self.held_bytes += more;
         }
-        Some(())
+        true
     }
 
     /// Forgets what the read has added, because it starts again. The memory stays reserved.
     pub(crate) fn restart(&mut self) {
-        (self.own_bytes, self.cached_bytes) = (0, 0);
+        self.own_bytes = 0;
+        self.cached_bytes = 0;
     }
 
     /// Gives up the memory, and waits for twice as much as the read has needed so far. The read must
@@ -242,7 +260,8 @@ impl Reservation {
             self.slot = slots.0.clone().acquire_owned().await.ok();
         }
 
-        let (started, limit) = (Instant::now(), WAIT_MAX.saturating_sub(self.waited));
+        let started = Instant::now();
+        let limit = WAIT_MAX.saturating_sub(self.waited);
         let taken = timeout(limit, memory.take_for_read(needed, wanted)).await;
         self.waited += started.elapsed();
         self.held_bytes = taken.map_err(|_| memory.reject(Share::Reads))?;

@@ -28,7 +28,10 @@ impl Memory {
     /// Returns the threads of the current runtime, if their response of `bytes` is large.
     pub(crate) fn builders(&self, bytes: usize) -> Option<Builders> {
         let is_large = bytes > BUFFER_BYTES_MIN.max(self.pool_bytes() / POOL_DIVISOR);
-        is_large.then(Handle::try_current)?.ok().map(Builders)
+        if !is_large {
+            return None;
+        }
+        Handle::try_current().ok().map(Builders)
     }
 }
 

@@ -13,10 +13,10 @@ pub fn parse(text: &str) -> Result<Duration, String> {
     let is_ambiguous = text
         .split(|c: char| !c.is_alphabetic())
         .any(|unit| unit == "M");
-    let spelled_out = humantime::parse_duration(text)
-        .ok()
-        .filter(|_| !is_ambiguous);
-    parse_compact(text).or_else(|problem| spelled_out.ok_or(problem))
+    match (parse_compact(text), humantime::parse_duration(text)) {
+        (Err(_), Ok(spelled_out)) if !is_ambiguous => Ok(spelled_out),
+        (compact, _) => compact,
+    }
 }
 
 /// Parses only the syntax of etcd's flags, with `d` for days.
