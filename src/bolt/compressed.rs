@@ -25,11 +25,14 @@ pub(crate) fn snapshot_file(mut input: Input, path: &Path) -> io::Result<File> {
     if input.head().starts_with(forms::ZIP) {
         return unzip(input.into_file(path)?, path).map_err(unpack_error);
     }
+
     input.read_ahead(HEAD_BYTES)?;
     let head = input.head();
     if is_database(head) {
         return input.into_file(path);
     }
+
+    // The input is not a snapshot. The error says what it is instead, if that can be recognized.
     forms::reject_foreign(head)?;
     Err(match head {
         [] => io::Error::new(ErrorKind::InvalidData, "it is empty"),
@@ -60,12 +63,14 @@ fn unzip(file: File, path: &Path) -> io::Result<File> {
             snapshots.push(index);
         }
     }
+
     let [index] = snapshots[..] else {
         return Err(unsupported(&format!(
             "a zip archive that holds {} snapshots instead of one: extract the file to use",
             snapshots.len()
         )));
     };
+
     let mut copy = TemporaryFile::new(path)?;
     io::copy(&mut archive.by_index(index)?, &mut copy)?;
     copy.file.rewind()?;

@@ -55,6 +55,7 @@ impl Database {
             file.read_exact_at(&mut page, at as u64).ok()?;
             meta(&page[PAGE_HEADER_BYTES..])
         };
+
         // The first meta page gives the page size, and so the offset of the second. If the first is
         // corrupt, take the earliest candidate whose offset equals its own page size. Anything else
         // that looks like a meta page may be part of a value.
@@ -95,6 +96,7 @@ impl Database {
             }
             Ok::<_, BoltError>(())
         })?;
+
         let Some(value) = found else {
             return Ok(None);
         };
@@ -138,6 +140,7 @@ impl Database {
         if id < 2 || id >= self.pages {
             return corrupt("a page ID is out of range");
         }
+
         let at = id * self.page_bytes as u64;
         let mut bytes = self.read_at(at, self.page_bytes)?;
         let overflow = u32_at(&bytes, 12).unwrap_or_default();
@@ -145,6 +148,7 @@ impl Database {
         if id + u64::from(overflow) >= self.pages || run > RUN_BYTES_MAX as u64 {
             return corrupt("a page's overflow count is too large");
         }
+
         bytes.resize(run as usize, 0);
         let rest = &mut bytes[self.page_bytes..];
         self.file.read_exact_at(rest, at + self.page_bytes as u64)?;
@@ -260,6 +264,7 @@ impl Bucket<'_> {
             }
             let index = *next;
             *next += 1;
+
             if page.flags & LEAF != 0 {
                 let Some((flags, key, value)) = page.record(index) else {
                     return Err(BoltError::Damaged("a record lies outside its page").into());
@@ -269,6 +274,7 @@ impl Bucket<'_> {
                 }
                 last.get_or_insert_default().clear();
                 last.get_or_insert_default().extend_from_slice(key);
+
                 let offset = (value.as_ptr().addr() - page.bytes.as_ptr().addr()) as u64;
                 visit(
                     key,
@@ -278,6 +284,7 @@ impl Bucket<'_> {
                 )?;
                 continue;
             }
+
             let child = page.child(index).unwrap_or_default();
             if path.len() == DEPTH_MAX || visits_left == 0 {
                 return Err(BoltError::Damaged("its page references form a cycle").into());

@@ -37,6 +37,7 @@ impl Database {
                 problems.push(format!("meta page {id} is invalid"));
             }
         }
+
         let mut pages = Pages::new(self);
         let checked = pages.tree(self.root, &[], None, 0);
         match checked.and_then(|()| pages.free_list()) {
@@ -51,7 +52,7 @@ impl Database {
     pub(crate) fn usage(&self) -> Option<(u64, u64)> {
         let mut pages = Pages::new(self);
         pages.tree(self.root, &[], None, 0).ok()?;
-        let used = 2 + pages.is_used.iter().filter(|it| **it).count();
+        let used = 2 + pages.is_used.iter().filter(|is_used| **is_used).count();
         Some((
             self.pages * self.page_bytes as u64,
             (used * self.page_bytes) as u64,
@@ -112,6 +113,7 @@ impl<'a> Pages<'a> {
         let is_branch = page.flags == BRANCH && page.count > 0;
         let has_type = is_branch || page.flags == LEAF;
         ensure(has_type, id, "is neither a branch nor a leaf")?;
+
         let key = |index| match is_branch {
             true => page.branch_key(index),
             false => page.record(index).map(|(_, key, _)| key),
@@ -125,6 +127,7 @@ impl<'a> Pages<'a> {
                 .zip(high)
                 .is_none_or(|(last, high)| *last < high);
         ensure(is_sorted, id, "has a key that is out of order")?;
+
         for (index, key) in keys.iter().enumerate() {
             if is_branch {
                 let child = page.child(index).unwrap_or_default();
@@ -156,6 +159,7 @@ impl<'a> Pages<'a> {
         }
         let page = self.claim(id)?;
         ensure(page.flags == FREE_LIST, id, "is not the free list")?;
+
         let (numbers, _) = page.bytes[PAGE_HEADER_BYTES..].as_chunks();
         let mut numbers = numbers.iter().copied().map(u64::from_le_bytes);
         let count = match page.count {
@@ -163,12 +167,14 @@ impl<'a> Pages<'a> {
             count => count,
         };
         ensure(count <= numbers.len(), id, "has a truncated free list")?;
+
         for free in numbers.take(count) {
             let exists = (2..self.database.pages).contains(&free);
             ensure(exists, free, "is in the free list, but is out of range")?;
             let was_used = std::mem::replace(&mut self.is_used[free as usize], true);
             ensure(!was_used, free, "is in the free list twice, or is in use")?;
         }
+
         match (2..self.database.pages).find(|id| !self.is_used[*id as usize]) {
             Some(lost) => ensure(false, lost, "is neither in use nor in the free list"),
             None => Ok(()),

@@ -60,6 +60,7 @@ impl Page {
     fn encode(&self, id: u64) -> Vec<u8> {
         let pages = self.bytes.div_ceil(PAGE_BYTES);
         let mut page = header(id, self.flags, self.elements.len(), pages - 1);
+
         let mut at = PAGE_HEADER_BYTES + ELEMENT_BYTES * self.elements.len();
         for (index, (number, key, value)) in self.elements.iter().enumerate() {
             let offset = (at - PAGE_HEADER_BYTES - ELEMENT_BYTES * index) as u32;
@@ -75,6 +76,7 @@ impl Page {
             }
             at += key.len() + value.len();
         }
+
         for (_, key, value) in &self.elements {
             page.extend(key);
             page.extend(value);
@@ -151,6 +153,7 @@ impl<F: Write + Seek> Writer<F> {
     /// Fails on an I/O error.
     pub fn finish(mut self) -> io::Result<F> {
         self.close_bucket()?;
+
         let mut buckets = Tree::default();
         for (name, root) in std::mem::take(&mut self.buckets) {
             let mut bucket = root.to_le_bytes().to_vec();
@@ -158,6 +161,7 @@ impl<F: Write + Seek> Writer<F> {
             self.add(&mut buckets, 0, LEAF, u64::from(IS_BUCKET), name, bucket)?;
         }
         let root = self.close(buckets)?;
+
         let pages = self.next_page;
         self.file.seek(SeekFrom::Start(0))?;
         for transaction in 0..2u64 {
@@ -172,6 +176,7 @@ impl<F: Write + Seek> Writer<F> {
             page.resize(PAGE_BYTES, 0);
             self.file.write_all(&page)?;
         }
+
         self.file.seek(SeekFrom::End(0))?;
         Ok(self.file)
     }
@@ -198,8 +203,10 @@ impl<F: Write + Seek> Writer<F> {
         if tree.levels.len() == level {
             tree.levels.push(Page::new(flags));
         }
+
         if !tree.levels[level].fits(&key, &value) {
             let mut full = std::mem::replace(&mut tree.levels[level], Page::new(flags));
+            // The next branch takes over one element, so that it does not end up with only one.
             if flags == BRANCH
                 && let Some((number, key, value)) = full.elements.pop()
             {

@@ -48,6 +48,7 @@ impl Member {
             Self::Gzip(decoder) => (Format::Gzip, decoder.into_inner()),
             Self::Zstd(decoder) => (Format::Zstd, decoder.finish()),
         };
+
         // Tapes and `dd conv=sync` fill the last block with zeros.
         loop {
             let buffer = input.fill_buf()?;

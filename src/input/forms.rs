@@ -80,11 +80,15 @@ pub(crate) fn unsupported(what: &str) -> io::Error {
 
 /// Fails if the first bytes are those of an archive, of an encrypted file or of another database.
 pub(crate) fn reject_foreign(head: &[u8]) -> io::Result<()> {
-    let has = |at: usize, signature| head.get(at..).is_some_and(|it| it.starts_with(signature));
+    let has = |at: usize, signature| {
+        head.get(at..)
+            .is_some_and(|rest| rest.starts_with(signature))
+    };
     let mut signatures = SIGNATURES.iter();
     if let Some((_, _, what)) = signatures.find(|(at, signature, _)| has(*at, *signature)) {
         return Err(unsupported(what));
     }
+
     match head {
         // These are the tag, the length and the version of a packet with a session key.
         [0x84 | 0x8c | 0xc1 | 0xc3, _, 3..=6, ..] | [0x85 | 0xc1, _, _, 3 | 6, ..] => {
@@ -99,12 +103,19 @@ pub(crate) fn reject_foreign(head: &[u8]) -> io::Result<()> {
 pub(crate) fn is_text(head: &[u8]) -> bool {
     let is_printable = |byte: &u8| !byte.is_ascii_control() || byte.is_ascii_whitespace();
     match text::encoding(head) {
-        (0, Some(_)) => head.iter().take(16).filter(|it| is_printable(it)).count() == 8,
+        // Without a mark, the text must begin with eight ASCII characters, of two bytes each.
+        (0, Some(_)) => {
+            head.iter()
+                .take(16)
+                .filter(|byte| is_printable(byte))
+                .count()
+                == 8
+        }
         (_, Some(_)) => true,
         // The last character may be cut off.
         (_, None) => {
             let error = std::str::from_utf8(head).err();
-            head.iter().all(is_printable) && error.is_none_or(|it| it.error_len().is_none())
+            head.iter().all(is_printable) && error.is_none_or(|error| error.error_len().is_none())
         }
     }
 }

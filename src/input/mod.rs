@@ -56,6 +56,7 @@ impl Input {
             }
             return Self::new(io::stdin());
         }
+
         let file = File::open(path)?;
         let mut input = Self::raw(file.try_clone()?)?;
         input.file = file.metadata()?.is_file().then_some(file);

@@ -15,6 +15,7 @@ pub(crate) fn read(path: &Path) -> io::Result<String> {
         let problem = format!("the first line is longer than {PASSWORD_BYTES_MAX} bytes");
         return Err(io::Error::other(problem));
     }
+
     let line = line.trim_start_matches('\u{feff}');
     match line.trim_end_matches(['\r', '\n']) {
         "" => Err(io::Error::other("the first line is empty")),

@@ -33,6 +33,7 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
     if free >= Some(enough) || free >= space(last_resort) {
         return usual;
     }
+
     let shown = path::absolute(last_resort).unwrap_or_else(|_| last_resort.to_owned());
     let warning = format!(
         "{} is {}, so temporary files go to {}: set TMPDIR to choose their directory",
@@ -50,7 +51,8 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
     last_resort.to_owned()
 }
 
-/// Returns the free bytes of a writable directory. They are rounded, so that those of one disk tie.
+/// Returns the free bytes of a writable directory. They are rounded down to a multiple of 16 MiB, so
+/// that two directories on one disk usually compare as equal.
 fn space(directory: &Path) -> Option<u64> {
     let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
     Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24 << 24)
@@ -72,6 +74,7 @@ impl TemporaryFile {
             let cause = format!("cannot create a temporary file ({error}); set TMPDIR");
             io::Error::new(ErrorKind::StorageFull, cause)
         })?;
+
         let disk = fstatvfs(&file)?;
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
         let limit = match disk.f_blocks {
@@ -96,6 +99,7 @@ impl Write for TemporaryFile {
             );
             return Err(io::Error::new(ErrorKind::StorageFull, cause));
         }
+
         let count = self.file.write(bytes)?;
         self.bytes += count as u64;
         Ok(count)

@@ -49,6 +49,7 @@ impl Utf16 {
         if matches!(last, Some(0xd800..0xdc00)) {
             (&mut self.input).take(2).read_to_end(&mut bytes)?;
         }
+
         let (pairs, odd) = bytes.as_chunks();
         let text = String::from_utf16(&Vec::from_iter(pairs.iter().copied().map(self.unit)));
         let cause = "the UTF-16 text is truncated or malformed";

@@ -106,10 +106,12 @@ pub fn printable(bytes: &[u8], max_chars: usize) -> String {
             }
         }
         line.extend(chunk.invalid().escape_ascii().map(char::from));
+        // A character has at most four bytes, so the rest would be truncated anyway.
         if line.len() > 4 * max_chars {
             break;
         }
     }
+
     match line.char_indices().nth(max_chars) {
         Some((at, _)) => format!("{}...", &line[..at]),
         None => line,

@@ -50,6 +50,7 @@ impl OutputArgs {
             Format::Json => format!("{}\n", serde_json::to_string_pretty(output)?),
             Format::Yaml => yaml(output)?,
         };
+
         let mut out = io::stdout().lock();
         let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
         written.context("cannot write")
@@ -194,6 +195,7 @@ pub fn bytes(count: u64) -> String {
     if count < 1024 {
         return format!("{count} B");
     }
+
     let mut scaled = count as f64 / 1024.0;
     let mut unit = 0;
     // 1023.95 would print as 1024.0 of the smaller unit.

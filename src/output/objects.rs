@@ -25,6 +25,7 @@ impl ObjectArgs {
             let withheld = || Decoded::Envelope(Envelope::withheld(&kv.value));
             return self.hides(kv).then(withheld);
         };
+
         if let Decoded::Object { object, .. } = &mut decoded {
             kubernetes::set_resource_version(object, kv.mod_revision);
             if !self.show_managed_fields {

@@ -86,6 +86,7 @@ pub async fn waiting<T>(what: String, client: &Client, work: impl Future<Output 
             }
         }
     };
+
     let result = if line.is_hidden() {
         work.await
     } else {

@@ -152,6 +152,7 @@ impl<W: Write> Printer<W> {
         if std::mem::replace(&mut self.opened, true) {
             return Ok(());
         }
+
         let revision = self.revision;
         match self.format {
             RecordFormat::Jsonl => {}
@@ -204,6 +205,7 @@ impl<W: Write> Printer<W> {
         let key = printable(&kv.key, TEXT_CHARS_MAX);
         let comment =
             manifest::comment(&format!("{key} at revision {}: {summary}", kv.mod_revision));
+
         match decoded {
             Some(Decoded::Object { object, .. }) => {
                 write!(self.out, "---\n{comment}{}", manifest::document(&object))?;
@@ -234,6 +236,7 @@ impl<W: Write> Printer<W> {
             ),
             false => ("-".to_owned(), String::new()),
         };
+
         let lease = lease(kv).unwrap_or_else(|| "-".to_owned());
         let numbers = [
             &kv.mod_revision.to_string(),
@@ -276,6 +279,7 @@ impl Serialize for Record<'_> {
             map.serialize_entry("mod_revision", &self.kv.mod_revision)?;
             return map.end();
         }
+
         match &self.decoded {
             Some(Decoded::Object {
                 object,
@@ -293,6 +297,7 @@ impl Serialize for Record<'_> {
         if let Some(value) = &self.value {
             map.serialize_entry(&format_args!("value{}", value.suffix), &value.text)?;
         }
+
         map.serialize_entry("create_revision", &self.kv.create_revision)?;
         map.serialize_entry("mod_revision", &self.kv.mod_revision)?;
         map.serialize_entry("version", &self.kv.version)?;

@@ -77,6 +77,7 @@ pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
     let points = series.iter().flat_map(|series| &series.lines).flatten();
     let across = Scale::new(x, points.clone().map(|point| point.0));
     let up = Scale::new(y, points.map(|point| point.1));
+
     let (x_title, y_title) = (escape(x.title), escape(y.title));
     let mut svg = format!(
         "<figure><svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"{y_title}\">\n\
@@ -85,6 +86,7 @@ pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
         (LEFT + RIGHT) / 2.0,
         HEIGHT - 6.0
     );
+
     for (tick, label) in across.labels() {
         let x = across.place(tick, LEFT, RIGHT);
         svg += &format!(
@@ -99,6 +101,7 @@ pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
              <text x=\"{LEFT}\" y=\"{y:.1}\" dx=\"-6\" dy=\"4\" text-anchor=\"end\">{label}</text>\n"
         );
     }
+
     let classes = || (0..COLORS).cycle().map(|color| format!("series{color}"));
     for (class, series) in classes().zip(series) {
         let name = escape(series.name);
@@ -114,6 +117,7 @@ pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
             );
         }
     }
+
     let legend = legend(classes().zip(series.iter().map(|series| series.name)));
     Markup(format!("{svg}</svg>{legend}</figure>\n"))
 }

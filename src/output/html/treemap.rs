@@ -65,6 +65,7 @@ pub(crate) fn draw(root: &Item, heats: [&str; 5]) -> Markup {
             tiles(panel.item, PANEL_ASPECT, 1.0, Some(&panels))
         );
     }
+
     let heats = heats.into_iter().enumerate();
     html += &legend(heats.map(|(heat, name)| (format!("heat{heat}"), name)));
     Markup(html + "</figure>\n")
@@ -84,6 +85,7 @@ fn choose_panels(root: &Item) -> Vec<Panel<'_>> {
         let zoomable = children.filter(|(_, child)| !child.children.is_empty());
         candidates.extend(zoomable.map(|(index, child)| (child.weight, panels.len(), index)));
         panels.push(panel);
+
         next = candidates
             .pop()
             .map(|(_, parent, index): (u64, usize, usize)| {
@@ -113,14 +115,16 @@ fn tiles(item: &Item, aspect: f64, share: f64, panels: Option<&[Panel<'_>]>) -> 
             Some(index) => ("a", format!(" href=\"#zoom{index}\"")),
             None => ("div", String::new()),
         };
+
         let (name, details) = (escape(&child.name), escape(&child.details));
-        let [x, width] = [tile.x, tile.width].map(|it| 100.0 * it / aspect);
-        let [y, height] = [tile.y, tile.height].map(|it| 100.0 * it);
+        let [x, width] = [tile.x, tile.width].map(|length| 100.0 * length / aspect);
+        let [y, height] = [tile.y, tile.height].map(|length| 100.0 * length);
         html += &format!(
             "<{tag}{link} class=\"heat{}\" title=\"{name}: {details}\" \
              style=\"left:{x:.2}%;top:{y:.2}%;width:{width:.2}%;height:{height:.2}%\">",
             child.heat
         );
+
         if share >= LABELED_SHARE_MIN {
             html += &format!("<p><b>{name}</b> {}</p>", escape(&child.summary));
         }
@@ -142,6 +146,7 @@ fn squarify(weights: &[f64], aspect: f64) -> Vec<Tile> {
         .iter()
         .map(|weight| weight * aspect / total)
         .collect();
+
     let mut free = Tile {
         x: 0.0,
         y: 0.0,
@@ -160,6 +165,7 @@ fn squarify(weights: &[f64], aspect: f64) -> Vec<Tile> {
         };
         let length = (1..rest.len()).find(|n| worst(&rest[..=*n]) > worst(&rest[..*n]));
         let (strip, others) = rest.split_at(length.unwrap_or(rest.len()));
+
         let (across, is_column) = (thickness(strip), free.width >= free.height);
         let mut along = 0.0;
         for length in strip.iter().map(|area| area / across) {
@@ -175,6 +181,7 @@ fn squarify(weights: &[f64], aspect: f64) -> Vec<Tile> {
             });
             along += length;
         }
+
         match is_column {
             true => (free.x, free.width) = (free.x + across, free.width - across),
             false => (free.y, free.height) = (free.y + across, free.height - across),
