@@ -61,25 +61,24 @@ impl Database {
         // that looks like a meta page may be part of a value.
         let first = meta_at(0);
         let second = match first {
-            Some((_, page_bytes, ..)) => meta_at(page_bytes),
-            None => (10..=16).map(|shift| 1usize << shift).find_map(|at| {
-                let found = meta_at(at);
-                found.filter(|(_, page_bytes, ..)| *page_bytes == at)
-            }),
+            Some(meta) => meta_at(meta.page_bytes),
+            None => (10..=16)
+                .map(|shift| 1usize << shift)
+                .find_map(|at| meta_at(at).filter(|meta| meta.page_bytes == at)),
         };
-        // The higher transaction ID wins.
-        let Some((_, page_bytes, root, pages, free_list)) = first.max(second) else {
+        let Some(current) = first.max(second) else {
             return corrupt("neither meta page is valid");
         };
-        if pages.saturating_mul(page_bytes as u64) > bytes {
+
+        if current.pages.saturating_mul(current.page_bytes as u64) > bytes {
             return corrupt("it is truncated");
         }
         Ok(Self {
             file,
-            page_bytes,
-            pages,
-            root,
-            free_list,
+            page_bytes: current.page_bytes,
+            pages: current.pages,
+            root: current.root,
+            free_list: current.free_list,
         })
     }
 
@@ -100,8 +99,9 @@ impl Database {
         let Some(value) = found else {
             return Ok(None);
         };
-        let (Some(root), true) = (u64_at(&value, 0), value.len() >= 16) else {
-            return corrupt("a bucket header is truncated");
+        let root = match u64_at(&value, 0) {
+            Some(root) if value.len() >= 16 => root,
+            _ => return corrupt("a bucket header is truncated"),
         };
         Ok(Some(Bucket {
             database: self,
@@ -166,21 +166,36 @@ impl Database {
     }
 }
 
-/// Returns the transaction ID, page size, root page, page count and free list of a valid meta page.
-pub(super) fn meta(bytes: &[u8]) -> Option<(u64, usize, u64, u64, u64)> {
+/// The contents of a meta page. The transaction ID comes first, so that the current page is the
+/// greater one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Meta {
+    transaction: u64,
+    page_bytes: usize,
+    pub(super) root: u64,
+    pages: u64,
+    free_list: u64,
+}
+
+/// Parses a meta page, or returns `None` if it is invalid.
+pub(super) fn meta(bytes: &[u8]) -> Option<Meta> {
     let page_bytes = u32_at(bytes, 8)? as usize;
     let is_valid = u32_at(bytes, 0)? == MAGIC
         && u32_at(bytes, 4)? == VERSION
         && PAGE_BYTES_RANGE.contains(&page_bytes)
         && page_bytes.is_power_of_two()
         && u64_at(bytes, META_BYTES - 8)? == checksum(bytes.get(..META_BYTES - 8)?);
-    is_valid.then_some((
-        u64_at(bytes, 48)?,
+    if !is_valid {
+        return None;
+    }
+
+    Some(Meta {
+        transaction: u64_at(bytes, 48)?,
         page_bytes,
-        u64_at(bytes, 16)?,
-        u64_at(bytes, 40)?,
-        u64_at(bytes, 32)?,
-    ))
+        root: u64_at(bytes, 16)?,
+        pages: u64_at(bytes, 40)?,
+        free_list: u64_at(bytes, 32)?,
+    })
 }
 
 impl Page {
@@ -211,11 +226,13 @@ impl Page {
     pub(super) fn record(&self, index: usize) -> Option<(u32, &[u8], &[u8])> {
         let at = PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
         let number = |field| Some(u32_at(&self.bytes, at + field)? as usize);
-        let (offset, key, value) = (number(4)?, number(8)?, number(12)?);
+        let offset = number(4)?;
+        let key_bytes = number(8)?;
+        let value_bytes = number(12)?;
         Some((
             u32_at(&self.bytes, at)?,
-            self.slice(at, offset, key)?,
-            self.slice(at, offset.checked_add(key)?, value)?,
+            self.slice(at, offset, key_bytes)?,
+            self.slice(at, offset.checked_add(key_bytes)?, value_bytes)?,
         ))
     }
 

@@ -18,10 +18,10 @@ enum Failure {
 type Checked<T = ()> = std::result::Result<T, Failure>;
 
 fn ensure(holds: bool, id: u64, problem: &str) -> Checked {
-    match holds {
-        true => Ok(()),
-        false => Err(Failure::Corrupt(format!("page {id} {problem}"))),
+    if !holds {
+        return Err(Failure::Corrupt(format!("page {id} {problem}")));
     }
+    Ok(())
 }
 
 impl Database {
@@ -63,7 +63,7 @@ impl Database {
     /// database in use grows ahead of its pages, and its meta pages describe two different commits.
     pub(crate) fn is_bare_snapshot(&self) -> Result<bool> {
         let metas = self.read_at(0, 2 * self.page_bytes)?;
-        let root = |at: usize| meta(&metas[at + PAGE_HEADER_BYTES..]).map(|(_, _, root, ..)| root);
+        let root = |at: usize| meta(&metas[at + PAGE_HEADER_BYTES..]).map(|meta| meta.root);
         let is_exact = self.file.metadata()?.len() == self.pages * self.page_bytes as u64;
         Ok(is_exact && root(0) == root(self.page_bytes))
     }
@@ -114,19 +114,22 @@ impl<'a> Pages<'a> {
         let has_type = is_branch || page.flags == LEAF;
         ensure(has_type, id, "is neither a branch nor a leaf")?;
 
-        let key = |index| match is_branch {
-            true => page.branch_key(index),
-            false => page.record(index).map(|(_, key, _)| key),
+        let key = |index| {
+            if is_branch {
+                page.branch_key(index)
+            } else {
+                page.record(index).map(|(_, key, _)| key)
+            }
         };
         let keys: Vec<&[u8]> = (0..page.count).map_while(key).collect();
         ensure(keys.len() == page.count, id, "has a key outside of it")?;
-        let is_sorted = keys.is_sorted_by(|a, b| a < b)
-            && keys.first().is_none_or(|first| *first >= low)
+        let is_sorted = keys.is_sorted_by(|a, b| a < b);
+        let is_within = keys.first().is_none_or(|first| *first >= low)
             && keys
                 .last()
                 .zip(high)
                 .is_none_or(|(last, high)| *last < high);
-        ensure(is_sorted, id, "has a key that is out of order")?;
+        ensure(is_sorted && is_within, id, "has a key that is out of order")?;
 
         for (index, key) in keys.iter().enumerate() {
             if is_branch {

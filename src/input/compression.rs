@@ -83,7 +83,9 @@ impl Read for Decoder {
             if count > 0 || buffer.is_empty() {
                 return Ok(count);
             }
-            self.0 = self.0.take().map_or(Ok(None), Member::next)?;
+            if let Some(finished) = self.0.take() {
+                self.0 = finished.next()?;
+            }
         }
     }
 }

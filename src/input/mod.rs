@@ -31,10 +31,10 @@ const LAYERS_MAX: usize = 3;
 
 /// Returns the name of an input for messages.
 pub(crate) fn name(path: &Path) -> String {
-    match path == Path::new(STDIN) {
-        true => "standard input".to_owned(),
-        false => path.display().to_string(),
+    if path == Path::new(STDIN) {
+        return "standard input".to_owned();
     }
+    path.display().to_string()
 }
 
 /// The decompressed contents of a file or a pipe.
@@ -59,7 +59,9 @@ impl Input {
 
         let file = File::open(path)?;
         let mut input = Self::raw(file.try_clone()?)?;
-        input.file = file.metadata()?.is_file().then_some(file);
+        if file.metadata()?.is_file() {
+            input.file = Some(file);
+        }
         input.decompressed()
     }
 
@@ -141,8 +143,8 @@ pub(crate) fn unpack_error(error: io::Error) -> io::Error {
             error.kind(),
             ErrorKind::StorageFull | ErrorKind::Unsupported
         );
-    match is_corrupt {
-        true => io::Error::new(ErrorKind::InvalidData, format!("cannot unpack it: {error}")),
-        false => error,
+    if !is_corrupt {
+        return error;
     }
+    io::Error::new(ErrorKind::InvalidData, format!("cannot unpack it: {error}"))
 }

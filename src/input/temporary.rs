@@ -21,14 +21,12 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
     static WARNING: Once = Once::new();
     let given = env::var_os("TMPDIR").filter(|path| !path.is_empty());
     let enough = if given.is_some() { 0 } else { RESERVED_BYTES };
-    let usual = given.map_or_else(
-        || {
-            cmp::max_by_key("/var/tmp".into(), "/tmp".into(), |path: &PathBuf| {
-                space(path)
-            })
-        },
-        PathBuf::from,
-    );
+    let usual = match given {
+        Some(path) => PathBuf::from(path),
+        None => cmp::max_by_key("/var/tmp".into(), "/tmp".into(), |path: &PathBuf| {
+            space(path)
+        }),
+    };
     let free = space(&usual);
     if free >= Some(enough) || free >= space(last_resort) {
         return usual;

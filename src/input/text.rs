@@ -51,10 +51,14 @@ impl Utf16 {
         }
 
         let (pairs, odd) = bytes.as_chunks();
-        let text = String::from_utf16(&Vec::from_iter(pairs.iter().copied().map(self.unit)));
-        let cause = "the UTF-16 text is truncated or malformed";
-        let text = text.ok().filter(|_| odd.is_empty());
-        text.ok_or_else(|| io::Error::new(ErrorKind::InvalidData, cause))
+        let units = Vec::from_iter(pairs.iter().copied().map(self.unit));
+        match String::from_utf16(&units) {
+            Ok(text) if odd.is_empty() => Ok(text),
+            _ => {
+                let cause = "the UTF-16 text is truncated or malformed";
+                Err(io::Error::new(ErrorKind::InvalidData, cause))
+            }
+        }
     }
 }
 

@@ -16,9 +16,10 @@ pub(crate) fn document(object: &Value) -> String {
 pub(crate) fn comment(text: &str) -> String {
     let mut line = "# ".to_owned();
     for c in text.chars() {
-        match is_safe(c) {
-            true => line.push(c),
-            false => line.extend(c.escape_default()),
+        if is_safe(c) {
+            line.push(c);
+        } else {
+            line.extend(c.escape_default());
         }
     }
     line + "\n"
@@ -55,10 +56,14 @@ fn block(text: &str) -> Option<String> {
         && !text.starts_with([' ', '\n'])
         && !text.ends_with("\n\n")
         && !text.contains(" \n");
-    is_simple.then(|| match text.strip_suffix('\n') {
-        Some(lines) => format!("|\n{lines}"),
-        None => format!("|-\n{text}"),
-    })
+    if !is_simple {
+        return None;
+    }
+
+    match text.strip_suffix('\n') {
+        Some(lines) => Some(format!("|\n{lines}")),
+        None => Some(format!("|-\n{text}")),
+    }
 }
 
 /// Renders text on one line, without quotes if every parser reads it as text.
@@ -70,8 +75,9 @@ fn scalar(text: &str) -> String {
         && !text.contains(": ")
         && !text.ends_with([':', ' '])
         && !RESERVED.iter().any(|word| word.eq_ignore_ascii_case(text));
-    match is_plain {
-        true => text.to_owned(),
-        false => one_line(text),
+    if is_plain {
+        text.to_owned()
+    } else {
+        one_line(text)
     }
 }

@@ -22,8 +22,10 @@ impl ObjectArgs {
     /// Decodes a record as kubectl would show it, or returns `None` if it is not Kubernetes'.
     pub(crate) fn decode(self, kv: &KeyValue) -> Option<Decoded> {
         let Some(mut decoded) = kubernetes::decode(&kv.value) else {
-            let withheld = || Decoded::Envelope(Envelope::withheld(&kv.value));
-            return self.hides(kv).then(withheld);
+            if self.hides(kv) {
+                return Some(Decoded::Envelope(Envelope::withheld(&kv.value)));
+            }
+            return None;
         };
 
         if let Decoded::Object { object, .. } = &mut decoded {

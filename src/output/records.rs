@@ -182,13 +182,18 @@ impl<W: Write> Printer<W> {
     fn record<'a>(&self, kv: &'a KeyValue) -> Result<Record<'a>> {
         let is_deletion = self.is_deletion(kv);
         let decoded = self.decode(kv);
+        let key = self.encoding.encode(&kv.key)?;
+        let has_raw_value = self.values && !is_deletion && decoded.is_none();
+        let value = if has_raw_value {
+            Some(self.encoding.encode(&kv.value)?)
+        } else {
+            None
+        };
+
         Ok(Record {
             kv,
-            key: self.encoding.encode(&kv.key)?,
-            value: match self.values && !is_deletion && decoded.is_none() {
-                true => Some(self.encoding.encode(&kv.value)?),
-                false => None,
-            },
+            key,
+            value,
             decoded,
             is_deletion,
             lease_ttl: self.lease_ttls.get(&kv.lease).copied(),
@@ -198,9 +203,10 @@ impl<W: Write> Printer<W> {
     /// Writes an object as a YAML document, and any other record as a comment.
     fn manifest(&mut self, kv: &KeyValue) -> Result<()> {
         let decoded = self.decode(kv);
-        let summary = match self.is_deletion(kv) {
-            true => DELETED.to_owned(),
-            false => summary(kv, decoded.as_ref()),
+        let summary = if self.is_deletion(kv) {
+            DELETED.to_owned()
+        } else {
+            summary(kv, decoded.as_ref())
         };
         let key = printable(&kv.key, TEXT_CHARS_MAX);
         let comment =
@@ -225,16 +231,15 @@ impl<W: Write> Printer<W> {
     }
 
     fn row(&mut self, kv: &KeyValue) -> Result<()> {
-        let (bytes, value) = match self.values {
-            _ if self.is_deletion(kv) => ("-".to_owned(), DELETED.to_owned()),
-            true if self.hides_secrets && may_reveal(&kv.key, &kv.value) => {
-                (kv.value.len().to_string(), REDACTED.to_owned())
-            }
-            true => (
-                kv.value.len().to_string(),
-                summary(kv, self.decode(kv).as_ref()),
-            ),
-            false => ("-".to_owned(), String::new()),
+        let (bytes, value) = if self.is_deletion(kv) {
+            ("-".to_owned(), DELETED.to_owned())
+        } else if !self.values {
+            ("-".to_owned(), String::new())
+        } else if self.hides_secrets && may_reveal(&kv.key, &kv.value) {
+            (kv.value.len().to_string(), REDACTED.to_owned())
+        } else {
+            let summary = summary(kv, self.decode(kv).as_ref());
+            (kv.value.len().to_string(), summary)
         };
 
         let lease = lease(kv).unwrap_or_else(|| "-".to_owned());

@@ -57,12 +57,16 @@ impl<'a> Scale<'a> {
 
     /// Returns the position of a value, given those of the ends.
     fn place(&self, value: f64, from: f64, to: f64) -> f64 {
-        let ends = [self.ticks[0], self.ticks[self.ticks.len() - 1]];
-        let [value, low, high] =
-            [value, ends[0], ends[1]].map(|it| match self.axis.is_logarithmic {
-                true => it.max(1.0).log10(),
-                false => it,
-            });
+        let scaled = |value: f64| {
+            if self.axis.is_logarithmic {
+                value.max(1.0).log10()
+            } else {
+                value
+            }
+        };
+        let value = scaled(value);
+        let low = scaled(self.ticks[0]);
+        let high = scaled(self.ticks[self.ticks.len() - 1]);
         from + (to - from) * (value - low) / (high - low)
     }
 
@@ -78,7 +82,8 @@ pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
     let across = Scale::new(x, points.clone().map(|point| point.0));
     let up = Scale::new(y, points.map(|point| point.1));
 
-    let (x_title, y_title) = (escape(x.title), escape(y.title));
+    let x_title = escape(x.title);
+    let y_title = escape(y.title);
     let mut svg = format!(
         "<figure><svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"{y_title}\">\n\
          <text class=\"title\" x=\"0\" y=\"14\">{y_title}</text>\n\
@@ -108,7 +113,8 @@ pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
         for line in &series.lines {
             // The first point is repeated, so that a line with one point shows as a dot.
             let places = line.first().into_iter().chain(line).map(|(x, y)| {
-                let (x, y) = (across.place(*x, LEFT, RIGHT), up.place(*y, BOTTOM, TOP));
+                let x = across.place(*x, LEFT, RIGHT);
+                let y = up.place(*y, BOTTOM, TOP);
                 format!("{x:.1},{y:.1} ")
             });
             let places: String = places.collect();

@@ -80,7 +80,9 @@ fn choose_panels(root: &Item) -> Vec<Panel<'_>> {
     });
     // The weight of each candidate, its parent's panel and its index among the children.
     let mut candidates = BinaryHeap::new();
-    while let Some(panel) = next.filter(|_| panels.len() < PANELS_MAX) {
+    while panels.len() < PANELS_MAX
+        && let Some(panel) = next
+    {
         let children = panel.item.children.iter().enumerate();
         let zoomable = children.filter(|(_, child)| !child.children.is_empty());
         candidates.extend(zoomable.map(|(index, child)| (child.weight, panels.len(), index)));
@@ -116,7 +118,8 @@ fn tiles(item: &Item, aspect: f64, share: f64, panels: Option<&[Panel<'_>]>) -> 
             None => ("div", String::new()),
         };
 
-        let (name, details) = (escape(&child.name), escape(&child.details));
+        let name = escape(&child.name);
+        let details = escape(&child.details);
         let [x, width] = [tile.x, tile.width].map(|length| 100.0 * length / aspect);
         let [y, height] = [tile.y, tile.height].map(|length| 100.0 * length);
         html += &format!(
@@ -166,25 +169,34 @@ fn squarify(weights: &[f64], aspect: f64) -> Vec<Tile> {
         let length = (1..rest.len()).find(|n| worst(&rest[..=*n]) > worst(&rest[..*n]));
         let (strip, others) = rest.split_at(length.unwrap_or(rest.len()));
 
-        let (across, is_column) = (thickness(strip), free.width >= free.height);
+        let across = thickness(strip);
+        let is_column = free.width >= free.height;
         let mut along = 0.0;
         for length in strip.iter().map(|area| area / across) {
-            let (x, y, width, height) = match is_column {
-                true => (free.x, free.y + along, across, length),
-                false => (free.x + along, free.y, length, across),
-            };
-            tiles.push(Tile {
-                x,
-                y,
-                width,
-                height,
+            tiles.push(if is_column {
+                Tile {
+                    x: free.x,
+                    y: free.y + along,
+                    width: across,
+                    height: length,
+                }
+            } else {
+                Tile {
+                    x: free.x + along,
+                    y: free.y,
+                    width: length,
+                    height: across,
+                }
             });
             along += length;
         }
 
-        match is_column {
-            true => (free.x, free.width) = (free.x + across, free.width - across),
-            false => (free.y, free.height) = (free.y + across, free.height - across),
+        if is_column {
+            free.x += across;
+            free.width -= across;
+        } else {
+            free.y += across;
+            free.height -= across;
         }
         rest = others;
     }
