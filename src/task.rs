@@ -38,8 +38,8 @@ tokio::task_local! {
 /// The limit for all tasks without [`READERS`].
 static OTHER_READERS: LazyLock<Arc<Semaphore>> = LazyLock::new(|| Arc::new(Semaphore::new(32)));
 
-/// Runs `read` on a blocking thread once it has a permit of [`READERS`]. Returns `None` if it panics
-/// or the runtime shuts down.
+/// Runs `read` on a blocking thread once it has a permit of [`READERS`]. Returns `None` if it
+/// panics or the runtime shuts down.
 pub(crate) async fn read_blocking<T: Send + 'static>(
     read: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {

@@ -87,7 +87,8 @@ fn decode_into(
     let mut table = Bytes::from(table);
     let mut records = bytes.slice(at.end..);
     for number in span.first..=span.last {
-        // `parse` takes all that follows the header for records. Here, that is the rest of the table.
+        // `parse` returns all that follows the header as records. Here, that is the rest of the
+        // table.
         let mut segment = Segment::parse(&object, number, &table)?;
         table = std::mem::take(&mut segment.records);
         let (size, length) = line(&table).ok_or_else(corrupt)?;

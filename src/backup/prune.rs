@@ -15,7 +15,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 /// The kept time divided by this is the spacing of bases. No base that is younger than the spacing
-/// is thinned out, and thinning leaves no two bases further apart than it.
+/// is thinned out, and thinning creates no gap between two bases that exceeds it.
 const SPACING_DIVISOR: u32 = 7;
 /// Opening a segment takes about as long as applying this many bytes of its records.
 const SEGMENT_COST_BYTES: u64 = 4 << 10;

@@ -49,8 +49,8 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
     last_resort.to_owned()
 }
 
-/// Returns the free bytes of a writable directory. They are rounded down to a multiple of 16 MiB, so
-/// that two directories on one disk usually compare as equal.
+/// Returns the free bytes of a writable directory. They are rounded down to a multiple of 16 MiB,
+/// so that two directories on one disk usually compare as equal.
 fn space(directory: &Path) -> Option<u64> {
     let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
     Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24 << 24)

@@ -75,8 +75,8 @@ impl Account {
 
         // One request may exceed the share, so that the share does not limit the size of a request.
         let used = self.memory.tally(share).fetch_add(bytes, Relaxed);
-        // A large reservation counts the share as fuller than it is, which leaves the last eighth to
-        // the small ones.
+        // A large reservation counts the share as fuller than it is, which leaves the last eighth
+        // to the small ones.
         let needed = if bytes <= SMALL_BYTES {
             used
         } else {

@@ -166,8 +166,8 @@ impl Memory {
         left.max(self.guaranteed_bytes())
     }
 
-    /// Returns whether a share may hold `bytes`. The guarantee is tested first, because that usually
-    /// decides without reading the cache lines of the other shares.
+    /// Returns whether a share may hold `bytes`. The guarantee is tested first, because that
+    /// usually decides without reading the cache lines of the other shares.
     fn fits(&self, share: Share, bytes: usize) -> bool {
         bytes < self.guaranteed_bytes() || bytes < self.limit_bytes(share)
     }

@@ -199,7 +199,7 @@ impl Stored {
     }
 }
 
-/// Returns the name and the prefix of the `wanted` instance, or else of the default or the only one.
+/// Returns the name and the prefix of the `wanted` instance, or else of the default or only one.
 async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, Bytes)> {
     let name = wanted.unwrap_or(DEFAULT_INSTANCE);
     if let Some(prefix) = store.find_instance(name).await.map_err(Error::from)? {

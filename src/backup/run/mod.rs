@@ -303,8 +303,8 @@ impl Backup {
             ..Header::default()
         };
 
-        // Another backup has won if it has taken the segment's number. That also holds if the number
-        // was free only because the other backup's segment has been merged.
+        // Another backup has won if it has taken the segment's number. That also holds if the
+        // number was free only because the other backup's segment has been merged.
         let segment = self.encode(&mut header, Vec::new()).await?;
         if !self.archive.append(&header, segment).await?
             || self.archive.is_merged_up_to(header.number).await?

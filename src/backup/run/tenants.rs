@@ -437,7 +437,8 @@ impl Backup {
             }
         }
 
-        // Instances without a failure go first, and among them those that were open or have changed.
+        // Instances without a failure go first. Among those, the ones that were open or have
+        // changed go first.
         due.sort_unstable();
         due.truncate(STARTS_AT_ONCE.saturating_sub(starting));
         Vec::from_iter(due.into_iter().map(|(.., name)| name.clone()))
