@@ -334,9 +334,8 @@ fn apply(output: &mut Extension<'_>, record: Record, base: &Base, point: &Point)
     }
 
     // The base may have newer users and roles than the first records after it.
-    if let Some(auth) = record
-        .auth
-        .filter(|auth| auth.revision >= output.auth.revision)
+    if let Some(auth) = record.auth
+        && auth.revision >= output.auth.revision
     {
         output.auth = auth;
     }

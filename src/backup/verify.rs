@@ -209,7 +209,8 @@ fn compare(
         };
         if pair[0] != pair[1] {
             let log = format!("the log before revision {}", base.revision);
-            let (object, key) = (&base.object, quoted(key));
+            let object = &base.object;
+            let key = quoted(key);
             let reason = format!("it disagrees with {object} about the key {key}");
             return Err(ArchiveError::corrupt(log, reason).into());
         }

@@ -159,10 +159,11 @@ impl Backup {
 
         let instance = match &self.dialer.tenant {
             Some(name) => Some(name.clone()),
-            // A proxy in front of etcd may refuse the unknown request.
-            None => {
-                (source.client.selection().await.ok().flatten()).map(|selection| selection.instance)
-            }
+            None => match source.client.selection().await {
+                Ok(selection) => selection.map(|selection| selection.instance),
+                // A proxy in front of etcd may refuse the unknown request.
+                Err(_) => None,
+            },
         };
         if let Some(name) = instance {
             self.archive.reserve_for(&name).await?;
