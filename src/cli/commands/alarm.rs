@@ -51,6 +51,7 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
     let client = dialer.connect().await?;
     let alarms = list(&client).await?;
     warn_of_own_only(&dialer, &client).await;
+
     if let Action::Disarm { force, .. } = args.action {
         let members = members(&client).await?;
         let mut corrupt = alarms.iter().filter(|it| it.alarm() == AlarmType::Corrupt);
@@ -63,6 +64,7 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
         }
         disarm(&client, &alarms).await?;
     }
+
     if alarms.is_empty() && common.output.format == Format::Table {
         return Ok(());
     }

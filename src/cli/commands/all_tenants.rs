@@ -67,12 +67,14 @@ pub(super) async fn each<R: Serialize>(
             let (number, count) = (index + 1, manifest.tenants.len());
             progress::note(format_args!("{number} of {count}: {}", some_of(&[name])));
         }
+
         tenant::select(Some(name));
         let (report, outcome) = match progress::about(name, run(name)).await {
             Ok((report, outcome)) => (Some(report), outcome),
             Err(error) if error.is::<Interrupted>() => return Err(error),
             Err(error) => (None, Err(error)),
         };
+
         let (name, error) = (name.clone(), outcome.as_ref().err().map(error_message));
         failed.extend(error.is_some().then(|| name.clone()));
         first_error = first_error.or(outcome.err());
@@ -82,18 +84,20 @@ pub(super) async fn each<R: Serialize>(
             report,
         });
     }
+
     output.print(&Reports { tenants }, |Reports { tenants }| {
-        let part = |it: &Named<R>| {
-            let report = it.report.iter().map(&draw);
-            let lines = report.chain(it.error.iter().map(|error| format!("failed: {error}")));
+        let part = |tenant: &Named<R>| {
+            let report = tenant.report.iter().map(&draw);
+            let lines = report.chain(tenant.error.iter().map(|error| format!("failed: {error}")));
             let text = Vec::from_iter(lines)
                 .join("\n")
                 .trim_end()
                 .replace('\n', "\n  ");
-            format!("{}:\n  {text}\n", some_of(&[&it.name]))
+            format!("{}:\n  {text}\n", some_of(&[&tenant.name]))
         };
         tenants.iter().map(part).collect()
     })?;
+
     let failed = format!("the command failed for {}", some_of(&failed));
     first_error.map_or(Ok(()), |error| Err(error.context(failed)))
 }

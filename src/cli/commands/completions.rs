@@ -41,6 +41,7 @@ pub fn files() -> io::Result<Vec<(String, Vec<u8>)>> {
         let name = clap_complete::Generator::file_name(shell, "kvtool");
         files.push((format!("completions/{name}"), completions(*shell)));
     }
+
     let mut tree = cli::command().disable_help_subcommand(true);
     tree.build();
     man_pages(&tree, &mut files)?;
@@ -50,6 +51,7 @@ pub fn files() -> io::Result<Vec<(String, Vec<u8>)>> {
 fn man_pages(command: &Command, files: &mut Vec<(String, Vec<u8>)>) -> io::Result<()> {
     let (name, page) = man_page(command.clone())?;
     files.push((format!("man/{name}"), page));
+
     let mut subcommands = command
         .get_subcommands()
         .filter(|subcommand| !subcommand.is_hide_set());
@@ -75,6 +77,7 @@ fn man_page(command: Command) -> io::Result<(String, Vec<u8>)> {
     let man = Man::new(command)
         .source(concat!("kvtool ", env!("CARGO_PKG_VERSION")))
         .manual("kvtool");
+
     let mut page = Vec::new();
     man.render_title(&mut page)?;
     man.render_name_section(&mut page)?;
@@ -88,8 +91,13 @@ fn man_page(command: Command) -> io::Result<(String, Vec<u8>)> {
         man.render_subcommands_section(&mut page)?;
     }
     environment.to_writer(&mut page)?;
+
     // A paragraph without a title would continue the previous section.
-    if notes.lines().next().is_some_and(|it| !it.ends_with(':')) {
+    if notes
+        .lines()
+        .next()
+        .is_some_and(|line| !line.ends_with(':'))
+    {
         page.extend(b".SH NOTES\n");
     }
     render_notes(&notes).to_writer(&mut page)?;
@@ -103,6 +111,7 @@ fn render_environment(command: &Command) -> Roff {
         .get_arguments()
         .filter_map(|flag| flag.get_env()?.to_str().zip(flag.get_long()))
         .collect();
+
     if !variables.is_empty() {
         page.control("SH", ["ENVIRONMENT"]);
         page.text([roman("A flag overrides its environment variable.")]);

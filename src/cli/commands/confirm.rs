@@ -11,9 +11,11 @@ pub(super) fn confirm(action: &str, name: &str, expected: &str) -> Result<()> {
         io::stdin().is_terminal() && io::stderr().is_terminal(),
         UsageError::new(format!("this would {action}: confirm with --yes"))
     );
+
     let mut errors = io::stderr().lock();
     write!(errors, "This will {action}. Type {name} to confirm: ")?;
     errors.flush()?;
+
     let mut typed = String::new();
     io::stdin().read_line(&mut typed)?;
     ensure!(

@@ -44,6 +44,7 @@ impl DecryptionArgs {
                 path.display()
             )))
         };
+
         Ok(Decryption {
             keys: self.encryption_config.as_ref().map(read).transpose()?,
             failures: 0,
@@ -71,6 +72,7 @@ impl Decryption {
         if !is_encrypted(&kv.value) {
             return Some(kv.value.clone());
         }
+
         let decrypt = |key: &[u8]| self.keys()?.decrypt(key, &kv.value);
         decrypt(&kv.key)
             .or_else(|| decrypt(old_key?))

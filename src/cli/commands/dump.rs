@@ -120,6 +120,7 @@ impl DumpArgs {
         if let Some(prefix) = &self.prefix {
             return Ok(KeyRange::prefix(prefix.as_bytes()));
         }
+
         let from = self.from.as_deref().unwrap_or_default();
         let to = self.to.as_deref().unwrap_or_default();
         if !to.is_empty() && from >= to {
@@ -139,10 +140,12 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
             "--encryption-config requires --decode kubernetes: other dumps keep values as stored"
         ));
     }
+
     let mut decryption = args.decryption.open()?;
     let mut namespace = NamespaceFilter::new(&args.namespace);
     let source = Source::open(&location, HashCheck::unless(args.skip_hash_check)).await?;
     source.warn_of_others().await;
+
     let bar = progress::keys();
     let values = match args.keys_only {
         true => Values::Omitted,
@@ -161,6 +164,7 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     if let Some(count) = records.head.count {
         bar.set_length(count);
     }
+
     let out = BufWriter::with_capacity(BUFFER_BYTES, io::stdout().lock());
     let mut printer = Printer::new(out, args.format, args.encoding, records.head.revision);
     if args.keys_only {
@@ -174,6 +178,7 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     } else if !args.objects.show_secrets {
         printer = printer.without_secrets();
     }
+
     let can_be_loaded = !args.keys_only
         && !args.history
         && args.decode.is_none()
@@ -189,6 +194,7 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
             printer.print(&batch).context("cannot write")?;
         }
     }
+
     bar.finish_and_clear();
     printer.finish().context("cannot write")?;
     namespace.finish();
@@ -205,6 +211,7 @@ async fn look_up_leases(
     if known.len() > LEASES_MAX {
         known.clear();
     }
+
     let ids = batch.iter().map(|kv| kv.lease);
     let ids: BTreeSet<i64> = ids
         .filter(|id| *id != 0 && !known.contains_key(id))

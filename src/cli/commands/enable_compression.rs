@@ -53,6 +53,7 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
         tenant::selected().is_none(),
         UsageError::new("compression is enabled for all tenants at once: remove --tenant")
     );
+
     let dialer = Dialer::new(&args.client)?;
     let report = if request(&dialer, true).await? {
         Report::AlreadyEnabled
@@ -66,6 +67,7 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
         request(&dialer, false).await?;
         Report::Enabled
     };
+
     args.output.print(&report, |report| {
         String::from(match report {
             Report::Enabled => "enabled compression; stored values stay as they are",

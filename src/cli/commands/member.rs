@@ -227,6 +227,7 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
             (common, response.header, Some(id), response.members)
         }
     };
+
     let report = Report {
         cluster_id: hexadecimal(header.unwrap_or_default().cluster_id),
         member_id: member_id.map(hexadecimal),
@@ -253,6 +254,7 @@ fn start_instructions(report: &Report, new_name: &str) -> Option<String> {
             .iter()
             .map(move |url| format!("{name}={url}"))
     });
+
     Some(format!(
         "\n\nStart it with an empty data directory, its own URLs, and\n  --name {} \
          --initial-cluster-state existing --initial-cluster {}",
@@ -309,6 +311,7 @@ pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
                 continue;
             }
         };
+
         let member_id = status.header.unwrap_or_default().member_id;
         if status.leader == 0 {
             last_error = Some(Error::NoLeader.into());
@@ -317,6 +320,7 @@ pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
         if status.leader != member_id {
             continue;
         }
+
         let request = client.request(MoveLeaderRequest { target_id: to });
         client.maintenance.move_leader(request).await?;
         let moved = Moved {

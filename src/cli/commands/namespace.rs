@@ -51,6 +51,7 @@ impl<'a> NamespaceFilter<'a> {
             self.has_match = true;
             return true;
         }
+
         match key::namespace_object(key) {
             Some((found, name)) if found == prefix.trim_end_matches('/') => {
                 self.others.insert(name.to_owned());
@@ -72,10 +73,12 @@ impl<'a> NamespaceFilter<'a> {
         let Some(wanted) = self.args.namespace.as_ref().filter(|_| !self.has_match) else {
             return false;
         };
+
         let shown = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
         let mut others = Vec::from_iter(self.others);
         others.sort_by_cached_key(|name| differing_pairs(name, wanted));
         let others = Vec::from_iter(others.iter().take(LISTED_MAX).map(|name| shown(name)));
+
         let mut causes = Vec::new();
         if !others.is_empty() {
             causes.push(format!(
@@ -97,6 +100,7 @@ impl<'a> NamespaceFilter<'a> {
                     .to_owned(),
             );
         }
+
         progress::warn(format_args!(
             "no key under {} belongs to the namespace {}: {}",
             shown(&self.args.etcd_prefix),

@@ -52,6 +52,7 @@ pub struct Target {
     pub temp_dir: PathBuf,
     /// Whether the data directory was empty.
     pub is_new: bool,
+    /// The digest of an etcd database next to the data directory, for the restore marker.
     etcd: Option<Digest>,
 }
 
@@ -81,8 +82,10 @@ impl Target {
                 .context("cannot inspect the etcd database next to the data directory")?,
             None => None,
         };
+
         let store = server::open_store(backend, BlockCache::default()).await?;
-        // This check is reliable only while the directory is open and locked.
+        // `close` may remove a new store. The check is reliable only from here on, because opening
+        // the store has locked the directory.
         let is_new =
             directory.is_some() && store.is_new_for(&instance).await.map_err(Error::from)?;
         Ok(Self {
@@ -101,7 +104,16 @@ impl Target {
         let show = |done, total| progress::advance(&bar, done, total);
         let (store, name) = (&self.store, &self.instance);
         let compresses = starts_compressed(store, name).await?;
-        Ok(restore_with_progress(store, name, database, bump, compresses, |it| it, show).await?)
+        Ok(restore_with_progress(
+            store,
+            name,
+            database,
+            bump,
+            compresses,
+            |unchanged| unchanged,
+            show,
+        )
+        .await?)
     }
 
     /// Fails if the disk is nearly full, because a server on the same disk would stop.

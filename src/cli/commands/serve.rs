@@ -79,7 +79,7 @@ pub struct ServeArgs {
 fn hide_unless_common(flag: Arg) -> Arg {
     let is_common = COMMON_FLAGS
         .split(' ')
-        .any(|it| flag.get_long() == Some(it));
+        .any(|name| flag.get_long() == Some(name));
     flag.hide_short_help(!is_common)
 }
 
@@ -96,12 +96,14 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
     if let Some(connection_string) = args.endpoint {
         args.settings.use_fdb(connection_string)?;
     }
+
     let layers = Layers::of_process(&args.settings, args.config_file.as_deref())?;
     let log = Log::validate(&layers)?;
     let mut warnings = layers.warnings().to_vec();
     warnings.extend(std::env::vars_os().filter_map(|(name, value)| {
         ignored_variable(&layers, name.to_str()?, &value.to_string_lossy())
     }));
+
     if args.print_config {
         for warning in warnings {
             // The write fails if the terminal is gone, and there is nowhere to report that.
@@ -112,10 +114,12 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
         Extras::validate(&layers, &settings)?;
         return print_config(&layers, args.output.unwrap_or(Format::Yaml));
     }
+
     logging::start(&log)?;
     for warning in warnings {
         tracing::warn!(problem = warning, "check the configuration");
     }
+
     let mut settings = Settings::validate(&layers)?;
     let node = NodeSettings::validate(&layers, &mut settings)?;
     let extras = Extras::validate(&layers, &settings)?;
@@ -126,13 +130,15 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
 fn ignored_variable(layers: &Layers, name: &str, value: &str) -> Option<String> {
     let rest = name.strip_prefix("ETCD_").filter(|_| !value.is_empty())?;
     // Kubernetes sets such variables for each Service whose name begins with etcd.
-    let is_of_service =
-        ["_SERVICE_", "_PORT_"].iter().any(|it| name.contains(it)) || value.starts_with("tcp://");
+    let is_of_service = ["_SERVICE_", "_PORT_"]
+        .iter()
+        .any(|part| name.contains(part))
+        || value.starts_with("tcp://");
     let key = rest.replace('_', "-").to_lowercase();
     let advice = match key.as_str() {
         _ if is_of_service => return None,
         "root-password" => "use --root-password-file".to_owned(),
-        _ if key == "config-file" || layers.all().iter().any(|it| it.key == key) => {
+        _ if key == "config-file" || layers.all().iter().any(|setting| setting.key == key) => {
             format!("use KVTOOL_{rest} or --{key}")
         }
         _ => "kvtool reads etcd's variables only when it runs under the name etcd".to_owned(),
@@ -146,6 +152,7 @@ fn print_config(layers: &Layers, format: Format) -> Result<()> {
         let written = io::stdout().write_all(layers.to_yaml().as_bytes());
         return written.context("cannot write");
     }
+
     let mut fields = Map::new();
     let mut rows = table(&["SETTING", "VALUE", "SOURCE"], &[]);
     for setting in layers.all() {

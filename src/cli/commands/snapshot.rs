@@ -185,11 +185,13 @@ pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
 /// Returns a temporary file next to `output`, and the path that it must get once it is complete.
 pub(super) fn create_output(output: &Path) -> Result<(NamedTempFile, PathBuf)> {
     let shown = output.display();
+
     // The snapshot replaces the existing file, following symlinks, but must not replace a device.
     let path = output.canonicalize().unwrap_or(output.to_owned());
     if path.exists() && !path.is_file() {
         return Err(UsageError::new(format!("{shown} is not a regular file")).into());
     }
+
     let directory = match path.parent() {
         Some(directory) if directory != Path::new("") => directory,
         _ => Path::new("."),
@@ -272,7 +274,8 @@ async fn save(args: &SaveArgs) -> Result<()> {
 
 async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
     let shown = output.display();
-    // Ctrl-C at the password prompt kills the process, so no file may exist yet.
+    // Ctrl-C at the password prompt kills the process, which would leave a temporary file behind.
+    // So the dialer, which shows that prompt, is created before the file.
     let dialer = Dialer::new(client)?;
     let write = async |file: File| {
         let client = dialer.connect().await?;
@@ -332,14 +335,19 @@ async fn save_with(
     let shown = output.display();
     let (mut file, path) = create_output(output)?;
     let warning = write(file.reopen()?).await?;
+
     let etcd_quota_bytes = etcd_quota(file.as_file().metadata()?.len());
-    if let Some(extension) = output.extension().filter(|it| *it == "gz" || *it == "zst") {
+    if let Some(extension) = output
+        .extension()
+        .filter(|name| *name == "gz" || *name == "zst")
+    {
         let (plain, is_gzip) = (file.reopen()?, extension == "gz");
         file = create_output(output)?.0;
         let packed = file.reopen()?;
         let packing = crate::task::spawn_blocking(move || compress(&plain, &packed, is_gzip));
         (packing.await?).with_context(|| format!("cannot compress {shown}"))?;
     }
+
     file.persist(&path)
         .with_context(|| format!("cannot write {shown}"))?;
     Ok(Saved {
@@ -356,8 +364,10 @@ fn compress(plain: &File, packed: &File, is_gzip: bool) -> std::io::Result<()> {
         crate::output::progress::sized("compressing"),
         plain.metadata()?.len(),
     );
+
     crate::store::disk::check_fit(&rustix::fs::fstatvfs(packed)?, bytes)?;
     bar.set_length(bytes);
+
     if is_gzip {
         let mut encoder = flate2::write::GzEncoder::new(packed, flate2::Compression::default());
         std::io::copy(&mut bar.wrap_read(plain), &mut encoder)?;
@@ -388,12 +398,14 @@ fn status(args: &StatusArgs) -> Result<()> {
         etcd_quota_bytes: etcd_quota(bytes),
         version: String::new(),
     };
+
     let mut live = HashSet::new();
     for name in database.buckets().map_err(Error::from)? {
         status.hash = crc32c::crc32c_append(status.hash, name.as_bytes());
         let Some(bucket) = database.bucket(&name).map_err(Error::from)? else {
             continue;
         };
+
         let walked = bucket.walk(|key, value, _| {
             status.hash = crc32c::crc32c_append(status.hash, key);
             status.hash = crc32c::crc32c_append(status.hash, value);
@@ -415,6 +427,7 @@ fn status(args: &StatusArgs) -> Result<()> {
         walked.map_err(Error::from)?;
     }
     status.total_keys = live.len();
+
     args.output.print(&status, |status| {
         note_quota(status.etcd_quota_bytes);
         format!(
@@ -549,13 +562,16 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
                 length => hash.update(&chunk[..length]),
             }
         }
+
         hash.update(&bump.by.to_be_bytes());
-        // 0.4.0 stores no record of the bump, so its members must not join these.
+        // A bump adds one to this byte, so that the digest differs from that of 0.4.0. That release
+        // stores no record of the bump, so its members must not join these.
         hash.update(&[u8::from(bump.mark_compacted) + u8::from(bump.by > 0)]);
         hash.update(instance.as_bytes());
         // Releases that store values differently restore different records from the same file.
         hash.update(&(BLOB_THRESHOLD_BYTES as u64).to_be_bytes());
         hash.update(&COMPRESSED_FORMAT.to_be_bytes());
+
         let hash = hash.finish();
         let first = hash.as_ref().iter().take(8);
         Ok(first.fold(0, |number, byte| number << 8 | u64::from(*byte)))

@@ -195,10 +195,10 @@ impl FoundationDb {
             limited_by: status.limited_by,
             commit_seconds: status.commit_seconds,
             free_bytes: status.free_bytes,
-            libraries: Vec::from_iter(status.libraries.into_iter().map(|it| Library {
-                path: it.path,
-                version: it.version,
-                error: it.error,
+            libraries: Vec::from_iter(status.libraries.into_iter().map(|library| Library {
+                path: library.path,
+                version: library.version,
+                error: library.error,
             })),
         })
     }
@@ -210,10 +210,10 @@ impl FoundationDb {
         };
         let known = [
             self.fault_tolerance
-                .map(|it| format!("fault tolerance {it}")),
+                .map(|faults| format!("fault tolerance {faults}")),
             self.commit_seconds
-                .map(|it| format!("commit latency {:.1} ms", it * 1e3)),
-            self.free_bytes.map(|it| format!("{} free", bytes(it))),
+                .map(|seconds| format!("commit latency {:.1} ms", seconds * 1e3)),
+            self.free_bytes.map(|free| format!("{} free", bytes(free))),
             self.limited_by.as_ref().map(throttling),
         ];
         match Vec::from_iter(known.into_iter().flatten()).join(", ") {
@@ -251,14 +251,16 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         sleep(WAIT_PAUSE).await;
     };
     drop(spinner);
+
     let printed = args.output.print(&rows, |rows| draw(rows));
     let statuses = rows.iter().flat_map(|row| &row.status);
     // A script may check several clusters at once, so this does not fail --check.
-    if let count @ 2.. = HashSet::<_>::from_iter(statuses.map(|it| &it.cluster_id)).len() {
+    if let count @ 2.. = HashSet::<_>::from_iter(statuses.map(|status| &status.cluster_id)).len() {
         progress::warn(format_args!(
             "the endpoints belong to {count} separate clusters, whose IDs -o json shows"
         ));
     }
+
     // A closed pipe counts as success, so it must not hide the verdict.
     verdict(&rows, args.check || args.wait.is_some()).and(printed)
 }
@@ -338,7 +340,12 @@ fn verdict(rows: &[Row], needs_health: bool) -> Result<()> {
         ))
         .into());
     }
-    let is_healthy = |row: &&Row| row.status.as_ref().is_some_and(|it| it.errors.is_empty());
+
+    let is_healthy = |row: &&Row| {
+        row.status
+            .as_ref()
+            .is_some_and(|status| status.errors.is_empty())
+    };
     let unhealthy = rows.len() - rows.iter().filter(is_healthy).count();
     if needs_health && unhealthy > 0 {
         let all = rows.len();
@@ -360,6 +367,7 @@ fn contradiction(row: &Row, rows: &[Row]) -> Option<String> {
         if own.cluster_id != theirs.cluster_id && !is_same_site {
             return None;
         }
+
         let problem = if members.is_some_and(|(own, theirs)| own.generation != theirs.generation) {
             "belongs to another generation of the cluster"
         } else if own.leader && theirs.leader && own.member_id != theirs.member_id {
@@ -528,16 +536,16 @@ fn draw(rows: &[Row]) -> String {
         let of = |cell: fn(&EndpointStatus) -> String| or_dash(row.status.as_ref().map(cell));
         table.add_row([
             row.endpoint.clone(),
-            of(|a| a.member_id.clone()),
-            of(|a| a.version.clone()),
-            of(|a| bytes(a.db_size_bytes)),
-            of(|a| bytes(a.db_size_in_use_bytes)),
-            of(|a| role(a).to_owned()),
-            of(|a| a.raft_term.to_string()),
-            of(|a| a.revision.to_string()),
-            of(|a| a.raft_index.to_string()),
-            of(|a| join_or_dash(&a.alarms)),
-            of(|a| format!("{:.1} ms", a.latency_ms)),
+            of(|status| status.member_id.clone()),
+            of(|status| status.version.clone()),
+            of(|status| bytes(status.db_size_bytes)),
+            of(|status| bytes(status.db_size_in_use_bytes)),
+            of(|status| role(status).to_owned()),
+            of(|status| status.raft_term.to_string()),
+            of(|status| status.revision.to_string()),
+            of(|status| status.raft_index.to_string()),
+            of(|status| join_or_dash(&status.alarms)),
+            of(|status| format!("{:.1} ms", status.latency_ms)),
         ]);
         if let Some(standby) = row.status.as_ref().and_then(|it| it.standby.as_ref()) {
             notes += &format!(
@@ -597,8 +605,8 @@ fn draw(rows: &[Row]) -> String {
     format!("{}\n{notes}", table.draw().trim_end())
 }
 
-fn role(response: &EndpointStatus) -> &'static str {
-    match (response.leader, response.learner) {
+fn role(status: &EndpointStatus) -> &'static str {
+    match (status.leader, status.learner) {
         (true, _) => "yes",
         (false, true) => "learner",
         (false, false) => "no",

@@ -22,16 +22,22 @@ impl Load {
         now: &[Tenant],
         seconds: f64,
     ) -> HashMap<String, Self> {
-        let totals = |it: &Tenant| [it.requests, it.written_bytes, it.refusals];
-        let before: HashMap<_, _> = before.iter().map(|it| (it.name(), totals(it))).collect();
+        let totals = |tenant: &Tenant| [tenant.requests, tenant.written_bytes, tenant.refusals];
+        let before: HashMap<_, _> = before
+            .iter()
+            .map(|tenant| (tenant.name(), totals(tenant)))
+            .collect();
+
         let load = |tenant: &Tenant| {
             let now = totals(tenant);
             // The totals start again whenever the server opens the instance.
-            let is_earlier = |it: &&[u64; 3]| it.iter().zip(now).all(|(then, now)| *then <= now);
+            let is_earlier =
+                |earlier: &&[u64; 3]| earlier.iter().zip(now).all(|(then, now)| *then <= now);
             let then = before
                 .get(tenant.name())
                 .filter(is_earlier)
                 .unwrap_or(&[0; 3]);
+
             let rate = |index: usize| (now[index] - then[index]) as f64 / seconds;
             let load = Self {
                 calls_per_second: round(rate(0), 2),
@@ -52,7 +58,8 @@ impl Load {
 
     /// Orders the higher load first. Writing 4 KiB counts as much as a call.
     pub(super) fn rank(&self, other: &Self) -> Ordering {
-        let weight = |it: &Self| it.calls_per_second + it.written_bytes_per_second as f64 / 4096.0;
+        let weight =
+            |load: &Self| load.calls_per_second + load.written_bytes_per_second as f64 / 4096.0;
         weight(other).total_cmp(&weight(self))
     }
 }
@@ -62,5 +69,5 @@ pub(super) fn alarm_texts(tenant: &Tenant) -> impl Iterator<Item = String> {
     let show = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
     let name = show(tenant.name());
     let alarms = tenant.alarms.iter().filter(|_| !tenant.is_own);
-    alarms.map(move |it| format!("the tenant {name} has the alarm {}", show(it)))
+    alarms.map(move |alarm| format!("the tenant {name} has the alarm {}", show(alarm)))
 }

@@ -104,7 +104,9 @@ pub(super) struct PruneArgs {
 
 /// Rejects zero, which some users would take to mean "never" or "all".
 pub(super) fn positive_duration(text: &str) -> Result<Duration, &'static str> {
-    let duration = duration::parse(text).ok().filter(|it| !it.is_zero());
+    let duration = duration::parse(text)
+        .ok()
+        .filter(|duration| !duration.is_zero());
     duration.ok_or("expected a duration above zero, such as 5s, 36h or 7d")
 }
 
@@ -140,6 +142,7 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
     let archive = args.archive.open()?;
     let spinner = progress::status().with_message("listing");
     let mut catalog = Catalog::read_existing(&archive).await?;
+
     let row = |period: &Period| Row {
         timeline: period.end.timeline.number,
         from: period.start().time,
@@ -155,6 +158,7 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
         to: pair[1].start().time,
         reason: pair[1].end.timeline.cause.to_string(),
     };
+
     let listing = Listing {
         bytes: catalog.find_missing(&archive).await?,
         periods: catalog.periods.iter().map(row).collect(),
@@ -163,6 +167,7 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
         problems: catalog.problems.iter().map(ToString::to_string).collect(),
     };
     drop(spinner);
+
     fail_on(&listing.problems, args.output.print(&listing, draw))
 }
 
@@ -179,6 +184,7 @@ fn draw(listing: &Listing) -> String {
             if row.encrypted { "yes" } else { "no" }.to_owned(),
         ]);
     }
+
     let mut text = format!("{}\n\nsize: {}\n", periods.draw(), bytes(listing.bytes));
     for Gap { from, to, reason } in &listing.gaps {
         text += &format!("gap from {from} to {to}: {reason}\n");
@@ -209,11 +215,15 @@ pub(super) async fn verify(args: VerifyArgs) -> Result<()> {
         let printed = args.output.print(&verified, draw_verified);
         return fail_on(&verified.problems, printed);
     }
+
     let conflict = "--all-tenants conflicts with --tenant";
     ensure!(tenant::selected().is_none(), UsageError::new(conflict));
     let missing = format!("the archive has no {MANIFEST}, so it was not made with --all-tenants");
     let mut manifest = root.manifest().await?.ok_or(UsageError::new(missing))?;
-    manifest.tenants.retain(|_, it| it.deleted_ms.is_none());
+    manifest
+        .tenants
+        .retain(|_, recorded| recorded.deleted_ms.is_none());
+
     let verify_one = async |name: &str| {
         let archive = root.of_tenant(Some(name));
         let has_backup = backup::restore::latest(&archive).await?.is_some();
@@ -231,7 +241,7 @@ fn draw_verified(verified: &Verified) -> String {
     format!(
         "{}\n{}{}",
         table(&columns, &columns)
-            .add_row(counts.map(|it| it.to_string()))
+            .add_row(counts.map(|count| count.to_string()))
             .draw(),
         labelled("problem", &verified.problems),
         labelled("not verified", &verified.not_verified),

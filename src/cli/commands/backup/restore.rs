@@ -71,10 +71,11 @@ struct Plan {
 async fn print_plan(args: &RestoreArgs, target: Target) -> Result<()> {
     let (restored, objects) = plan(&args.archive.open()?, args.timeline, target).await?;
     let plan = Plan {
-        total_size: objects.iter().map(|it| it.bytes).sum(),
+        total_size: objects.iter().map(|object| object.bytes).sum(),
         objects,
         restored,
     };
+
     args.output.print(&plan, |plan| {
         let mut table = output::table(&["OBJECT", "SIZE"], &["SIZE"]);
         for Needed { object, bytes } in &plan.objects {
@@ -96,24 +97,29 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     if args.dry_run {
         return print_plan(&args, target).await;
     }
+
     let shown = args.file.display();
-    // The file could be the database of a running etcd, or the secret key.
+    // An existing file is never replaced, because it could be the database of a running etcd, or
+    // the secret key of the archive.
     if args.file.exists() || args.file == Path::new("-") {
         bail!(UsageError::new(format!(
             "{shown} is not a new file: choose another name"
         )));
     }
+
     let (archive, identities) = (args.archive.open()?, args.identities.load()?);
     let (file, path) = create_output(&args.file)?;
     let restoring = restore(archive, identities, args.timeline, target, file.reopen()?);
     let restored = restoring.await.map_err(anyhow::Error::from);
     let restored = restored.context("nothing was restored")?;
+
     let failed = || format!("cannot write {shown}");
     tokio::fs::File::from_std(file.reopen()?)
         .sync_all()
         .await
         .with_context(failed)?;
     let file = file.persist(path).with_context(failed)?;
+
     let report = Report {
         file: shown.to_string(),
         total_size: file.metadata()?.len(),

@@ -80,6 +80,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     if recipients.id.is_none() {
         progress::warn("the backup is not encrypted: --recipient turns encryption on");
     }
+
     let backup = Backup {
         recipients: Arc::new(recipients),
         archive: archive.of_tenant(dialer.tenant.as_deref()),
@@ -92,10 +93,14 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         status: Arc::default(),
         stop: Default::default(),
     };
+
     let mut signals = Signals::listen()?;
     if let Some(address) = args.listen_metrics {
         serve_metrics(address, backup.status.clone()).await?;
     }
+
+    // The first signal asks the backup to store the last changes. A second signal or the timeout
+    // ends the command without them.
     let stop = async {
         signals.next().await;
         let _ = backup.stop.set(());
@@ -108,6 +113,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
             let draw = |_: &_| format!("the archives of {count} instances are up to date");
             return args.output.print(&report, draw);
         }
+
         Box::pin(backup.run()).await?;
         args.output.print(&backup.status.newest(), |newest| {
             format!(
@@ -116,6 +122,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
             )
         })
     };
+
     tokio::select! {
         result = running => result,
         second_signal = stop => match second_signal {

@@ -53,6 +53,7 @@ pub async fn estimate(
 ) -> Result<Estimate> {
     let mut client = dialer.connect().await?;
     let oldest = oldest_revision(&mut client, target).await?;
+
     let mut share = 0.0;
     if oldest < target
         && let Some(snapshot) = snapshot(&client, in_use).await?
@@ -65,6 +66,7 @@ pub async fn estimate(
         let freed = replaced - live_bytes(dialer, target).await?;
         share = (freed / (replaced + since_target).max(1.0)).max(0.0);
     }
+
     let freed_bytes = (in_use as f64 * share) as u64;
     Ok(Estimate {
         freed_bytes,
@@ -82,7 +84,7 @@ async fn snapshot(client: &Client, in_use: u64) -> Result<Option<Snapshot>> {
         Err(error)
             if error
                 .downcast_ref()
-                .is_some_and(|it| !may_succeed_later(it)) =>
+                .is_some_and(|status| !may_succeed_later(status)) =>
         {
             progress::warn("etcd denies a snapshot, and sampling can multiply its memory");
             Ok(None)
@@ -102,6 +104,7 @@ fn freed_share(Snapshot { reader, .. }: &Snapshot, target: i64) -> Result<f64> {
         }
         Ok(())
     })?;
+
     let keys = keyspace::KeyRange::Span(Default::default(), None);
     for kept in reader.index(&keys, target)?.entries {
         freed -= (kept.key.len() + kept.value_bytes as usize + VERSION_BYTES) as f64;
@@ -143,11 +146,13 @@ async fn live_bytes(dialer: &Dialer, revision: i64) -> Result<f64> {
         page_keys: PAGE_KEYS_MAX as usize,
     };
     let mut scan = Scan::open(dialer, request).await?;
+
     let bar = progress::counted("measuring", "keys");
     // Only the progress bar needs the count.
     if !bar.is_hidden() {
         progress::advance(&bar, 0, scan.count().await?);
     }
+
     let mut bytes = 0.0;
     while let Some(batch) = scan.next().await? {
         bytes += batch.iter().map(size).sum::<f64>();
@@ -161,6 +166,7 @@ async fn written_bytes(client: &Client, revisions: RangeInclusive<i64>) -> Resul
     let (first, last) = revisions.into_inner();
     let length = ((last - first) / SAMPLES + 1).max(SAMPLE_REVISIONS);
     let starts = (first..=last).step_by(length as usize);
+
     // The samples run concurrently, because etcd then reads its history once for all of them.
     let samples = starts.map(|start| sample(client, start, length.min(last - start + 1)));
     let all = timeout(SAMPLE_TIMEOUT, try_join_all(samples));
@@ -175,6 +181,7 @@ async fn written_bytes(client: &Client, revisions: RangeInclusive<i64>) -> Resul
 async fn sample(client: &Client, start: i64, length: i64) -> Result<f64> {
     let end = start + length.min(SAMPLE_REVISIONS);
     let mut watch = RangeWatch::open(client, KeyRange::prefix(b""), start, false).await?;
+
     // The first revision that has not been seen.
     let (mut next, mut bytes) = (start, 0.0);
     while next < end && bytes < SAMPLE_BYTES {
@@ -191,5 +198,6 @@ async fn sample(client: &Client, start: i64, length: i64) -> Result<f64> {
             }
         }
     }
+
     Ok(bytes * length as f64 / (next - start) as f64)
 }

@@ -168,6 +168,7 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
         args.output.print(&report, draw)?;
         return outcome;
     }
+
     // The marker lease of --older-than would keep every instance open.
     if args.keep_last.or(args.bump_revision).is_none() || args.defrag {
         bail!(UsageError::new(
@@ -175,6 +176,7 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
              compact by age, use the server's --auto-compaction-retention"
         ));
     }
+
     let manifest = all_tenants::list(&args.client).await?;
     all_tenants::each(&manifest, &args.output, draw, async |_| {
         run_one(&args).await
@@ -321,30 +323,37 @@ impl CompactArgs {
             None => {
                 let cert = self.client.cert.as_deref();
                 // The instances of a Raft cluster share its ID.
-                let tenant = dialer.tenant.iter().map(|it| crc32c::crc32c(it.as_bytes()));
-                let keyspace = tenant.fold(now.cluster_id.clone(), |id, it| format!("{id}-{it:x}"));
+                let tenant = dialer
+                    .tenant
+                    .iter()
+                    .map(|tenant| crc32c::crc32c(tenant.as_bytes()));
+                let keyspace =
+                    tenant.fold(now.cluster_id.clone(), |id, crc| format!("{id}-{crc:x}"));
                 default_file(&keyspace, dialer.endpoints(), cert)?
             }
         };
+
         let seconds = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
         let mut samples = Samples::load(&file, &now.cluster_id)?;
-        let last = samples.mark;
-        let has_last = has_mark(client, last).await?;
-        if !has_last {
+        let last_marker = samples.mark;
+        let has_last_marker = has_marker(client, last_marker).await?;
+        if !has_last_marker {
             // The samples belong to another keyspace, or to history that a restore has discarded.
             samples.forget_below(i64::MAX);
         }
+
         samples.record(seconds, now.revision);
         let target = samples.older_than(seconds, age);
+
         if !self.dry_run {
-            let mark = grant_marker(client, has_last).await?;
-            samples.mark = mark.unwrap_or(last);
+            let mark = grant_marker(client, has_last_marker).await?;
+            samples.mark = mark.unwrap_or(last_marker);
             samples.forget_below(target.unwrap_or_default());
             samples.save(&file)?;
             if mark.is_some() {
                 // Revoke the old marker only after saving, so that an interrupted run leaves
                 // samples with a valid marker.
-                let request = client.request(LeaseRevokeRequest { id: last });
+                let request = client.request(LeaseRevokeRequest { id: last_marker });
                 // Errors are harmless: the first run has no marker to revoke, and a leftover one
                 // expires.
                 let _ = client.lease.lease_revoke(request).await;
@@ -372,7 +381,7 @@ async fn bump(client: &Client, revisions: i64) -> Result<i64> {
 }
 
 /// Returns whether the marker lease of an earlier run still exists.
-async fn has_mark(client: &Client, mark: i64) -> Result<bool> {
+async fn has_marker(client: &Client, mark: i64) -> Result<bool> {
     let lease = client.look_up_lease(mark, false).await;
     let lease = lease.context("cannot check the marker lease of the previous run")?;
     Ok(lease.ttl > 0)
@@ -381,14 +390,14 @@ async fn has_mark(client: &Client, mark: i64) -> Result<bool> {
 /// Grants a new marker lease. Returns `None` if the keyspace is full: compaction must still
 /// proceed, so the previous marker is kept. Without a previous marker that is an error, because the
 /// next run would discard all samples.
-async fn grant_marker(client: &mut Client, has_last: bool) -> Result<Option<i64>> {
+async fn grant_marker(client: &mut Client, has_last_marker: bool) -> Result<Option<i64>> {
     let request = client.request(LeaseGrantRequest {
         id: 0,
         ttl: MARK_TTL_SECONDS,
     });
     match client.lease.lease_grant(request).await {
         Ok(granted) => Ok(Some(granted.into_inner().id)),
-        Err(status) if has_last && status.code() == Code::ResourceExhausted => Ok(None),
+        Err(status) if has_last_marker && status.code() == Code::ResourceExhausted => Ok(None),
         Err(status) => Err(status).context(
             "cannot create a marker lease for the next run (--keep-last does not need one)",
         ),
@@ -437,6 +446,7 @@ async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<O
         true => Request::new(message),
         false => client.request(message),
     };
+
     let mut kv = client.kv.clone();
     let what = format!("compacting to revision {revision}");
     match progress::waiting(what, client, kv.compact(request)).await {
@@ -453,6 +463,7 @@ async fn leader_last(dialer: &Dialer) -> Vec<&Endpoint> {
         let server = Reached::over(dialer.connect_to(endpoint).await?).await?;
         anyhow::Ok((server.role() == Role::Leader, server.status.is_learner))
     });
+
     let roles = join_all(queries).await;
     let mut endpoints: Vec<_> = roles.iter().zip(dialer.endpoints()).collect();
     endpoints.retain(|(role, _)| match role {
@@ -476,6 +487,7 @@ async fn defragment(
     if let Some(previous) = previous {
         steps::wait_for(dialer, previous).await?;
     }
+
     let url = endpoint.url();
     let mut client = dialer.connect_to(endpoint).await?;
     let before = server_state(&mut client).await?.size;
@@ -485,6 +497,7 @@ async fn defragment(
         let cause = error_message(&error);
         progress::warn(format_args!("the cluster may pause with {url}: {cause}"));
     }
+
     let seconds = steps::defragment(&client, url).await;
     Ok(Defragmented {
         endpoint: url.to_owned(),
@@ -523,9 +536,11 @@ fn draw(report: &Report) -> String {
             format!("would compact to revision {target} of {revision}; nothing was changed")
         }
     };
+
     if let Some(estimate) = &report.estimate {
         return format!("{headline}\n{}", draw_estimate(report, estimate));
     }
+
     let mut sizes = table(
         &["STEP", "ENDPOINT", "DB SIZE", "AFTER", "IN USE", "AFTER"],
         &["DB SIZE", "AFTER", "IN USE"],

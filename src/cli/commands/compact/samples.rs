@@ -45,8 +45,8 @@ impl Samples {
             Err(error) if error.kind() != ErrorKind::NotFound => {
                 return Err(error).context(format!("cannot read {}", file.display()));
             }
-            // A device such as /dev/null also reads as empty, but must not be replaced, so let
-            // parsing fail.
+            // A device such as /dev/null also reads as empty, but `save` must not replace it. So
+            // only a regular file counts as empty, and anything else fails to parse below.
             Ok(text) if !text.is_empty() || !file.is_file() => text,
             _ => {
                 return Ok(Self {
@@ -55,6 +55,7 @@ impl Samples {
                 });
             }
         };
+
         let samples: Self = serde_json::from_slice(&text).with_context(|| {
             format!(
                 "{} is not a state file of kvtool compact: use another file, or move it aside",
@@ -82,6 +83,7 @@ impl Samples {
             time: now,
             revision,
         });
+
         if self.samples.len() > SAMPLES_MAX {
             let mut index = 0;
             self.samples.retain(|_| {
@@ -111,10 +113,12 @@ impl Samples {
         if let Some(directory) = file.parent() {
             fs::create_dir_all(directory).with_context(what)?;
         }
+
         let mut name = file.as_os_str().to_owned();
         name.push(".new");
         let new = PathBuf::from(name);
         let text = serde_json::to_vec(self)?;
+
         let write = || {
             let mut written = File::create(&new)?;
             written.write_all(&text)?;
@@ -135,7 +139,7 @@ pub fn default_file(
 ) -> Result<PathBuf> {
     let directory = |name| {
         std::env::var_os(name)
-            .filter(|d| !d.is_empty())
+            .filter(|value| !value.is_empty())
             .map(PathBuf::from)
     };
     let state = directory("XDG_STATE_HOME")
@@ -145,16 +149,18 @@ pub fn default_file(
                 "--older-than needs --state FILE: neither XDG_STATE_HOME nor HOME is set",
             )
         })?;
-    let mut place = endpoints.iter().fold(0, |hash, endpoint| {
+
+    let mut source_hash = endpoints.iter().fold(0, |hash, endpoint| {
         crc32c::crc32c_append(hash, endpoint.url().as_bytes())
     });
     if let Some(cert) = cert {
         let path = std::path::absolute(cert)?;
-        place = crc32c::crc32c_append(place, path.as_os_str().as_encoded_bytes());
+        source_hash = crc32c::crc32c_append(source_hash, path.as_os_str().as_encoded_bytes());
     }
+
     Ok(state
         .join("kvtool")
-        .join(format!("compact-{cluster_id}-{place:08x}.json")))
+        .join(format!("compact-{cluster_id}-{source_hash:08x}.json")))
 }
 
 #[cfg(test)]

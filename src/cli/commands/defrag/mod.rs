@@ -100,6 +100,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
         (cluster, clients) = survey(&dialer).await?;
         step = next(&cluster, &[])?;
     }
+
     let (mut report, mut done) = (Report::default(), Vec::new());
     report.dry_run = args.dry_run;
     let full_size = cluster.full_size();
@@ -110,10 +111,11 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
                 let mut row = Row::new(&member, "planned");
                 row.after_bytes = Some(member.in_use);
                 report.members.push(row);
-                report.leader_moved_to = successor.map(|it| it.name);
+                report.leader_moved_to = successor.map(|successor| successor.name);
                 step = next(&cluster, &done)?;
                 continue;
             }
+
             let outcome = defragment(&clients[&member.id], &member, successor, &mut report).await;
             outcome.with_context(|| format!("cannot defragment member {}", member.name))?;
             let check = async || {
@@ -125,13 +127,15 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
         anyhow::Ok(())
     };
     let mut outcome = steps.await;
+
     for member in &cluster.members {
         let row = Row::new(member, reason_to_skip(member, outcome.is_ok()));
-        match report.members.iter_mut().find(|it| it.id == row.id) {
+        match report.members.iter_mut().find(|listed| listed.id == row.id) {
             Some(done) => done.after_bytes = done.after_bytes.or(row.before_bytes),
             None => report.members.push(row),
         }
     }
+
     report.nospace = "none";
     if !cluster.alarms.is_empty() {
         report.nospace = "active";
@@ -140,6 +144,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
             report.nospace = if outcome.is_ok() { "cleared" } else { "active" };
         }
     }
+
     outcome.and(args.common.output.print(&report, draw))
 }
 
@@ -162,6 +167,7 @@ async fn defragment(
         steps::transfer_leadership(&server.client, &successor).await?;
         report.leader_moved_to = Some(successor.name);
     }
+
     let mut row = Row::new(member, "defragmented");
     row.seconds = Some(steps::defragment(&server.client, &member.name).await?);
     // The response names no member, and a proxy may have failed over to another one.
@@ -170,8 +176,11 @@ async fn defragment(
     Ok(())
 }
 
+/// Clears the NOSPACE alarms if every member has space. `full_size` is the size at which a member
+/// has raised one.
 async fn clear_alarms(dialer: &Dialer, mut cluster: Cluster, full_size: Option<u64>) -> Result<()> {
-    // etcd before 3.6 has its quota only in its metrics, which may be out of reach.
+    // etcd before 3.6 has its quota only in its metrics, which may be out of reach. The size at
+    // the alarm then stands in for the quota, and a write confirms the estimate below.
     let mut is_estimate = false;
     for member in &mut cluster.members {
         if member.quota.is_none() && member.problem.is_none() {
@@ -179,9 +188,11 @@ async fn clear_alarms(dialer: &Dialer, mut cluster: Cluster, full_size: Option<u
             is_estimate = true;
         }
     }
+
     if let Some(reason) = cluster.reason_to_keep_alarms() {
         bail!(refusal(&format!("NOSPACE stays, because {reason}")));
     }
+
     alarm::disarm(&dialer.connect().await?, &cluster.alarms).await?;
     if is_estimate {
         // etcd raises the alarm again if it has no space for a lease.
@@ -200,10 +211,12 @@ fn draw(report: &Report) -> String {
     let columns = ["MEMBER", "OUTCOME", "DB SIZE", "AFTER", "SECONDS"];
     let mut members = table(&columns, &columns[2..]);
     for row in &report.members {
-        let [before, after] = [row.before_bytes, row.after_bytes].map(|it| or_dash(it.map(bytes)));
-        let seconds = or_dash(row.seconds.map(|it| format!("{it:.1}")));
+        let [before, after] =
+            [row.before_bytes, row.after_bytes].map(|size| or_dash(size.map(bytes)));
+        let seconds = or_dash(row.seconds.map(|seconds| format!("{seconds:.1}")));
         members.add_row([row.name.clone(), row.outcome.into(), before, after, seconds]);
     }
+
     let mut text = members.draw();
     if let Some(name) = &report.leader_moved_to {
         let verb = if report.dry_run { "would be" } else { "is now" };

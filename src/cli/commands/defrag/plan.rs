@@ -23,7 +23,8 @@ pub(super) struct Member {
 impl Member {
     /// Returns whether a twentieth of the quota is free. With less, NOSPACE would soon return.
     fn has_space(&self) -> bool {
-        self.quota.is_some_and(|it| self.size <= it - it / 20)
+        self.quota
+            .is_some_and(|quota| self.size <= quota - quota / 20)
     }
 }
 
@@ -69,11 +70,12 @@ impl Cluster {
         min_percent: u64,
         is_forced: bool,
     ) -> Result<Option<Step>, Obstacle> {
-        if (self.alarms.iter()).any(|it| it.alarm() == AlarmType::Corrupt) {
+        if (self.alarms.iter()).any(|alarm| alarm.alarm() == AlarmType::Corrupt) {
             return Err(Obstacle::Corrupt);
         }
+
         let mut healthy = Vec::new();
-        for member in self.members.iter().filter(|it| !it.is_learner) {
+        for member in self.members.iter().filter(|member| !member.is_learner) {
             let (name, is_done) = (member.name.clone(), done.contains(&member.id));
             match member.problem.clone() {
                 Some(problem) if is_done => return Err(Obstacle::NotRecovered(name, problem)),
@@ -83,13 +85,16 @@ impl Cluster {
             }
         }
         healthy.first().ok_or(Obstacle::NoMember)?;
-        let is_due = |it: &&Member| {
-            let least = GAIN_BYTES_MIN.max(it.size / 100 * min_percent);
-            let gains = min_percent == 0 || it.size.saturating_sub(it.in_use) >= least;
-            // etcd updates the size in use only with later writes, which NOSPACE rejects.
-            !done.contains(&it.id) && (gains || !self.alarms.is_empty())
+
+        let is_due = |member: &&Member| {
+            let least = GAIN_BYTES_MIN.max(member.size / 100 * min_percent);
+            let gains = min_percent == 0 || member.size.saturating_sub(member.in_use) >= least;
+            // etcd updates the size in use only with later writes, which NOSPACE rejects. So the
+            // gain is unknown during an alarm, and every member is due.
+            !done.contains(&member.id) && (gains || !self.alarms.is_empty())
         };
-        healthy.sort_by_key(|it| it.is_leader);
+
+        healthy.sort_by_key(|member| member.is_leader);
         let due = healthy.into_iter().find(is_due);
         Ok(due.map(|member| (member.clone(), self.successor(member.id))))
     }
@@ -107,14 +112,16 @@ impl Cluster {
     /// Returns why the NOSPACE alarms must stay, unless every member is known to have space.
     pub(super) fn reason_to_keep_alarms(&self) -> Option<String> {
         let unsure = "if every member has space, run `kvtool alarm disarm <connection flags>`";
-        let is_member = |id| self.members.iter().any(|it| it.id == id);
-        // The fence of a standby begins with such an alarm.
-        if !self.alarms.iter().all(|it| is_member(it.member_id)) {
+        let is_member = |id| self.members.iter().any(|member| member.id == id);
+        // `kvtool promote` begins to fence a cluster with an alarm that names no member. Clearing
+        // that alarm would let this cluster accept writes again.
+        if !self.alarms.iter().all(|alarm| is_member(alarm.member_id)) {
             return Some(format!(
                 "no current member has raised it: unless a standby is being promoted, and {unsure}"
             ));
         }
-        let full = self.members.iter().find(|it| !it.has_space())?;
+
+        let full = self.members.iter().find(|member| !member.has_space())?;
         let (name, size) = (&full.name, bytes(full.size));
         Some(match full.quota.map(bytes) {
             None => format!("the free space of member {name} is unknown: {unsure}"),

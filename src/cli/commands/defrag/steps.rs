@@ -18,6 +18,7 @@ const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) async fn prepare(dialer: &Dialer, client: &Client) -> Result<()> {
     let id = Reached::over(client.clone()).await?.id;
     let (cluster, servers) = survey(dialer).await?;
+
     for member in cluster.members.iter().filter(|member| !member.is_learner) {
         if let Some(problem) = &member.problem {
             progress::warn(format_args!(
@@ -26,6 +27,7 @@ pub(crate) async fn prepare(dialer: &Dialer, client: &Client) -> Result<()> {
             ));
         }
     }
+
     if let Some(leader) = servers.values().find(|server| server.id == id)
         && let Some(successor) = cluster.successor(id.member)
     {

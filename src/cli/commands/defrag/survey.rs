@@ -25,6 +25,7 @@ pub(super) async fn refresh_sizes(dialer: &Dialer) -> Result<()> {
     let grant = client.request(LeaseGrantRequest { id: 0, ttl: 60 });
     let id = client.lease.lease_grant(grant).await?.into_inner().id;
     sleep(COMMIT_TIME).await;
+
     let revoke = client.request(LeaseRevokeRequest { id });
     client.lease.lease_revoke(revoke).await?;
     sleep(COMMIT_TIME).await;
@@ -40,9 +41,11 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     if status.leader == 0 {
         return Err(Error::NoLeader).context("the cluster is unavailable");
     }
+
     let (list, alarms) = tokio::try_join!(survey::list(&client), alarm::list(&client))?;
     let found = Survey::take(dialer, list, Duration::MAX).await.members;
     let probes = join_all(found.iter().map(|member| probe(dialer, member))).await;
+
     let (mut members, mut clients) = (Vec::new(), HashMap::new());
     for (found, probed) in found.into_iter().zip(probes) {
         let entry = found.listed;
@@ -58,10 +61,15 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
         };
         members.push(member);
     }
-    // All voters have the same data, but some may not have finished the last compaction.
-    let voters = members.iter().filter(|it| !it.is_learner && it.in_use > 0);
-    let in_use = voters.map(|it| it.in_use).min().unwrap_or_default();
-    members.iter_mut().for_each(|it| it.in_use = in_use);
+
+    // All voters have the same data, but some may not have finished the last compaction. So the
+    // smallest size in use is the best estimate for every member.
+    let voters = members
+        .iter()
+        .filter(|member| !member.is_learner && member.in_use > 0);
+    let in_use = voters.map(|member| member.in_use).min().unwrap_or_default();
+    members.iter_mut().for_each(|member| member.in_use = in_use);
+
     members.sort_by(|a, b| a.name.cmp(&b.name));
     Ok((Cluster { members, alarms }, clients))
 }
@@ -81,6 +89,7 @@ async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     if !status.is_learner {
         catch_up(client).await?;
     }
+
     let mut quota = status.db_size_quota;
     let metrics = Metrics::of_member(client.endpoint(), id.member);
     // etcd before 3.6 has its quota only in its metrics.
@@ -89,6 +98,7 @@ async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     {
         quota = (metrics.sum("etcd_server_quota_backend_bytes")).unwrap_or_default() as i64;
     }
+
     Ok(Member {
         is_leader: server.role() == Role::Leader && client.is_etcd().await,
         size: status.db_size.max(0) as u64,

@@ -80,6 +80,7 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
             .unwrap_or_else(|| (OTHER.to_owned(), String::new()));
         pairs.entry(pair).or_default().add(sums);
     };
+
     let mut largest = Largest::new(args.top.into());
     let mut rewritten = Largest::new(args.top.into());
     let head = reader.keys(|kv| {
@@ -94,6 +95,7 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
         rewritten.rank(&kv.key, sums.writes);
     });
     let head = head.await?;
+
     let version = |history_bytes| Sums {
         history_bytes,
         versions: 1,
@@ -102,7 +104,9 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
     let history_from = match source.is_kine().await? {
         // The history of kine cannot be read, so only the live versions are counted.
         true => {
-            pairs.values_mut().for_each(|it| it.versions = it.objects);
+            pairs
+                .values_mut()
+                .for_each(|sums| sums.versions = sums.objects);
             head.revision
         }
         false => {
@@ -111,10 +115,12 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
         }
     };
     reader.finish(head.revision)?;
+
     // The retained versions include the live ones.
     for sums in pairs.values_mut() {
         sums.history_bytes = sums.history_bytes.saturating_sub(sums.bytes);
     }
+
     if pairs.keys().all(|(resource, _)| resource == OTHER) {
         progress::warn(format_args!(
             "no key under {} is that of a Kubernetes object: check the source, --prefix and \
@@ -122,6 +128,7 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
             args.etcd_prefix
         ));
     }
+
     let mut total = Sums::default();
     pairs.values().for_each(|sums| total.add(*sums));
     let rewritten = rewritten
@@ -161,6 +168,7 @@ fn rows(
         );
         groups.entry(name).or_default().add(*sums);
     }
+
     let mut groups = Vec::from_iter(groups);
     groups.sort_by_key(|(_, sums)| {
         Reverse(match args.sort {
@@ -172,6 +180,7 @@ fn rows(
             Sort::Prefix => 0,
         })
     });
+
     let first = groups.into_iter().take(args.groups as usize);
     let rows = first.map(|((resource, namespace), sums)| Row {
         resource: resource.cloned(),
@@ -187,6 +196,7 @@ fn draw(report: &Report) -> String {
         [] => "-".to_owned(),
         name => printable(name, NAME_CHARS_MAX),
     };
+
     let total = report.total;
     let mut tables = Vec::new();
     for (names, rows) in [
@@ -209,6 +219,7 @@ fn draw(report: &Report) -> String {
         }
         tables.push(drawn);
     }
+
     let mut largest = table(&["BYTES", "LARGEST OBJECTS"], &["BYTES"]);
     for object in &report.largest {
         largest.add_row([bytes(object.bytes), shown(object.key.bytes())]);
@@ -218,6 +229,7 @@ fn draw(report: &Report) -> String {
         rewritten.add_row([object.writes.to_string(), shown(object.key.bytes())]);
     }
     tables.extend([largest, rewritten]);
+
     let mut text = String::new();
     for drawn in tables {
         text += &format!("{}\n\n", drawn.draw().trim_end());

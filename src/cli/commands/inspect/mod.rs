@@ -197,17 +197,20 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     if args.raw.raw {
         return raw::run(&args.raw, &args.source, &args.output).await;
     }
+
     let source = Source::open(
         &args.source.location()?.at_revision(args.rev),
         HashCheck::Skip,
     )
     .await?;
     source.warn_of_others().await;
+
     let page = args
         .html
         .as_ref()
         .map(|path| KeyspacePage::new(path, args.separator));
     let page = page.transpose()?;
+
     let snapshot = match args.kubernetes || args.versions {
         true => source.for_history().await?,
         false => None,
@@ -220,6 +223,7 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     if args.kubernetes {
         return kubernetes::run(reader).await;
     }
+
     let naming = Naming {
         prefix_len: args.prefix.len(),
         depth: args.depth.into(),
@@ -232,6 +236,7 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         largest.add(kv);
     });
     let head = head.await?;
+
     let history_from = match args.versions {
         true => Some(
             reader
@@ -241,12 +246,14 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         false => None,
     };
     reader.finish(head.revision)?;
+
     if let (Some(length), Source::Server(server)) = (args.growth, &source) {
         watch(&server.connect().await?, args.range(), length, &mut groups).await?;
     }
+
     // Always include the requested fields, even when they are zero, so that scripts can rely on
     // them.
-    let whole = |mut sums: Group| {
+    let with_requested_fields = |mut sums: Group| {
         if args.versions {
             sums.versions.get_or_insert_default();
             sums.history_bytes = Some(sums.total_bytes() - sums.bytes());
@@ -256,7 +263,8 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         }
         sums
     };
-    let total = whole(groups.total());
+
+    let total = with_requested_fields(groups.total());
     let (list, other_groups, other) = groups.finish();
     let mut report = Report {
         endpoint: source.name(),
@@ -268,14 +276,15 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
             .into_iter()
             .map(|(prefix, sums)| Row {
                 prefix: Name::new("prefix", prefix),
-                sums: whole(sums),
+                sums: with_requested_fields(sums),
             })
             .collect(),
         other_groups,
-        other: whole(other),
+        other: with_requested_fields(other),
         largest: Large::list(largest),
     };
     sort(&mut report.groups, args.sort);
+
     args.output.print(&report, draw)
 }
 
@@ -305,6 +314,7 @@ impl Reader<'_> {
         if let Some(count) = records.head.count {
             bar.set_length(count);
         }
+
         while let Some(batch) = records.next().await? {
             batch.iter().for_each(&mut visit);
             if let Some(page) = page {
@@ -313,6 +323,7 @@ impl Reader<'_> {
             bar.inc(batch.len() as u64);
         }
         bar.finish_and_clear();
+
         if source.is_kine().await? {
             progress::warn("kine does not count writes, so WRITES counts at most two for each key");
         }
@@ -356,6 +367,7 @@ async fn watch(
             }
         }
     };
+
     let what = format!("watching for {}", humantime::format_duration(length));
     let result = progress::waiting(what, client, tokio::time::timeout(length, changes)).await;
     // The timeout is the normal outcome. Only an error ends the watch earlier.
@@ -388,6 +400,7 @@ fn draw(report: &Report) -> String {
     if report.seconds_watched.is_some() {
         columns.extend(["PUTS/S", "DELETES/S", "KEYS/S", "WRITTEN/S", "GROWTH/S"]);
     }
+
     let mut drawn = table(&columns, &columns[1..]);
     for row in &report.groups {
         drawn.add_row(cells(name(&row.prefix), &row.sums, report));
@@ -397,6 +410,7 @@ fn draw(report: &Report) -> String {
         drawn.add_row(cells(name, &report.other, report));
     }
     drawn.add_row(cells("(all)".to_owned(), &report.total, report));
+
     let mut text = format!("{}\n", drawn.draw().trim_end());
     if !report.largest.is_empty() {
         let mut largest = table(&["BYTES", "LARGEST KEYS"], &["BYTES"]);
@@ -405,6 +419,7 @@ fn draw(report: &Report) -> String {
         }
         text += &format!("\n{}\n", largest.draw().trim_end());
     }
+
     text += &format!("\nread at revision {}", report.revision);
     if let Some(from) = report.history_from {
         text += &format!(", history kept from revision {from}");
@@ -430,10 +445,12 @@ fn cells(name: String, sums: &Group, report: &Report) -> Vec<String> {
         sums.writes.to_string(),
         sums.leased_keys.to_string(),
     ];
+
     if report.history_from.is_some() {
         cells.push(sums.versions.unwrap_or_default().to_string());
         cells.push(bytes(sums.history_bytes.unwrap_or_default()));
     }
+
     if let Some(seconds) = report.seconds_watched {
         let growth = sums.growth.clone().unwrap_or_default();
         let rate = |count: f64| format!("{:.1}", count / seconds);

@@ -81,6 +81,7 @@ impl Group {
                 0
             }
         };
+
         growth.written_bytes += after;
         growth.bytes += after as i64 - before as i64;
         growth.keys += i64::from(after > 0) - i64::from(before > 0);
@@ -93,6 +94,7 @@ impl Group {
         self.writes += other.writes;
         self.leased_keys += other.leased_keys;
         self.retained_bytes += other.retained_bytes;
+
         if let Some(versions) = other.versions {
             *self.versions.get_or_insert_default() += versions;
         }
@@ -222,15 +224,17 @@ impl Groups {
         if self.groups.len() <= self.groups_max {
             return;
         }
+
         let mut sizes: Vec<u64> = self.groups.values().map(Group::total_bytes).collect();
         sizes.sort_unstable_by_key(|size| Reverse(*size));
         let smallest_kept = sizes[self.groups_max - 1];
         let larger = sizes.iter().filter(|size| **size > smallest_kept).count();
-        let mut room = self.groups_max - larger;
+        let mut ties_to_keep = self.groups_max - larger;
+
         self.groups.retain(|name, group| {
             let is_kept = match group.total_bytes().cmp(&smallest_kept) {
-                Ordering::Equal if room > 0 => {
-                    room -= 1;
+                Ordering::Equal if ties_to_keep > 0 => {
+                    ties_to_keep -= 1;
                     true
                 }
                 order => order == Ordering::Greater,

@@ -78,6 +78,7 @@ async fn inspect(store: &Store, only: Option<&str>, count: bool) -> Result<Repor
     if let Some(only) = only.filter(|_| found.is_empty()) {
         bail!("the store has no instance {only}");
     }
+
     for (instance, prefix) in found {
         let layout = Layout::new(prefix);
         let mut subspaces = Vec::with_capacity(SUBSPACES.len());
@@ -113,6 +114,7 @@ async fn measure(
             return Ok((None, estimate));
         }
     }
+
     let (mut keys, mut bytes, mut attempts) = (0, 0, 0);
     let mut view = store.view(Consistency::Linearizable).await?;
     loop {
@@ -165,6 +167,7 @@ fn draw(report: &Report) -> String {
                 .to_owned(),
             ]);
         }
+
         let is_exact = instance
             .subspaces
             .iter()

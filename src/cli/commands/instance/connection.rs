@@ -58,8 +58,12 @@ impl Common {
         if is_control || self.client.cert.is_none() {
             return Ok(vec![self.connect().await?]);
         }
+
         let dialer = Dialer::new(&self.client)?.for_tenant(None);
-        let clients = dialer.endpoints().iter().map(|it| dialer.connect_to(it));
+        let clients = dialer
+            .endpoints()
+            .iter()
+            .map(|endpoint| dialer.connect_to(endpoint));
         let (mut transports, mut errors) = (Vec::new(), Vec::new());
         for client in join_all(clients).await {
             match client {
@@ -67,6 +71,7 @@ impl Common {
                 Err(error) => errors.push(error),
             }
         }
+
         if transports.is_empty() && !errors.is_empty() {
             return Err(errors.swap_remove(0));
         }
@@ -88,6 +93,7 @@ impl Common {
                 format!("{url} is not a control URL: use unix://PATH or http://127.0.0.1:PORT");
             return Err(UsageError::new(message).into());
         }
+
         let connected = match Endpoint::from_shared(url.to_string()) {
             Ok(endpoint) => {
                 endpoint

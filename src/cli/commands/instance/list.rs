@@ -98,7 +98,10 @@ pub(super) async fn run(common: &Common) -> Result<()> {
 }
 
 fn is_open(tenant: &Tenant) -> bool {
-    tenant.instance.as_ref().is_some_and(|it| it.open)
+    tenant
+        .instance
+        .as_ref()
+        .is_some_and(|instance| instance.open)
 }
 
 /// Lists the instances of a server that is older than 0.3.0.
@@ -108,8 +111,11 @@ async fn list_of_older(common: &Common) -> Result<()> {
         .await?
         .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
     let listed = service.list(common.request(ListRequest {})).await;
+
     let instances = listed.map_err(explain)?.into_inner().instances.into_iter();
-    let instances = instances.map(|it| row(it, None, None)).collect();
+    let instances = instances
+        .map(|instance| row(instance, None, None))
+        .collect();
     common.output.print(&Report { instances }, draw)
 }
 
@@ -157,6 +163,7 @@ fn draw(report: &Report) -> String {
             .iter()
             .fold(or_dash(value), |value, limit| format!("{value} of {limit}"))
     };
+
     let mut rows = Vec::from_iter(&report.instances);
     rows.sort_by(|a, b| a.load.unwrap_or_default().rank(&b.load.unwrap_or_default()));
     for row in rows {
@@ -177,14 +184,17 @@ fn draw(report: &Report) -> String {
             or_dash(row.keys.map(|keys| keys.to_string())),
             limited(row.size_bytes.map(bytes), row.quota_bytes.map(bytes)),
             limited(
-                row.load.map(|it| format!("{:.0}", it.calls_per_second)),
-                row.requests_per_second.map(|it| it.to_string()),
+                row.load.map(|load| format!("{:.0}", load.calls_per_second)),
+                row.requests_per_second.map(|limit| limit.to_string()),
             ),
             limited(
-                row.load.map(|it| bytes(it.written_bytes_per_second)),
+                row.load.map(|load| bytes(load.written_bytes_per_second)),
                 row.write_bytes_per_second.map(bytes),
             ),
-            or_dash(row.load.map(|it| format!("{:.0}", it.refusals_per_second))),
+            or_dash(
+                row.load
+                    .map(|load| format!("{:.0}", load.refusals_per_second)),
+            ),
         ]);
     }
     table.draw()

@@ -210,7 +210,7 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
             let exists = if_not_exists
                 && made
                     .as_ref()
-                    .is_err_and(|it| it.code() == Error::InstanceExists.code());
+                    .is_err_and(|status| status.code() == Error::InstanceExists.code());
             if exists {
                 let unchanged = AllowRequest {
                     name,
@@ -246,14 +246,16 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
                     &name,
                 )?;
             }
+
             let mut client = common.instances().await?;
             let request = DeleteRequest { name: name.clone() };
             let deleted = client.delete(common.request(request)).await;
             unwrap_response(deleted, &format!("{name} was not deleted"))?;
+
             let deleted = Deleted { deleted: name };
             common
                 .output
-                .print(&deleted, |it| format!("deleted {}", it.deleted))
+                .print(&deleted, |report| format!("deleted {}", report.deleted))
         }
     }
 }
@@ -265,12 +267,14 @@ async fn create_in_store(name: String, fdb: &FdbArgs, if_not_exists: bool) -> Re
         BlockCache::default(),
     )
     .await?;
+
     if !open::is_stored(&store, &name).await? {
         let layout = Layout::new(store.instance_prefix(&name).await.map_err(Error::from)?);
         open::create(&store, &name, &layout, None).await?;
     } else if !if_not_exists {
         return Err(Status::from(Error::InstanceExists).into());
     }
+
     let revision = catalog::find(&store, &name).await?.revision;
     Ok(Instance {
         name,
@@ -316,14 +320,14 @@ fn or_default(
 
 impl LimitArgs {
     fn to_proto(&self) -> Allowance {
-        let bound = |value: Option<LimitValue>| match value {
-            Some(LimitValue::Explicit(bound)) => Some(bound),
+        let explicit = |value: Option<LimitValue>| match value {
+            Some(LimitValue::Explicit(value)) => Some(value),
             Some(LimitValue::Default) | None => None,
         };
         Allowance {
-            size_bytes: bound(self.size),
-            requests_per_second: bound(self.requests),
-            write_bytes_per_second: bound(self.write_bytes),
+            size_bytes: explicit(self.size),
+            requests_per_second: explicit(self.requests),
+            write_bytes_per_second: explicit(self.write_bytes),
         }
     }
 }

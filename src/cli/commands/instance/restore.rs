@@ -126,6 +126,7 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
         Some(file) => crate::server::takeover::hold_stopped(file)?,
         None => None,
     };
+
     let (manifest, transport) = (source.manifest().await?, args.common.connect().await?);
     let restore = async |name: &str, from: Option<&str>| {
         let recorded = from.and_then(|from| manifest.as_ref()?.tenants.get(from));
@@ -135,12 +136,13 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
             may_replace: args.replace,
             bump: args.bump_revision.unwrap_or(prepared.bump),
             is_default_bump: args.bump_revision.is_none(),
-            settings: recorded.map(|it| it.settings()),
+            settings: recorded.map(|recorded| recorded.settings()),
             total_bytes: prepared.bytes,
             ..RestoreTenantRequest::default()
         };
         upload(transport.clone(), first, prepared).await
     };
+
     if let Some(name) = &args.name {
         let has_name = manifest.is_some() || source.has_tenant(name).await?;
         let from = tenant::selected().or(has_name.then(|| name.clone()));
@@ -149,6 +151,7 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
             .output
             .print(&restore(name, from.as_deref()).await?, draw);
     }
+
     let Some(manifest) = manifest.clone() else {
         bail!(UsageError::new(format!(
             "the source has no {MANIFEST}, so it was not made with --all-tenants"
@@ -164,15 +167,18 @@ fn without_others(mut manifest: Manifest, time_ms: i64) -> Result<Manifest> {
     let later = manifest
         .tenants
         .iter()
-        .filter(|(_, it)| it.is_later_than(time_ms));
+        .filter(|(_, recorded)| recorded.is_later_than(time_ms));
     let later = Vec::from_iter(later.map(|(name, _)| name.clone()));
-    manifest.tenants.retain(|_, it| !it.is_later_than(time_ms));
+    manifest
+        .tenants
+        .retain(|_, recorded| !recorded.is_later_than(time_ms));
     if !later.is_empty() {
         progress::warn(format_args!(
             "the instances {} are left out, because they were created later",
             some_of(&later)
         ));
     }
+
     let mut deleted = Vec::new();
     manifest.tenants.retain(|name, recorded| {
         let is_deleted = recorded.deleted_ms.is_some_and(|at| at <= time_ms);
@@ -193,6 +199,7 @@ fn without_others(mut manifest: Manifest, time_ms: i64) -> Result<Manifest> {
             some_of(&deleted)
         ));
     }
+
     match manifest.tenants.is_empty() {
         true => bail!(UsageError::new("the source has no tenant to restore")),
         false => Ok(manifest),
@@ -219,7 +226,8 @@ impl Source<'_> {
             Self::Snapshot(directory) => {
                 let (path, mut bytes) = (directory.join(MANIFEST), Vec::new());
                 let read = |file: File| file.take(MANIFEST_BYTES_MAX).read_to_end(&mut bytes);
-                let failed = |it| UsageError::new(format!("cannot read {}: {it}", path.display()));
+                let failed =
+                    |error| UsageError::new(format!("cannot read {}: {error}", path.display()));
                 File::open(&path).and_then(read).map_err(failed)?;
                 Manifest::decode(&bytes).map(Some)
             }
@@ -264,6 +272,7 @@ impl Source<'_> {
                     crate::upstream::snapshot::open(&path, skip_hash_check)
                 });
                 let (_, bytes, file) = opening.await??;
+
                 let bump = if tenant.is_some() { BUMP_MARGIN } else { 0 };
                 Ok(Prepared {
                     description,
@@ -277,6 +286,7 @@ impl Source<'_> {
                 let (archive, target) = (archive.of_tenant(tenant), args.at.unwrap_or_default());
                 let file = crate::input::TemporaryFile::new(Path::new(""))?.file;
                 let (identities, output) = (args.identities.load()?, file.try_clone()?);
+
                 let restored =
                     backup::restore::restore(archive, identities, args.timeline, target, output);
                 let restored = restored.await?;
@@ -304,13 +314,14 @@ async fn upload(
     } = prepared;
     let (name, bar) = (some_of(&[&first.name]), progress::sized("uploading"));
     let shown = bar.clone();
+
     // After a failed read, the server refuses the snapshot because it is too short.
     let chunks = (0..bytes)
         .step_by(CHUNK_BYTES as usize)
         .map_while(move |at| {
             let mut blob = vec![0; CHUNK_BYTES.min(bytes - at) as usize];
             file.read_exact_at(&mut blob, at)
-                .inspect_err(|it| progress::warn(it))
+                .inspect_err(|error| progress::warn(error))
                 .ok()?;
             progress::advance(&shown, at + blob.len() as u64, bytes);
             if shown.position() == bytes {
@@ -321,10 +332,12 @@ async fn upload(
                 ..RestoreTenantRequest::default()
             })
         });
+
     let messages = stream::iter([first]).chain(stream::iter(chunks));
     let response = tenants_client(transport).restore_tenant(messages).await;
     bar.finish_and_clear();
-    let exists = |it: &Status| it.message() == Error::InstanceExists.to_string();
+
+    let exists = |status: &Status| status.message() == Error::InstanceExists.to_string();
     let undone = match response.as_ref().is_err_and(exists) {
         true => {
             format!("{name} has data, which only --replace discards: save a snapshot of it first")

@@ -64,11 +64,13 @@ impl KeyspacePage {
             retained: 0,
         };
         self.tree.add(key, sums);
+
         let bits = value_bytes.max(16).next_power_of_two().ilog2();
         self.sizes
             .entry(1 << bits.next_multiple_of(2))
             .or_default()
             .add(sums);
+
         self.largest.add(sums.bytes, key, sums);
         self.most_written.add(sums.writes, key, sums);
     }
@@ -93,6 +95,7 @@ impl KeyspacePage {
             self.page.section(&heading, "There are no keys.", []);
             return self.page.write();
         }
+
         let mut root = item(Vec::new(), &self.tree.root, total);
         if root.children.is_empty() {
             // A panel shows only the children of its item, so a single key needs a parent.
@@ -105,6 +108,7 @@ impl KeyspacePage {
              zoom in, and the path above to zoom out.",
             [treemap::draw(&root, HEATS)],
         );
+
         let by_size = |weight: fn(&Sums) -> u64, column: &str, text: fn(u64) -> String| {
             let rows = self.sizes.iter().map(|(limit, sums)| {
                 let cells = vec![format!("up to {}", bytes(*limit)), text(weight(sums))];
@@ -118,9 +122,11 @@ impl KeyspacePage {
         ];
         let text = "How many keys have values of each size, and how much space they take.";
         self.page.section("Value sizes", text, figures);
+
         let text = "The size of each key with its current value.";
         self.page
             .section("Largest keys", text, [self.largest.table()]);
+
         let text = "The keys with the most writes since their creation. Each write is stored until \
                     it is compacted.";
         self.page
@@ -131,10 +137,10 @@ impl KeyspacePage {
 
 impl Ranking {
     fn add(&mut self, score: u64, key: &[u8], sums: Sums) {
-        let place = self.0.partition_point(|(higher, ..)| *higher >= score);
-        if place < RANKED_KEYS {
+        let index = self.0.partition_point(|(higher, ..)| *higher >= score);
+        if index < RANKED_KEYS {
             self.0
-                .insert(place, (score, printable(key, NAME_CHARS_MAX), sums));
+                .insert(index, (score, printable(key, NAME_CHARS_MAX), sums));
             self.0.truncate(RANKED_KEYS);
         }
     }
@@ -152,19 +158,26 @@ impl Ranking {
 
 /// Converts a node to a treemap item. A prefix that has only one continuation is joined with it.
 fn item(mut name: Vec<u8>, mut node: &Node, total: Sums) -> Item {
-    while let Some((segment, only)) = node.children.iter().find(|(_, it)| it.sums == node.sums) {
+    while let Some((segment, only)) = node
+        .children
+        .iter()
+        .find(|(_, child)| child.sums == node.sums)
+    {
         name.extend_from_slice(segment);
         node = only;
     }
+
     let mut largest = Vec::from_iter(&node.children);
     largest.sort_unstable_by_key(|&(segment, child)| (Reverse(child.sums.total()), segment));
     largest.truncate(TILES_MAX);
+
     let mut shown = Sums::default();
     let mut children = Vec::new();
     for (segment, child) in largest {
         shown.add(child.sums);
         children.push(item(segment.to_vec(), child, total));
     }
+
     if !children.is_empty() && shown.total() < node.sums.total() {
         let others = Sums {
             keys: node.sums.keys - shown.keys,
@@ -175,6 +188,7 @@ fn item(mut name: Vec<u8>, mut node: &Node, total: Sums) -> Item {
         children.push(leaf("(others)".to_owned(), others, total));
         children.sort_by_key(|child| Reverse(child.weight));
     }
+
     let name = match name.is_empty() {
         true => "(all keys)".to_owned(),
         false => printable(&name, NAME_CHARS_MAX),
@@ -195,6 +209,7 @@ fn leaf(name: String, sums: Sums, total: Sums) -> Item {
         1 => format!("1 {thing}"),
         count => format!("{count} {thing}s"),
     };
+
     let writes_per_key = sums.writes / sums.keys.max(1);
     Item {
         name,

@@ -58,6 +58,7 @@ impl Tree {
                 .take(DEPTH_MAX);
             segments.map(|segment| &segment[..segment.len().min(SEGMENT_BYTES_MAX)])
         };
+
         let mut node = &mut self.root;
         node.sums.add(sums);
         for segment in path() {
@@ -67,6 +68,7 @@ impl Tree {
             });
             node.sums.add(sums);
         }
+
         if self.nodes > NODES_MAX {
             let mut sizes = Vec::with_capacity(self.nodes);
             self.root.collect_sizes(&mut sizes);

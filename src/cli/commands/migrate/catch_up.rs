@@ -19,6 +19,7 @@ pub async fn catch_up(
     if first == wanted {
         return Ok(());
     }
+
     let bar = progress::counted("catching up", "revisions");
     let show = |at: i64| progress::advance(&bar, at.abs_diff(first), wanted.abs_diff(first));
     let mut feed = Feed::open(source, mirror).await?;
@@ -48,6 +49,7 @@ pub fn with_remedy(error: anyhow::Error) -> anyhow::Error {
     let Some(cause) = error.downcast_ref::<SourceError>() else {
         return error;
     };
+
     let remedy = match (cause.root(), cause.mismatch()) {
         (SourceError::HistoryGone(_), _) => {
             "rerun with --anew, which discards this copy and its history, or with a new target, \

@@ -57,6 +57,7 @@ impl CutOver {
             () = signals.next() => self.is_following.get(),
             Some(_) = OptionFuture::from(hangup.as_mut().map(Signal::recv)) => false,
         };
+
         self.is_signalled.set(is_cut_over);
         match is_cut_over {
             true => Ok(()),
@@ -82,6 +83,7 @@ pub async fn follow(
         "following {}: to cut over, stop its writers and press Ctrl-C or send SIGTERM",
         source.client.url()
     ));
+
     let mut lag = LagLine::new();
     let mut result = stay_caught_up(source, target, mirror, cut_over, &mut lag).await;
     // The previous failure, which is not reported again.
@@ -99,12 +101,14 @@ pub async fn follow(
                 .suspend(|| progress::note(format_args!("{message}; trying again")));
             reported = message;
         }
+
         backoff.pause().await;
         result = match source.fail_over().await {
             Ok(()) => stay_caught_up(source, target, mirror, cut_over, &mut lag).await,
             failed => failed,
         };
     }
+
     cut_over.is_following.set(false);
     result
 }
@@ -121,6 +125,7 @@ async fn stay_caught_up(
     let (mut newest, mut written_at) = (0, Instant::now());
     let (mut leases_at, mut users_at) = (Instant::now(), Instant::now());
     let mut checked_at = Instant::now();
+
     while !cut_over.is_signalled() {
         if checked_at.elapsed() > timers::SOURCE_CHECK_INTERVAL.get() {
             source.check_health(mirror.revision()).await?;
@@ -134,9 +139,11 @@ async fn stay_caught_up(
             copy_users(source, target, mirror, false).await?;
             users_at = Instant::now();
         }
+
         let asked_at = Instant::now();
         let wanted = source.revision().await?;
         check_not_ahead(mirror.revision(), wanted)?;
+
         if wanted != newest {
             (newest, written_at) = (wanted, Instant::now());
         }
@@ -144,11 +151,12 @@ async fn stay_caught_up(
         if cut_over.quiet.is_some_and(|enough| quiet >= enough) {
             break;
         }
+
         lag.show(mirror.revision(), wanted, quiet);
         // The lag at each poll is the usual measure. Only a long catch-up needs more updates.
-        let show = |has| {
+        let show = |copied| {
             if asked_at.elapsed() > LONG_CATCH_UP {
-                lag.show(has, wanted, Duration::ZERO);
+                lag.show(copied, wanted, Duration::ZERO);
             }
         };
         advance(&mut feed, source, target, mirror, wanted, show).await?;
@@ -171,8 +179,11 @@ impl LagLine {
         }
     }
 
-    fn show(&mut self, has: i64, wanted: i64, quiet: Duration) {
-        let mut text = format!("copied revision {has}, lag {} revisions", wanted - has);
+    fn show(&mut self, copied: i64, wanted: i64, quiet: Duration) {
+        let mut text = format!(
+            "copied revision {copied}, lag {} revisions",
+            wanted - copied
+        );
         if quiet.as_secs() > 0 {
             text += &format!(", no writes for {} s", quiet.as_secs());
         }

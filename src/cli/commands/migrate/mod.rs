@@ -137,12 +137,14 @@ pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     if args.all.is_set()? {
         return run_all(&args).await;
     }
+
     let dialer = Dialer::new(&args.client)?;
     let target = args.target.clone().backend()?;
     if args.dry_run {
         let plan = interruptible(make_plan(&args, &dialer, target)).await?;
         return args.output.print(&plan, plan::draw);
     }
+
     let report = copy(&args, &dialer, target, None).await?;
     args.output.print(&report, draw)?;
     if args.follow && report.source_revision > report.revision {
@@ -158,6 +160,7 @@ async fn run_all(args: &MigrateArgs) -> Result<()> {
             "--all-tenants conflicts with --follow: run the command again to copy the new writes"
         ));
     }
+
     let (backend, _) = args.target.clone().backend()?;
     let manifest = all_tenants::list(&args.client).await?;
     let target = |name: &str| (backend.clone(), name.to_owned());
@@ -176,6 +179,7 @@ async fn run_all(args: &MigrateArgs) -> Result<()> {
         ))
         .await;
     }
+
     let copy_one = async |name: &str| {
         let (dialer, settings) = (
             Dialer::new(&args.client)?,
@@ -220,6 +224,7 @@ async fn copy(
         compare: !args.skip_hash_check,
         anew: args.anew,
     };
+
     // A complete copy is kept even if a later step fails.
     let is_complete = Cell::new(false);
     let copying = async {
@@ -242,6 +247,7 @@ async fn copy(
         result = interruption => result,
         copied = copying => copied,
     };
+
     let closed = target.close(is_complete.get()).await;
     let report = copied.map_err(with_remedy)?;
     closed.map(|()| report)
@@ -279,10 +285,13 @@ impl Migration<'_> {
         self.source.reconnect().await?;
         // Download first, so that the old copy survives if the download fails.
         let snapshot = self.source.snapshot(&self.target.temp_dir).await?;
+
         let (store, layout) = (&self.target.store, layout_of(self.target).await?);
         let mut former = Mirror::open(store, &layout, self.source.cluster).await?;
         former.abandon().await?;
+        // This call discards the abandoned copy, which is now incomplete.
         has_copy(store, &self.target.instance).await?;
+
         self.restore(snapshot).await
     }
 
@@ -300,14 +309,16 @@ impl Migration<'_> {
         self.source.reconnect().await?;
         let (target, layout) = (self.target, layout_of(self.target).await?);
         let mut mirror = Mirror::open(&target.store, &layout, self.source.cluster).await?;
+
         if restored.is_none() && mirror.auth().enabled {
             // A source that was restored since the last run can have other users at the same auth
-            // revision.
+            // revision, so they are copied again.
             self.source
                 .check_continues(mirror.revision(), mirror.auth())
                 .await?;
             copy_users(&mut self.source, target, &mut mirror, true).await?;
         }
+
         let Some(cut_over) = self.cut_over else {
             return self.finish(&mut mirror, restored).await;
         };
@@ -332,11 +343,13 @@ impl Migration<'_> {
         let (source, target) = (&mut self.source, self.target);
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;
+
         let is_fresh = restored.is_some() && self.cut_over.is_none();
         // etcd before 3.5 cannot report whether its users or roles have changed.
         let may_be_stale = !is_fresh && source.auth_state().await?.is_none();
         let has_users = copy_users(source, target, mirror, may_be_stale).await?;
         let leases = copy_leases(source, mirror).await?;
+
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;
         let comparison = match self.compare {
@@ -344,6 +357,7 @@ impl Migration<'_> {
             false => None,
         };
         source.reconnect().await?;
+
         let mut warnings = Vec::new();
         if !has_users {
             let text = "users and roles were not copied, because the source offers no snapshots: \
@@ -363,6 +377,7 @@ impl Migration<'_> {
         if source.range == KeyRange::prefix(b"/") {
             warnings.push(ONLY_SLASH_KEYS.to_owned());
         }
+
         Ok(Report {
             revision: mirror.revision(),
             source_revision: source.revision().await?,
@@ -393,6 +408,7 @@ fn draw(report: &Report) -> String {
         Some(Comparison::Keys) => ", and all keys match",
         None => "; hashes were not compared",
     };
+
     let mut text = format!(
         "copied {changes} changes and {leases} leases, up to revision {revision}{compared}"
     );

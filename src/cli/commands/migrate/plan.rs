@@ -45,21 +45,23 @@ pub async fn make(
     let directory = std::path::absolute(backend.temp_dir())?;
     let revision = existing_copy(source, backend, instance).await?;
     let source_revision = source.revision().await?;
+
     let first_method = match source.is_kine() {
         true => Method::Listing,
         false => Method::Snapshot,
     };
     let method = match revision {
         None => first_method,
-        Some(has) => {
-            check_not_ahead(has, source_revision)?;
-            match source.has_compacted(has).await? {
+        Some(copied) => {
+            check_not_ahead(copied, source_revision)?;
+            match source.has_compacted(copied).await? {
                 false => Method::Changes,
                 true if anew => first_method,
-                true => return Err(SourceError::HistoryGone(has).into()),
+                true => return Err(SourceError::HistoryGone(copied).into()),
             }
         }
     };
+
     let request = source.client.request(StatusRequest {});
     let status = source.client.maintenance.status(request).await?;
     let source_bytes = status.into_inner().db_size.max(0) as u64;
@@ -69,6 +71,7 @@ pub async fn make(
         check_room(&disk, source_bytes)
             .with_context(|| format!("the snapshot would not fit in {}", directory.display()))?;
     }
+
     Ok(Plan {
         dry_run: true,
         endpoint: source.client.url().to_owned(),
@@ -94,6 +97,7 @@ async fn existing_copy(
     {
         return Ok(None);
     }
+
     let target = Target::open(backend, instance).await?;
     let revision = copied_revision(&target.store, &target.instance, source.cluster).await;
     let closed = target.close(true).await;
@@ -111,6 +115,7 @@ pub fn draw(plan: &Plan) -> String {
             format!("the {} revisions after {has}", plan.source_revision - has)
         }
     };
+
     let columns = [
         "SOURCE",
         "REVISION",

@@ -7,7 +7,7 @@ use crate::upstream::unversioned::Users;
 use crate::upstream::{Result, Upstream};
 use std::collections::HashMap;
 
-/// The number of leases in the copy.
+/// What [`copy_leases`] has found.
 pub struct Leases {
     /// The number of leases.
     pub count: usize,
@@ -28,6 +28,7 @@ pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> 
         Some(changes) => changes.granted,
         None => mirror.lease_ids().map(assumed).collect(),
     };
+
     let alarms = source.alarms().await?;
     mirror.set_present(&leases, &alarms).await?;
     Ok(Leases {
@@ -37,8 +38,9 @@ pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> 
     })
 }
 
-/// Brings the copy's users and roles up to date, even if their auth revision is unchanged when they
-/// `may_be_stale`. Returns `false` if the source requires authentication but offers no snapshots.
+/// Brings the copy's users and roles up to date. If they `may_be_stale`, they are copied even if the
+/// auth revision is unchanged. Returns `false` if the source requires authentication but offers no
+/// snapshots.
 pub async fn copy_users(
     source: &mut Upstream<'_>,
     target: &Target,
@@ -52,7 +54,9 @@ pub async fn copy_users(
             mirror.set_rules(&database).await?;
             source.reconnect().await?;
         }
-        Users::Unavailable => return Ok(!source.auth_state().await?.is_some_and(|it| it.enabled)),
+        Users::Unavailable => {
+            return Ok(!source.auth_state().await?.is_some_and(|auth| auth.enabled));
+        }
     }
     Ok(true)
 }

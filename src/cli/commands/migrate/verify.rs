@@ -34,6 +34,7 @@ pub async fn compare(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Optio
             Err(error) => return Err(error),
         },
     };
+
     let message = format!(
         "the copy differs from its server ({difference}): start again with a new, empty target"
     );
@@ -46,6 +47,7 @@ async fn hashes_match(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Opti
     if !mirror.has_sources_hash().await? {
         return Ok(None);
     }
+
     let revision = mirror.revision();
     let mut maintenance = source.client.maintenance.clone();
     // Set no timeout, because the server reads all its data.
@@ -54,6 +56,7 @@ async fn hashes_match(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Opti
         Err(status) if is_compacted(&status) || is_unsupported(&status) => return Ok(None),
         Err(status) => return Err(status.into()),
     };
+
     if response.compact_revision < mirror.compacted() {
         return Ok(None);
     }

@@ -40,7 +40,10 @@ pub(super) async fn save(
             given.display()
         ))
     );
+
     let path = path.unwrap_or_else(|| given.to_owned());
+    // If etcd has run here since, its files may be newer. The operator must then choose a side by
+    // naming kvtool's own directory.
     let may_be_abandoned = check_beside(&path).is_err();
     ensure!(
         !may_be_abandoned || path == given,
@@ -51,30 +54,34 @@ pub(super) async fn save(
             path.display()
         ))
     );
+
     let (stored, scratch) = Stored::open(&Backend::Raft(path.clone()), instance).await?;
     let KeyspaceReader { store, layout } = &stored.reader;
     let (view, state) = stored.reader.view().await?;
     let standby = StandbyRecord::load(&view, layout).await?;
+
     let has_others = store.instances().await.map_err(Error::from)?.len() > 1;
     ensure!(
         instance.is_some() || !has_others || state.revision > 1,
         UsageError::new("the server's own instance is empty: choose another one with --instance")
     );
+
     let version: EtcdVersion = Layers::of(|_| None).get("etcd-version").text.parse()?;
-    // A restore replaces the position and the member.
-    let about = SnapshotMeta {
+    // The index, the term and the member ID are placeholders, because a restore replaces them.
+    let meta = SnapshotMeta {
         version: version.cluster().storage().to_string(),
         index: 1,
         term: 1,
         member_id: 1,
     };
+
     let (parts, unwritten) = mpsc::channel(UNSENT_PARTS_MAX);
     let writing = crate::task::spawn_blocking(move || write(unwritten, file));
     let sent = send(
         store,
         layout,
         view,
-        &about,
+        &meta,
         &parts,
         Reservation::up_to(usize::MAX),
     )
@@ -82,12 +89,13 @@ pub(super) async fn save(
     drop(parts);
     writing.await?.context("cannot write the snapshot")?;
     sent.map_err(|error| stored.explain(error.into()))?;
+
     let has_peers = Raft::is_member(&path)
         && !scratch
             .as_ref()
             .is_some_and(|copy| is_sole_voter(&copy.path()));
     let may_be_behind = has_peers
-        || standby.is_some_and(|it| !it.is_promoted())
+        || standby.is_some_and(|record| !record.is_promoted())
         || state.corrupt
         || may_be_abandoned
         || marker::is_rolled_back(&path)
@@ -109,9 +117,11 @@ fn write(mut parts: mpsc::Receiver<Result<Part, Error>>, mut file: File) -> Resu
         check_fit(&fstatvfs(&file)?, remaining_bytes)?;
         hash.update(&bytes);
         file.write_all(&bytes)?;
+
         let done = bar.position() + bytes.len() as u64;
         progress::advance(&bar, done, done + remaining_bytes);
     }
+
     file.write_all(hash.finish().as_ref())?;
     Ok(file.sync_all()?)
 }

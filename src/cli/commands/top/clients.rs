@@ -27,14 +27,14 @@ pub struct Client {
 impl Totals {
     /// Collects the rows of one server.
     pub fn of(clients: Vec<ClientUsage>) -> Self {
-        let row = |it: ClientUsage| {
+        let row = |usage: ClientUsage| {
             let numbers = [
-                it.requests,
-                it.received_bytes,
-                it.sent_bytes,
-                it.nanoseconds,
+                usage.requests,
+                usage.received_bytes,
+                usage.sent_bytes,
+                usage.nanoseconds,
             ];
-            ((it.address, it.user), numbers)
+            ((usage.address, usage.user), numbers)
         };
         Self(clients.into_iter().map(row).collect())
     }
@@ -42,9 +42,13 @@ impl Totals {
     /// Returns the growth since `before`. A client whose totals have shrunk has started again.
     pub fn since(&self, before: &Self) -> Self {
         let growth = |(client, now): (&(String, String), &[u64; 4])| {
-            let is_earlier = |it: &&[u64; 4]| it.iter().zip(now).all(|(then, now)| then <= now);
+            let is_earlier =
+                |earlier: &&[u64; 4]| earlier.iter().zip(now).all(|(then, now)| then <= now);
             let then = before.0.get(client).filter(is_earlier).unwrap_or(&[0; 4]);
-            (client.clone(), std::array::from_fn(|it| now[it] - then[it]))
+            (
+                client.clone(),
+                std::array::from_fn(|index| now[index] - then[index]),
+            )
         };
         Self(self.0.iter().map(growth).collect())
     }
@@ -62,22 +66,25 @@ impl Totals {
     /// `seconds`. The client with the largest share of any measure comes first.
     pub fn busiest(self, seconds: f64) -> Vec<Client> {
         let measures = |[requests, received, sent, time]: [u64; 4]| {
-            [requests, received.saturating_add(sent), time].map(|it| it as f64)
+            [requests, received.saturating_add(sent), time].map(|count| count as f64)
         };
-        let all = self.0.values().map(|it| measures(*it));
-        let sums = all.fold([1.0; 3], |sums, it| {
-            std::array::from_fn(|n| sums[n] + it[n])
+        let all = self.0.values().map(|numbers| measures(*numbers));
+        let sums = all.fold([1.0; 3], |sums, own| {
+            std::array::from_fn(|index| sums[index] + own[index])
         });
+
         let share = |numbers: &[u64; 4]| {
             let shares = measures(*numbers).into_iter().zip(sums);
             shares.fold(0.0, |most, (own, sum)| f64::max(most, own / sum))
         };
+
         let sorted = BTreeMap::from_iter(self.0).into_iter();
         let mut clients = Vec::from_iter(sorted.filter(|(_, numbers)| *numbers != [0; 4]));
         clients.sort_by(|a, b| share(&b.1).total_cmp(&share(&a.1)));
         clients.truncate(CLIENTS_MAX);
+
         let rates = |((address, user), numbers): ((String, String), [u64; 4])| {
-            let [requests, received, sent, time] = numbers.map(|it| it as f64 / seconds);
+            let [requests, received, sent, time] = numbers.map(|total| total as f64 / seconds);
             Client {
                 address,
                 user,

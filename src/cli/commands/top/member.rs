@@ -103,6 +103,7 @@ impl<'a> Poller<'a> {
     /// Polls the server, and FoundationDB too if that may explain a problem.
     pub async fn poll(&mut self) -> Poll {
         let mut poll = self.poll_server().await;
+
         let is_throttled = self
             .previous
             .as_ref()
@@ -122,7 +123,9 @@ impl<'a> Poller<'a> {
                     .insert(0, format!("{}: {problem}", client.url()));
             }
         }
-        // A connection on which a request hangs may be dead.
+
+        // A connection on which a request hangs may be dead, so the next poll reconnects if this
+        // one got no status.
         self.target
             .client
             .take_if(|_| poll.member.revision.is_none());
@@ -235,22 +238,32 @@ impl<'a> Poller<'a> {
         if self.lacks_tenants || !client.may_have_tenants() {
             return Vec::new();
         }
+
         let listed = timeout(STEP_TIMEOUT, client.tenants(true)).await;
-        self.lacks_tenants = matches!(&listed, Ok(Err(it)) if it.code() == Code::Unimplemented);
+        self.lacks_tenants =
+            matches!(&listed, Ok(Err(status)) if status.code() == Code::Unimplemented);
         let Ok(Ok(listed)) = listed else {
             return Vec::new();
         };
+
         let (now, _) = self
             .previous_tenants
             .insert((listed.tenants, Instant::now()));
-        let loads = previous.map(|(it, at)| Load::between(&it, now, at.elapsed().as_secs_f64()));
+        let loads =
+            previous.map(|(before, at)| Load::between(&before, now, at.elapsed().as_secs_f64()));
         let loads = loads.unwrap_or_default();
         let row = |tenant: &Tenant| TenantRow {
             name: tenant.name().to_owned(),
-            size_bytes: tenant.instance.as_ref().and_then(|it| it.size_bytes),
+            size_bytes: tenant
+                .instance
+                .as_ref()
+                .and_then(|instance| instance.size_bytes),
             load: loads.get(tenant.name()).copied().unwrap_or_default(),
         };
-        now.iter().filter(|it| !it.is_own).map(row).collect()
+        now.iter()
+            .filter(|tenant| !tenant.is_own)
+            .map(row)
+            .collect()
     }
 }
 
@@ -286,7 +299,7 @@ impl Member {
         self.db_size_in_use_bytes = u64::try_from(status.db_size_in_use).ok();
         self.quota_bytes = u64::try_from(status.db_size_quota)
             .ok()
-            .filter(|it| *it > 0);
+            .filter(|quota| *quota > 0);
     }
 
     fn set_gauges(&mut self, metrics: &Metrics) {
@@ -311,7 +324,10 @@ impl Member {
 
 /// Sets each member's distance from the highest revision in its cluster.
 pub fn set_lag(members: &mut [Member]) {
-    let revisions: Vec<_> = members.iter().map(|it| (it.cluster, it.revision)).collect();
+    let revisions: Vec<_> = members
+        .iter()
+        .map(|member| (member.cluster, member.revision))
+        .collect();
     for member in members {
         let peers = revisions
             .iter()

@@ -152,6 +152,7 @@ fn busiest_tenants(rows: Vec<TenantRow>) -> Vec<TenantRow> {
         });
         sum.or_insert(row);
     }
+
     let mut rows = Vec::from_iter(sums.into_values());
     rows.sort_by(|a, b| a.load.rank(&b.load));
     rows.truncate(TENANTS_MAX);
@@ -176,6 +177,7 @@ impl Sampler<'_> {
             prefixes,
             ..Sample::default()
         };
+
         let mut rates = Metrics::default();
         let (mut own, mut clients) = (requests::Own::default(), clients::Totals::default());
         for poll in join_all(self.pollers.iter_mut().map(Poller::poll)).await {
@@ -189,6 +191,7 @@ impl Sampler<'_> {
                 own.ranges += f64::from(u8::from(poll.has_read));
             }
         }
+
         member::set_lag(&mut sample.members);
         sample.problems.extend(watch_problem);
         sample.tenants = busiest_tenants(sample.tenants);
@@ -197,7 +200,7 @@ impl Sampler<'_> {
         let total = sample
             .requests
             .iter()
-            .fold(0.0, |sum, it| sum + it.per_second);
+            .fold(0.0, |sum, method| sum + method.per_second);
         sample.requests_per_second = round(total, 1);
         sample
     }
@@ -209,6 +212,7 @@ pub(super) fn metrics_endpoints(client: &ClientArgs, urls: &[String]) -> Result<
     if urls.is_empty() {
         return Ok(endpoints);
     }
+
     let metrics = ClientArgs {
         endpoints: urls.to_vec(),
         ..client.clone()
@@ -225,12 +229,14 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     let dialer = Arc::new(Dialer::new(&args.client)?);
     let discovers = !args.no_discovery && args.metrics_urls.is_empty();
     let metrics_urls = metrics_endpoints(&args.client, &args.metrics_urls)?;
+
     // Wrong flags should end the command, whereas later failures are only shown.
     let client = dialer.connect().await?;
     let mut survey = Survey::default();
     if discovers {
         survey = member::discover(&dialer, &client).await;
     }
+
     let writes = Writes::new(Naming {
         prefix_len: args.prefix.len(),
         depth: args.depth.into(),
@@ -240,6 +246,7 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
         let range = KeyRange::prefix(args.prefix.as_bytes());
         crate::task::spawn(writes.clone().watch(dialer.clone(), client, range));
     }
+
     let mut sampler = Sampler {
         pollers: Poller::all(&dialer, &survey, metrics_urls),
         writes: &writes,
@@ -249,6 +256,7 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     if !args.once && args.output.format == Format::Table && std::io::stdout().is_terminal() {
         return screen::show(sampler, first, args.interval).await;
     }
+
     sleep(args.interval).await;
     let sample = sampler.sample().await;
     let printed = args.output.print(&sample, tables::text);

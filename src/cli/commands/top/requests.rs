@@ -43,6 +43,7 @@ pub fn summarize(growth: &Metrics, own: &Own, seconds: f64) -> Vec<Method> {
             }
         }
     }
+
     let called = counts.into_iter().filter(|(_, (calls, _))| *calls > 0.0);
     let mut methods: Vec<_> = called
         .map(|(method, (calls, errors))| Method {

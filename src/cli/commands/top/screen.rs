@@ -44,9 +44,11 @@ pub async fn show(sampler: Sampler<'_>, mut sample: Sample, interval: Duration) 
         sleep(interval.saturating_sub(sampler.sampled_at.elapsed())).await;
         Some((sampler.sample().await, sampler))
     }));
+
     let _restore = RestoreTerminal;
     let mut terminal = ratatui::try_init().context("cannot use the terminal: try --once")?;
     let mut input = read_input();
+
     // The newest rate comes first.
     let mut history = VecDeque::new();
     loop {
@@ -91,6 +93,7 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
         .iter()
         .map(|line| line.width().div_ceil(row_width))
         .sum();
+
     let clients_height = match sample.clients.len() as u16 {
         0 => 0,
         rows => (rows + 3).min(frame.area().height / 4),
@@ -105,10 +108,12 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
         Length(1),
     ])
     .areas(frame.area());
+
     draw_grid(frame, members, " Members ", tables::members(sample));
     draw_size(frame, size, sample);
     frame.render_widget(Paragraph::new(problems).wrap(Wrap { trim: true }), trouble);
     draw_graph(frame, graph, sample, history);
+
     let [requests, prefixes] = match details.width >= WIDE {
         true => Layout::horizontal([Length(56), Fill(1)]).areas(details),
         false => Layout::vertical([Fill(1), Fill(1)]).areas(details),
@@ -120,6 +125,7 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
         false => (" Busiest prefixes ", tables::prefixes(sample)),
     };
     draw_grid(frame, prefixes, title, grid);
+
     draw_grid(frame, clients, " Busiest clients ", tables::clients(sample));
     let keys = format!(" q: quit   +/-: prefix depth ({depth})");
     frame.render_widget(Line::from(keys).dim(), help);
@@ -131,10 +137,11 @@ fn draw_size(frame: &mut Frame<'_>, area: Rect, sample: &Sample) {
     let sizes = sample
         .members
         .iter()
-        .filter_map(|it| it.db_size_bytes.zip(it.quota_bytes));
+        .filter_map(|member| member.db_size_bytes.zip(member.quota_bytes));
     let Some(fullest) = sizes.max_by(|a, b| share(*a).total_cmp(&share(*b))) else {
         return;
     };
+
     let color = match share(fullest) {
         ..0.7 => Color::Green,
         ..0.9 => Color::Yellow,
@@ -166,6 +173,7 @@ fn draw_graph(frame: &mut Frame<'_>, area: Rect, sample: &Sample, history: &VecD
         tables::rate(sample.requests_per_second),
         visible().max().unwrap_or_default()
     );
+
     let block = Block::bordered().title(title.bold());
     let graph = Sparkline::default()
         .data(visible())
@@ -185,6 +193,7 @@ fn draw_grid(frame: &mut Frame<'_>, area: Rect, title: &str, grid: Grid) {
             .map(|row| Line::from(row[column].as_str()).width());
         cells.fold(grid.columns[column].len(), usize::max) as u16
     };
+
     let room = block.inner(area).width;
     let mut used = width_of(0).min(room / 2);
     let fitting = (1..grid.columns.len()).map(width_of).take_while(|width| {
@@ -192,6 +201,7 @@ fn draw_grid(frame: &mut Frame<'_>, area: Rect, title: &str, grid: Grid) {
         used <= room
     });
     let widths: Vec<_> = [Fill(1)].into_iter().chain(fitting.map(Length)).collect();
+
     let row = |cells: Vec<String>| {
         let cells = cells.into_iter().take(widths.len()).enumerate();
         Row::new(cells.map(|(column, cell)| match column < grid.names {

@@ -65,6 +65,7 @@ pub fn members(sample: &Sample) -> Grid {
             or_dash(member.version.as_deref().map(name)),
         ]
     });
+
     Grid {
         columns: &[
             "ENDPOINT", "ROLE", "LAG", "READ", "FSYNC", "DB SIZE", "QUOTA", "WATCHERS", "SLOW",

@@ -80,6 +80,7 @@ impl Writes {
             let mut tally = self.0.lock();
             (std::mem::take(&mut tally.counts), tally.problem.clone())
         };
+
         let mut counts = Vec::from_iter(counts);
         counts.sort_by_key(|(_, counts)| Reverse(counts.puts + counts.deletes));
         let busiest = counts.into_iter().take(REPORTED_MAX);
@@ -112,6 +113,7 @@ impl Writes {
                 Step::Reached(_) => Vec::new(),
                 Step::StartsAt(_) => bail!("the writes were compacted before they were read"),
             };
+
             let mut tally = self.0.lock();
             tally.problem = None;
             events.iter().for_each(|event| tally.add(event));
@@ -127,6 +129,7 @@ impl Tally {
         if self.counts.len() >= COUNTED_MAX && !self.counts.contains_key(name) {
             name = &name[..name.len().min(self.naming.prefix_len)];
         }
+
         let counts = self.counts.entry(name.to_vec()).or_default();
         counts.bytes += kv.key.len() + kv.value.len();
         match event.r#type() {
