@@ -54,8 +54,7 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
 
     if let Action::Disarm { force, .. } = args.action {
         let members = members(&client).await?;
-        let mut corrupt = alarms.iter().filter(|it| it.alarm() == AlarmType::Corrupt);
-        if !force && corrupt.any(|alarm| members.iter().all(|it| it.id != alarm.member_id)) {
+        if !force && alarms.iter().any(|alarm| may_be_fence(alarm, &members)) {
             bail!(refusal(
                 "a CORRUPT alarm names no current member, so it may be the fence of a promoted \
                  standby, and later writes to this cluster would be lost: if no standby has taken \
@@ -68,13 +67,22 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
     if alarms.is_empty() && common.output.format == Format::Table {
         return Ok(());
     }
-    let (mut text, mut list) = (String::new(), Vec::new());
+
+    let mut text = String::new();
+    let mut list = Vec::new();
     for alarm in alarms {
-        let (id, name) = (alarm.member_id, alarm.alarm().as_str_name());
+        let id = alarm.member_id;
+        let name = alarm.alarm().as_str_name();
         text += &format!("memberID:{id} alarm:{name}\n");
         list.push(json!({"memberID": id, "alarm": alarm.alarm}));
     }
     common.output.print(&json!({"alarms": list}), |_| text)
+}
+
+/// Returns whether `kvtool promote` may have raised the alarm, to keep a replaced cluster from
+/// accepting writes. Such a fence is a CORRUPT alarm that names no member.
+fn may_be_fence(alarm: &AlarmMember, members: &[Member]) -> bool {
+    alarm.alarm() == AlarmType::Corrupt && members.iter().all(|member| member.id != alarm.member_id)
 }
 
 /// Lists the members, which needs no quorum.

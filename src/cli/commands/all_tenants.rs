@@ -60,11 +60,14 @@ pub(super) async fn each<R: Serialize>(
     draw: impl Fn(&R) -> String,
     mut run: impl AsyncFnMut(&str) -> Result<Reported<R>>,
 ) -> Result<()> {
-    let (mut tenants, mut failed, mut first_error) = (Vec::new(), Vec::new(), None);
+    let mut tenants = Vec::new();
+    let mut failed = Vec::new();
+    let mut first_error = None;
     for (index, name) in manifest.tenants.keys().enumerate() {
         // A progress bar would collide with those of the instance's steps.
         if std::io::stderr().is_terminal() {
-            let (number, count) = (index + 1, manifest.tenants.len());
+            let number = index + 1;
+            let count = manifest.tenants.len();
             progress::note(format_args!("{number} of {count}: {}", some_of(&[name])));
         }
 
@@ -75,11 +78,13 @@ pub(super) async fn each<R: Serialize>(
             Err(error) => (None, Err(error)),
         };
 
-        let (name, error) = (name.clone(), outcome.as_ref().err().map(error_message));
-        failed.extend(error.is_some().then(|| name.clone()));
+        let error = outcome.as_ref().err().map(error_message);
+        if error.is_some() {
+            failed.push(name.clone());
+        }
         first_error = first_error.or(outcome.err());
         tenants.push(Named {
-            name,
+            name: name.clone(),
             error,
             report,
         });
@@ -98,6 +103,8 @@ pub(super) async fn each<R: Serialize>(
         tenants.iter().map(part).collect()
     })?;
 
-    let failed = format!("the command failed for {}", some_of(&failed));
-    first_error.map_or(Ok(()), |error| Err(error.context(failed)))
+    match first_error {
+        Some(error) => Err(error.context(format!("the command failed for {}", some_of(&failed)))),
+        None => Ok(()),
+    }
 }

@@ -52,10 +52,12 @@ fn man_pages(command: &Command, files: &mut Vec<(String, Vec<u8>)>) -> io::Resul
     let (name, page) = man_page(command.clone())?;
     files.push((format!("man/{name}"), page));
 
-    let mut subcommands = command
-        .get_subcommands()
-        .filter(|subcommand| !subcommand.is_hide_set());
-    subcommands.try_for_each(|subcommand| man_pages(subcommand, files))
+    for subcommand in command.get_subcommands() {
+        if !subcommand.is_hide_set() {
+            man_pages(subcommand, files)?;
+        }
+    }
+    Ok(())
 }
 
 fn completions(shell: Shell) -> Vec<u8> {
@@ -132,9 +134,9 @@ fn render_notes(notes: &str) -> Roff {
             Some((title, block)) if block.starts_with(' ') => {
                 page.control("SH", [title.to_uppercase().as_str()]);
                 page.control("nf", []);
-                block.lines().for_each(|line| {
+                for line in block.lines() {
                     page.text([roman(line)]);
-                });
+                }
                 page.control("fi", []);
             }
             _ if paragraph.is_empty() => {}

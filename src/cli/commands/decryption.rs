@@ -81,9 +81,13 @@ impl Decryption {
 
     /// Replaces an encrypted value with its plaintext, if possible.
     pub(super) fn apply(&mut self, kv: &mut KeyValue) {
-        let Some(keys) = self.keys.as_ref().filter(|_| is_encrypted(&kv.value)) else {
+        let Some(keys) = &self.keys else {
             return;
         };
+        if !is_encrypted(&kv.value) {
+            return;
+        }
+
         match keys.decrypt(&kv.key, &kv.value) {
             Some(plain) => kv.value = plain.into(),
             None => {

@@ -134,7 +134,8 @@ impl DumpArgs {
 }
 
 pub(crate) async fn run(args: DumpArgs) -> Result<()> {
-    let (range, location) = (args.range()?, args.source.location()?.at_revision(args.rev));
+    let range = args.range()?;
+    let location = args.source.location()?.at_revision(args.rev);
     if args.decryption.encryption_config.is_some() && args.decode.is_none() {
         bail!(UsageError::new(
             "--encryption-config requires --decode kubernetes: other dumps keep values as stored"
@@ -147,9 +148,10 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     source.warn_of_others().await;
 
     let bar = progress::keys();
-    let values = match args.keys_only {
-        true => Values::Omitted,
-        false => Values::Whole,
+    let values = if args.keys_only {
+        Values::Omitted
+    } else {
+        Values::Whole
     };
     let query = Query {
         limit: args.limit.unwrap_or_default(),
@@ -157,9 +159,10 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
         wants_count: !bar.is_hidden(),
         ..Query::new(range, args.rev, values)
     };
-    let mut records = match args.history {
-        true => source.history(query).await?,
-        false => source.keys(query).await?,
+    let mut records = if args.history {
+        source.history(query).await?
+    } else {
+        source.keys(query).await?
     };
     if let Some(count) = records.head.count {
         bar.set_length(count);
@@ -186,7 +189,9 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     while let Some(mut batch) = records.next().await? {
         bar.inc(batch.len() as u64);
         batch.retain(|kv| namespace.selects(&kv.key));
-        batch.iter_mut().for_each(|kv| decryption.apply(kv));
+        for kv in batch.iter_mut() {
+            decryption.apply(kv);
+        }
         if can_be_loaded {
             look_up_leases(&source, &batch, &mut printer.lease_ttls).await?;
         }

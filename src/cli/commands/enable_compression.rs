@@ -55,7 +55,7 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
     );
 
     let dialer = Dialer::new(&args.client)?;
-    let report = if request(&dialer, true).await? {
+    let report = if request(&dialer, EnableCompressionRequest { dry_run: true }).await? {
         Report::AlreadyEnabled
     } else if args.dry_run {
         Report::DryRun
@@ -64,7 +64,7 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
             let action = "change the cluster to a format that kvtool 0.3.0 cannot open";
             confirm(action, "yes", "yes")?;
         }
-        request(&dialer, false).await?;
+        request(&dialer, EnableCompressionRequest { dry_run: false }).await?;
         Report::Enabled
     };
 
@@ -78,9 +78,9 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
 }
 
 /// Returns whether compression was enabled before the request.
-async fn request(dialer: &Dialer, dry_run: bool) -> Result<bool> {
+async fn request(dialer: &Dialer, message: EnableCompressionRequest) -> Result<bool> {
     let client = dialer.connect().await?;
-    let request = client.request(EnableCompressionRequest { dry_run });
+    let request = client.request(message);
     let mut backend = BackendClient::new(client.transport.clone());
     match backend.enable_compression(request).await {
         Err(status) if status.code() == Code::Unimplemented => Err(status)

@@ -160,10 +160,10 @@ fn id(text: &str) -> Result<u64, String> {
 
 /// Checks that a name can appear in `--initial-cluster`.
 fn member_name(text: &str) -> Result<String, &'static str> {
-    match text.is_empty() || text.contains([',', '=']) {
-        true => Err("a member name must not be empty or contain ',' or '='"),
-        false => Ok(text.to_owned()),
+    if text.is_empty() || text.contains([',', '=']) {
+        return Err("a member name must not be empty or contain ',' or '='");
     }
+    Ok(text.to_owned())
 }
 
 fn hexadecimal(id: u64) -> String {
@@ -279,18 +279,22 @@ fn draw(report: &Report) -> String {
         &["ID", "NAME", "STATUS", "VOTE", "PEER URLS", "CLIENT URLS"],
         &[],
     );
-    let urls = |urls: &[String]| or_dash((!urls.is_empty()).then(|| urls.join(", ")));
+    let urls = |urls: &[String]| match urls {
+        [] => or_dash(None),
+        urls => urls.join(", "),
+    };
     let name = |member: &Row| printable(member.name.as_bytes(), NAME_CHARS_MAX);
+
     for member in &report.members {
+        let status = if member.started {
+            "started"
+        } else {
+            "unstarted"
+        };
         table.add_row([
             member.id.clone(),
             or_dash(member.started.then(|| name(member))),
-            if member.started {
-                "started"
-            } else {
-                "unstarted"
-            }
-            .to_owned(),
+            status.to_owned(),
             if member.learner { "learner" } else { "yes" }.to_owned(),
             urls(&member.peer_urls),
             urls(&member.client_urls),

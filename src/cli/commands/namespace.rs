@@ -44,9 +44,10 @@ impl<'a> NamespaceFilter<'a> {
 
     /// Returns whether a key is selected. Without `--namespace`, every key is.
     pub(super) fn selects(&mut self, key: &[u8]) -> bool {
-        let (Some(wanted), prefix) = (&self.args.namespace, &self.args.etcd_prefix) else {
+        let Some(wanted) = &self.args.namespace else {
             return true;
         };
+        let prefix = &self.args.etcd_prefix;
         if key::belongs_to(key, prefix, wanted) {
             self.has_match = true;
             return true;
@@ -70,9 +71,12 @@ impl<'a> NamespaceFilter<'a> {
 
     /// Warns if the namespace has matched no key, and returns whether it has warned.
     pub(super) fn finish(self) -> bool {
-        let Some(wanted) = self.args.namespace.as_ref().filter(|_| !self.has_match) else {
+        let Some(wanted) = &self.args.namespace else {
             return false;
         };
+        if self.has_match {
+            return false;
+        }
 
         let shown = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
         let mut others = Vec::from_iter(self.others);

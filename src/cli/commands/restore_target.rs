@@ -76,7 +76,8 @@ impl TargetArgs {
 impl Target {
     /// Opens the store, creating it if necessary.
     pub async fn open(backend: Backend, instance: String) -> Result<Self> {
-        let (directory, temp_dir) = (backend.directory().map(Path::to_owned), backend.temp_dir());
+        let directory = backend.directory().map(Path::to_owned);
+        let temp_dir = backend.temp_dir();
         let etcd = match &directory {
             Some(path) => etcd_digest(path)
                 .context("cannot inspect the etcd database next to the data directory")?,
@@ -102,7 +103,8 @@ impl Target {
     pub async fn restore(&self, database: Arc<Database>, bump: Bump) -> Result<Restored> {
         let bar = progress::sized("restoring");
         let show = |done, total| progress::advance(&bar, done, total);
-        let (store, name) = (&self.store, &self.instance);
+        let store = &self.store;
+        let name = &self.instance;
         let compresses = starts_compressed(store, name).await?;
         Ok(restore_with_progress(
             store,
@@ -133,11 +135,17 @@ impl Target {
         Ok(())
     }
 
-    /// Closes the store. A newly created store is removed unless `is_complete` is set.
+    /// Closes the store, and removes it if it is new and its copy is unusable.
+    ///
+    /// A copy is usable if it `is_complete` and the store has closed without an error. A store that
+    /// was not new is never removed, because it may have other data.
     pub async fn close(&self, is_complete: bool) -> Result<()> {
         let closed = self.store.close().await.map_err(Error::from);
-        if let Some(path) = self.directory.as_deref().filter(|_| self.is_new)
-            && !(is_complete && closed.is_ok())
+
+        let is_usable = is_complete && closed.is_ok();
+        if let Some(path) = &self.directory
+            && self.is_new
+            && !is_usable
         {
             // The partial copy may have filled the disk. If removal fails too, the first error is
             // more useful.

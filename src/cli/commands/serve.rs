@@ -128,20 +128,23 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
 
 /// Returns a warning if the variable is meant for etcd. It omits the value, which may be a password.
 fn ignored_variable(layers: &Layers, name: &str, value: &str) -> Option<String> {
-    let rest = name.strip_prefix("ETCD_").filter(|_| !value.is_empty())?;
+    let rest = name.strip_prefix("ETCD_")?;
     // Kubernetes sets such variables for each Service whose name begins with etcd.
     let is_of_service = ["_SERVICE_", "_PORT_"]
         .iter()
         .any(|part| name.contains(part))
         || value.starts_with("tcp://");
+    if value.is_empty() || is_of_service {
+        return None;
+    }
+
     let key = rest.replace('_', "-").to_lowercase();
-    let advice = match key.as_str() {
-        _ if is_of_service => return None,
-        "root-password" => "use --root-password-file".to_owned(),
-        _ if key == "config-file" || layers.all().iter().any(|setting| setting.key == key) => {
-            format!("use KVTOOL_{rest} or --{key}")
-        }
-        _ => "kvtool reads etcd's variables only when it runs under the name etcd".to_owned(),
+    let advice = if key == "root-password" {
+        "use --root-password-file".to_owned()
+    } else if key == "config-file" || layers.all().iter().any(|setting| setting.key == key) {
+        format!("use KVTOOL_{rest} or --{key}")
+    } else {
+        "kvtool reads etcd's variables only when it runs under the name etcd".to_owned()
     };
     Some(format!("{} is ignored: {advice}", name.escape_debug()))
 }
@@ -156,7 +159,9 @@ fn print_config(layers: &Layers, format: Format) -> Result<()> {
     let mut fields = Map::new();
     let mut rows = table(&["SETTING", "VALUE", "SOURCE"], &[]);
     for setting in layers.all() {
-        let (key, value, source) = (setting.key.to_owned(), &setting.text, setting.origin());
+        let key = setting.key.to_owned();
+        let value = &setting.text;
+        let source = setting.origin();
         fields.insert(key.clone(), json!({"value": value, "source": source}));
         rows.add_row([key, value.clone(), source]);
     }

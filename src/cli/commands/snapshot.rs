@@ -4,7 +4,7 @@ mod stopped;
 
 use super::all_tenants::{self, AllTenantsArgs};
 use super::restore_target::{Target, TargetArgs};
-use crate::bolt::BoltError;
+use crate::bolt::{BoltError, Database};
 use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, Dialer, survey, tenant};
@@ -224,93 +224,141 @@ fn note_quota(quota: u64) {
     ));
 }
 
+fn draw_saved(saved: &Saved) -> String {
+    format!("saved {}", saved.file)
+}
+
 async fn save(args: &SaveArgs) -> Result<()> {
-    let draw = |saved: &Saved| format!("saved {}", saved.file);
     if let Some(directory) = &args.data_dir {
-        if args.endpoints_flag.0 || tenant::selected().is_some() {
-            bail!(UsageError::new(
-                "--data-dir conflicts with --endpoints and --tenant: give one source"
-            ));
-        }
-        let write = async |file| {
-            stopped::save(directory, args.instance.as_deref(), file)
-                .await
-                .with_context(|| format!("{} was not saved", args.file.display()))
-        };
-        let saved = save_with(&args.file, write).await?;
-        note_quota(saved.etcd_quota_bytes);
-        return args.output.print(&saved, draw);
+        return save_data_dir(args, directory).await;
     }
-    if !args.all.is_set()? {
-        return args
-            .output
-            .print(&save_to(&args.file, &args.client).await?, draw);
+    if args.all.is_set()? {
+        return save_all_tenants(args).await;
     }
+
+    let saved = save_from_server(&args.file, &args.client).await?;
+    args.output.print(&saved, draw_saved)
+}
+
+async fn save_data_dir(args: &SaveArgs, directory: &Path) -> Result<()> {
+    if args.endpoints_flag.0 || tenant::selected().is_some() {
+        bail!(UsageError::new(
+            "--data-dir conflicts with --endpoints and --tenant: give one source"
+        ));
+    }
+
+    let write = async |file| {
+        stopped::save(directory, args.instance.as_deref(), file)
+            .await
+            .with_context(|| format!("{} was not saved", args.file.display()))
+    };
+    let saved = save_with(&args.file, write).await?;
+
+    note_quota(saved.etcd_quota_bytes);
+    args.output.print(&saved, draw_saved)
+}
+
+/// Saves a manifest, and a snapshot of each instance that it lists.
+///
+/// The directory must be new or empty, so that the snapshots of two runs do not get mixed.
+async fn save_all_tenants(args: &SaveArgs) -> Result<()> {
     let manifest = Manifest::of(&list_available(&Client::connect(&args.client).await?).await?);
-    let (directory, shown) = (&args.file, args.file.display());
-    // Snapshots of two runs must not get mixed.
-    if directory.exists() && !directory.read_dir().is_ok_and(|mut it| it.next().is_none()) {
+
+    let directory = &args.file;
+    let shown = directory.display();
+    if directory.exists() && !is_empty_directory(directory) {
         bail!(UsageError::new(format!(
             "{shown} is not a new or empty directory: choose another one"
         )));
     }
-    let written = || {
-        let mut builder = DirBuilder::new();
-        builder
-            .recursive(true)
-            .mode(0o700)
-            .create(directory.join(path_of("")))?;
-        let mut file = File::create(directory.join(MANIFEST))?;
-        file.write_all(manifest.encode()?.as_bytes())?;
-        anyhow::Ok(file.sync_all()?)
-    };
-    written().with_context(|| format!("cannot write {shown}"))?;
+    write_manifest(directory, &manifest).with_context(|| format!("cannot write {shown}"))?;
+
     let save_one = async |name: &str| {
         let file = directory.join(path_of(name) + ".db");
-        Ok((save_to(&file, &args.client).await?, Ok(())))
+        let saved = save_from_server(&file, &args.client).await?;
+        Ok((saved, Ok(())))
     };
-    all_tenants::each(&manifest, &args.output, draw, save_one).await
+    all_tenants::each(&manifest, &args.output, draw_saved, save_one).await
 }
 
-async fn save_to(output: &Path, client: &ClientArgs) -> Result<Saved> {
+fn is_empty_directory(path: &Path) -> bool {
+    path.read_dir()
+        .is_ok_and(|mut entries| entries.next().is_none())
+}
+
+/// Creates the directories for the snapshots of all tenants, and writes the manifest.
+fn write_manifest(directory: &Path, manifest: &Manifest) -> Result<()> {
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(directory.join(path_of("")))?;
+
+    let mut file = File::create(directory.join(MANIFEST))?;
+    file.write_all(manifest.encode()?.as_bytes())?;
+    Ok(file.sync_all()?)
+}
+
+async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
     let shown = output.display();
+
     // Ctrl-C at the password prompt kills the process, which would leave a temporary file behind.
     // So the dialer, which shows that prompt, is created before the file.
     let dialer = Dialer::new(client)?;
+
     let write = async |file: File| {
         let client = dialer.connect().await?;
         warn_of_others(&dialer, &client, true).await?;
         let saved = download(&client, file.try_clone()?, crate::store::disk::check_fit).await;
-        let warning = saved.with_context(|| format!("{shown} was not saved"))?;
+        let server_warning = saved.with_context(|| format!("{shown} was not saved"))?;
+
+        // The snapshot is complete, so it is kept even if the server no longer responds.
         let Ok(server) = survey::Reached::over(client).await else {
-            return Ok(warning);
+            return Ok(server_warning);
         };
+
         // A scheduled job stays silent, unless etcd could not take the data with the same quota.
         let bytes = file.metadata()?.len();
-        if (1..bytes as i64).contains(&server.status.db_size_quota)
-            && !server.client.is_etcd().await
-        {
+        let exceeds_quota = (1..bytes as i64).contains(&server.status.db_size_quota);
+        if exceeds_quota && !server.client.is_etcd().await {
             note_quota(etcd_quota(bytes));
         }
-        let text = match Box::pin(survey::newer_than(&dialer, &server)).await {
-            Some(newer) => format!(
-                "the snapshot lacks the latest writes: another member has revision {}, so save one \
-                 with --endpoints {}",
-                newer.revision(),
-                shell_word(newer.client.url())
-            ),
-            None if warning.is_some() => return Ok(warning),
-            None => match why_outdated(&server).await {
-                Some(reason) => {
-                    format!("the snapshot may lack the latest writes, because {reason}")
-                }
-                None => return Ok(None),
-            },
-        };
-        progress::warn(&text);
-        Ok(Some(text))
+
+        Ok(warn_if_outdated(&dialer, &server, server_warning).await)
     };
     save_with(output, write).await
+}
+
+/// Returns the warning for a snapshot of `server` that may lack the latest writes.
+///
+/// The first of these that exists is chosen:
+///
+/// 1. A warning that names a member with newer data.
+/// 2. The warning that the server has sent with the snapshot, which is not printed again.
+/// 3. A reason from the server's status.
+async fn warn_if_outdated(
+    dialer: &Dialer,
+    server: &survey::Reached,
+    server_warning: Option<String>,
+) -> Option<String> {
+    if let Some(newer) = Box::pin(survey::newer_than(dialer, server)).await {
+        let warning = format!(
+            "the snapshot lacks the latest writes: another member has revision {}, so save one \
+             with --endpoints {}",
+            newer.revision(),
+            shell_word(newer.client.url())
+        );
+        progress::warn(&warning);
+        return Some(warning);
+    }
+
+    if server_warning.is_some() {
+        return server_warning;
+    }
+
+    let reason = why_outdated(server).await?;
+    let warning = format!("the snapshot may lack the latest writes, because {reason}");
+    progress::warn(&warning);
+    Some(warning)
 }
 
 /// Returns why the data of a server that has sent no warning may be old.
@@ -322,12 +370,16 @@ async fn why_outdated(server: &survey::Reached) -> Option<&'static str> {
     if server.alarms().any(|alarm| alarm == "CORRUPT") {
         return Some("the CORRUPT alarm is active, as it is after a switch to a standby");
     }
+
     let standby = server.client.standby_status().await.ok()??;
     let is_failing = !standby.errors.is_empty() && !standby.record?.is_promoted();
     is_failing.then_some("the standby has an error, which `kvtool status` shows")
 }
 
 /// Creates `output` from what `write` puts into a temporary file. `write` may return a warning.
+///
+/// An existing file is replaced only in the last step, so it survives a failure to write or to
+/// compress the new one.
 async fn save_with(
     output: &Path,
     write: impl AsyncFnOnce(File) -> Result<Option<String>>,
@@ -335,17 +387,16 @@ async fn save_with(
     let shown = output.display();
     let (mut file, path) = create_output(output)?;
     let warning = write(file.reopen()?).await?;
-
     let etcd_quota_bytes = etcd_quota(file.as_file().metadata()?.len());
-    if let Some(extension) = output
-        .extension()
-        .filter(|name| *name == "gz" || *name == "zst")
-    {
-        let (plain, is_gzip) = (file.reopen()?, extension == "gz");
+
+    if let Some(compression) = Compression::for_file(output) {
+        let plain = file.reopen()?;
         file = create_output(output)?.0;
         let packed = file.reopen()?;
-        let packing = crate::task::spawn_blocking(move || compress(&plain, &packed, is_gzip));
-        (packing.await?).with_context(|| format!("cannot compress {shown}"))?;
+        let packing = crate::task::spawn_blocking(move || compress(&plain, &packed, compression));
+        packing
+            .await?
+            .with_context(|| format!("cannot compress {shown}"))?;
     }
 
     file.persist(&path)
@@ -358,22 +409,37 @@ async fn save_with(
     })
 }
 
-/// Compresses a file with gzip or zstd. This blocks.
-fn compress(plain: &File, packed: &File, is_gzip: bool) -> std::io::Result<()> {
-    let (bar, bytes) = (
-        crate::output::progress::sized("compressing"),
-        plain.metadata()?.len(),
-    );
+#[derive(Clone, Copy)]
+enum Compression {
+    Gzip,
+    Zstd,
+}
 
+impl Compression {
+    /// Returns the compression that the name of a file asks for.
+    fn for_file(path: &Path) -> Option<Self> {
+        match path.extension()?.to_str()? {
+            "gz" => Some(Self::Gzip),
+            "zst" => Some(Self::Zstd),
+            _ => None,
+        }
+    }
+}
+
+/// Compresses a file. This blocks.
+fn compress(plain: &File, packed: &File, compression: Compression) -> std::io::Result<()> {
+    let bar = progress::sized("compressing");
+    let bytes = plain.metadata()?.len();
     crate::store::disk::check_fit(&rustix::fs::fstatvfs(packed)?, bytes)?;
     bar.set_length(bytes);
 
-    if is_gzip {
-        let mut encoder = flate2::write::GzEncoder::new(packed, flate2::Compression::default());
-        std::io::copy(&mut bar.wrap_read(plain), &mut encoder)?;
-        encoder.finish()?;
-    } else {
-        zstd::stream::copy_encode(bar.wrap_read(plain), packed, 0)?;
+    match compression {
+        Compression::Gzip => {
+            let mut encoder = flate2::write::GzEncoder::new(packed, flate2::Compression::default());
+            std::io::copy(&mut bar.wrap_read(plain), &mut encoder)?;
+            encoder.finish()?;
+        }
+        Compression::Zstd => zstd::stream::copy_encode(bar.wrap_read(plain), packed, 0)?,
     }
     packed.sync_all()
 }
@@ -415,12 +481,16 @@ fn status(args: &StatusArgs) -> Result<()> {
             if name == "key" {
                 let main = key.first_chunk().ok_or(BoltError::Damaged("a revision"))?;
                 status.revision = i64::from_be_bytes(*main);
+
                 let stored = KeyValue::decode(value);
                 let stored = stored.map_err(|_| BoltError::Damaged("a key and its value"))?;
-                match key.ends_with(b"t") && key.len() == 18 {
-                    true => live.remove(&stored.key),
-                    false => live.insert(stored.key),
-                };
+                // etcd marks a deletion with a `t` after the 17 bytes of its revision.
+                let is_tombstone = key.ends_with(b"t") && key.len() == 18;
+                if is_tombstone {
+                    live.remove(&stored.key);
+                } else {
+                    live.insert(stored.key);
+                }
             }
             Ok::<_, BoltError>(())
         });
@@ -446,61 +516,106 @@ struct Report {
     leases: usize,
 }
 
+/// The Raft cluster that `--initial-cluster` describes, and this member's data directory.
+struct NewCluster {
+    members: InitialMembers,
+    directory: PathBuf,
+}
+
+impl NewCluster {
+    /// Returns `None` without `--initial-cluster`.
+    fn given(backend: &Backend, args: InitialMembersArgs) -> Result<Option<Self>> {
+        let Backend::Raft(directory) = backend else {
+            if args.are_flags() {
+                return Err(UsageError::new("--initial-cluster requires --store raft").into());
+            }
+            return Ok(None);
+        };
+
+        let members = InitialMembers::given(args)?;
+        Ok(members.map(|members| Self {
+            members,
+            directory: directory.clone(),
+        }))
+    }
+
+    /// Makes the restored directory a member. The cluster ID depends on `digest`, so members that
+    /// were restored from different data cannot join each other.
+    async fn bootstrap(self, digest: u64) -> Result<()> {
+        let Self { members, directory } = self;
+        let (id, cluster) = member::bootstrap_from_snapshot(&members, digest);
+
+        // Another restore of this file has the same cluster ID, and some clients ignore a server
+        // whose term is below one that they have seen. So a single member takes its term from the
+        // clock. Several members cannot do that, because they must agree on the term.
+        let term = if cluster.members.len() == 1 {
+            recovery_term()
+        } else {
+            0
+        };
+
+        let bootstrap =
+            move || bootstrap_in_term(&directory, id, cluster, term).map_err(Error::from);
+        let bootstrapped = crate::task::spawn_blocking(bootstrap).await?;
+        bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
+        Ok(())
+    }
+}
+
 /// Restores a file, unless `interruption` fails first. No signal handler is installed until there
 /// is something to clean up, so earlier signals kill the process.
+///
+/// These rules protect the data:
+///
+/// - A file in etcd's data directory is refused if that etcd is running, or has newer writes.
+/// - Nothing is written without enough space, because a server on the same disk would stop.
+/// - A member of `--initial-cluster` needs a new directory, so that all members start out equal.
+/// - If the copy fails or is interrupted, a store that this command has created is removed.
+/// - The directory is marked as restored only after all other steps have succeeded.
 async fn restore_file(
     args: RestoreArgs,
     interruption: impl Future<Output = Result<(Restored, Option<u64>)>>,
 ) -> Result<()> {
-    let _stopped = match args.skip_hash_check {
-        true => hold_stopped(&args.file)?,
-        false => None,
+    // The lock keeps the etcd that owns the file from starting until the restore ends.
+    let _etcd_lock = if args.skip_hash_check {
+        hold_stopped(&args.file)?
+    } else {
+        None
     };
     let (database, bytes, file) = open(&args.file, args.skip_hash_check)?;
     let database = Arc::new(database);
+
     let (backend, instance) = args.target.backend()?;
-    let cluster = match &backend {
-        Backend::Raft(path) => {
-            let members = InitialMembers::given(args.initial_members)?;
-            members.map(|members| (members, path.clone()))
-        }
-        _ if args.initial_members.are_flags() => {
-            return Err(UsageError::new("--initial-cluster requires --store raft").into());
-        }
-        _ => None,
-    };
-    // Check for space first, because a server on the same disk would stop if it filled up.
-    let check_room = async |path: &Path| check_space_in(path, &database, bytes).await;
-    let new = backend.directory().filter(|path| !path.exists());
-    if let Some(path) = new {
-        let room = check_room(path).await;
-        room.context("nothing was restored")?;
-    }
-    let target = Target::open(backend, instance.clone()).await?;
-    if let Some((_, path)) = &cluster
+    let cluster = NewCluster::given(&backend, args.initial_members)?;
+    let target = open_target(backend, instance.clone(), &database, bytes).await?;
+    if let Some(cluster) = &cluster
         && !target.is_new
     {
         return Err(UsageError::new(format!(
             "{} is not empty, but all members of a cluster must start with the same data: \
              use a new data directory",
-            path.display()
+            cluster.directory.display()
         ))
         .into());
     }
+
     let bump = Bump {
         by: args.bump_revision,
         mark_compacted: args.mark_compacted,
     };
     let restoring = async {
-        // Discard any partial copy left by an interrupted restore.
+        // This call discards any partial copy that an interrupted restore has left. That frees
+        // space, so an existing directory is checked only afterwards.
         has_copy(&target.store, &instance).await?;
         if let Some(path) = &target.directory {
-            check_room(path).await?;
+            check_space_in(path, &database, bytes).await?;
         }
+
         let restored = target.restore(database.clone(), bump).await?;
-        let digest = match cluster.is_some() {
-            true => Some(digest_of(file, bump, instance).await?),
-            false => None,
+        let digest = if cluster.is_some() {
+            Some(digest_of(file, bump, instance).await?)
+        } else {
+            None
         };
         anyhow::Ok((restored, digest))
     };
@@ -509,27 +624,43 @@ async fn restore_file(
         result = interruption => result,
         restored = restoring => restored.context("nothing was restored"),
     };
+
+    // The store is closed in any case, but an error of the restore is reported first.
     let closed = target.close(restored.is_ok()).await;
     let (restored, digest) = restored?;
     closed?;
-    if let Some(((members, path), digest)) = cluster.zip(digest) {
-        let (id, cluster) = member::bootstrap_from_snapshot(&members, digest);
-        // Another restore of this file has the same cluster ID. Several members must agree on the term.
-        let term = if cluster.members.len() == 1 {
-            recovery_term()
-        } else {
-            0
-        };
-        let found = move || bootstrap_in_term(&path, id, cluster, term).map_err(Error::from);
-        let bootstrapped = crate::task::spawn_blocking(found).await?;
-        bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
+
+    if let Some((cluster, digest)) = cluster.zip(digest) {
+        cluster.bootstrap(digest).await?;
     }
     target.mark_restored()?;
+
+    print_restored(&args.output, &restored, bump)
+}
+
+/// Opens the target. A new directory is created only if its disk has space for `database`.
+async fn open_target(
+    backend: Backend,
+    instance: String,
+    database: &Arc<Database>,
+    file_bytes: u64,
+) -> Result<Target> {
+    if let Some(path) = backend.directory()
+        && !path.exists()
+    {
+        let space = check_space_in(path, database, file_bytes).await;
+        space.context("nothing was restored")?;
+    }
+    Target::open(backend, instance).await
+}
+
+fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Result<()> {
     if bump.by > 0
         && let Some(warning) = clock_warning(restored.revision, now_ms())
     {
         progress::warn(warning);
     }
+
     let report = Report {
         revision: restored.revision,
         compacted: restored.compacted,
@@ -541,7 +672,7 @@ async fn restore_file(
         0 => "",
         _ => ", which the first start may raise further",
     };
-    args.output.print(&report, |report| {
+    output.print(&report, |report| {
         format!(
             "restored {} keys with {} changes and {} leases, up to revision {}{raised}",
             report.keys, report.changes, report.leases, report.revision

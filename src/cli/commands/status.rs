@@ -9,7 +9,7 @@ use crate::client::{Client, ConnectError, Dialer, foundationdb, kine};
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, Member, MemberListResponse};
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
-use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest};
+use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest, StandbyStatus};
 use crate::upstream::tenants::{list_with_reserved, some_of};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
@@ -141,14 +141,16 @@ impl Compression {
                 "values are not compressed: see `kvtool enable-compression --help`".into(),
             );
         }
-        (self.stored_bytes < self.value_bytes).then(|| {
-            let saved = 100 - 100 * self.stored_bytes / self.value_bytes;
-            let sample = bytes(self.value_bytes);
-            format!(
-                "compression saves {saved}% of the last {sample} of values; etcd would need a \
-                 larger quota, which `kvtool snapshot save` prints"
-            )
-        })
+        if self.stored_bytes >= self.value_bytes {
+            return None;
+        }
+
+        let saved = 100 - 100 * self.stored_bytes / self.value_bytes;
+        let sample = bytes(self.value_bytes);
+        Some(format!(
+            "compression saves {saved}% of the last {sample} of values; etcd would need a \
+             larger quota, which `kvtool snapshot save` prints"
+        ))
     }
 }
 
@@ -216,10 +218,26 @@ impl FoundationDb {
             self.free_bytes.map(|free| format!("{} free", bytes(free))),
             self.limited_by.as_ref().map(throttling),
         ];
-        match Vec::from_iter(known.into_iter().flatten()).join(", ") {
-            known if known.is_empty() => "FoundationDB has not reported its status".to_owned(),
-            known => format!("FoundationDB last reported {known}"),
+
+        let known = Vec::from_iter(known.into_iter().flatten()).join(", ");
+        if known.is_empty() {
+            return "FoundationDB has not reported its status".to_owned();
         }
+        format!("FoundationDB last reported {known}")
+    }
+
+    /// Returns the problems that make the endpoint unhealthy.
+    fn errors(&self) -> Vec<String> {
+        let mut errors = Vec::new();
+        if !self.available {
+            errors.push("FoundationDB is unavailable".to_owned());
+        }
+        for Library { path, error, .. } in &self.libraries {
+            if let Some(error) = error {
+                errors.push(format!("the client library {path} is unusable: {error}"));
+            }
+        }
+        errors
     }
 }
 
@@ -232,9 +250,37 @@ struct Standby {
     stopped: Option<String>,
 }
 
+impl Standby {
+    /// Returns `None` if the server is not a standby, or has been promoted.
+    fn of(status: StandbyStatus) -> Option<Self> {
+        let record = status.record.filter(|record| !record.is_promoted())?;
+        Some(Self {
+            stopped: Some(status.stopped).filter(|reason| !reason.is_empty()),
+            lag_revisions: status.lag_revisions,
+            lag_seconds: status.lag_ms as f64 / 1e3,
+            proxy: status.proxy,
+            switching: record.is_switching(),
+        })
+    }
+
+    fn text(&self) -> String {
+        let kind = if self.proxy { "proxy and" } else { "read-only" };
+        let switch = if self.switching {
+            "; a switch is in progress"
+        } else {
+            ""
+        };
+        format!(
+            "{kind} standby, {} revisions and {:.1} s behind its source{switch}",
+            self.lag_revisions, self.lag_seconds
+        )
+    }
+}
+
 pub(crate) async fn run(args: StatusArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
-    let (started, spinner) = (Instant::now(), args.wait.map(|_| progress::status()));
+    let started = Instant::now();
+    let spinner = args.wait.map(|_| progress::status());
     let rows = loop {
         let may_wait = || args.wait.is_some_and(|limit| started.elapsed() < limit);
         let problem = match query_rows(&dialer, &args).await {
@@ -254,8 +300,9 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
 
     let printed = args.output.print(&rows, |rows| draw(rows));
     let statuses = rows.iter().flat_map(|row| &row.status);
+    let count = HashSet::<_>::from_iter(statuses.map(|status| &status.cluster_id)).len();
     // A script may check several clusters at once, so this does not fail --check.
-    if let count @ 2.. = HashSet::<_>::from_iter(statuses.map(|status| &status.cluster_id)).len() {
+    if count > 1 {
         progress::warn(format_args!(
             "the endpoints belong to {count} separate clusters, whose IDs -o json shows"
         ));
@@ -273,6 +320,7 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     if args.cluster {
         list = survey::list(lister.insert(dialer.connect().await?)).await?;
     }
+
     // kine and etcd's gRPC proxy list only themselves, and without an ID.
     list.members.retain(|member| member.id != 0);
     for urls in list.members.iter().map(|member| &member.client_ur_ls) {
@@ -284,7 +332,9 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     if endpoints.is_empty() && unusable.is_empty() {
         endpoints = dialer.endpoints().to_vec();
     }
-    // A URL that several members advertise leads to only one of them.
+
+    // A URL that several members advertise leads to only one of them. The others are hidden, but
+    // --endpoints may have their own addresses.
     let is_shared = |url: &str| survey::advertisers(&list, url).len() > 1;
     let lacks_own_url = |member: &&Member| member.client_ur_ls.iter().all(|url| is_shared(url));
     let mut hidden = Vec::from_iter(list.members.iter().filter(lacks_own_url));
@@ -295,22 +345,38 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
             }
         }
     }
+
     let query = || join_all(endpoints.iter().map(|url| query_row(dialer, url, &list)));
     let mut rows = query().await;
     // The responses may come from before and after a change of leader.
     if rows.iter().any(|row| contradiction(row, &rows).is_some()) {
         rows = query().await;
     }
+
     let contradictions = Vec::from_iter(rows.iter().map(|row| contradiction(row, &rows)));
     for (row, error) in rows.iter_mut().zip(contradictions) {
-        (row.status.iter_mut()).for_each(|it| it.errors.extend(error.clone()));
+        if let Some(status) = &mut row.status {
+            status.errors.extend(error);
+        }
     }
-    // Servers on FoundationDB form no quorum, and one that was killed stays listed for a while.
-    if let Some(client) = lister.filter(|_| !hidden.is_empty())
+
+    // Servers on FoundationDB form no quorum, and one that was killed stays listed for a while. So
+    // a hidden member is no error there.
+    if !hidden.is_empty()
+        && let Some(client) = lister
         && foundationdb::State::ask(client.transport).await.is_some()
     {
         hidden.clear();
     }
+    report_hidden(&hidden, &mut rows);
+
+    rows.extend(unusable);
+    Ok(rows)
+}
+
+/// Adds an error to every status for each member that has no URL of its own and has not responded.
+/// A learner that has never started is no error.
+fn report_hidden(hidden: &[&Member], rows: &mut [Row]) {
     for member in hidden {
         let id = format!("{:x}", member.id);
         let mut statuses = rows.iter().flat_map(|row| &row.status);
@@ -323,12 +389,11 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
                  address in --endpoints"
             ),
         };
+
         for status in rows.iter_mut().flat_map(|row| &mut row.status) {
             status.errors.push(error.clone());
         }
     }
-    rows.extend(unusable);
-    Ok(rows)
 }
 
 fn verdict(rows: &[Row], needs_health: bool) -> Result<()> {
@@ -360,7 +425,8 @@ fn verdict(rows: &[Row], needs_health: bool) -> Result<()> {
 fn contradiction(row: &Row, rows: &[Row]) -> Option<String> {
     let own = row.status.as_ref()?;
     rows.iter().find_map(|other| {
-        let (theirs, endpoint) = (other.status.as_ref()?, &other.endpoint);
+        let theirs = other.status.as_ref()?;
+        let endpoint = &other.endpoint;
         let members = own.member.as_ref().zip(theirs.member.as_ref());
         let is_same_site =
             members.is_some_and(|(own, theirs)| own.site != 0 && own.site == theirs.site);
@@ -416,67 +482,64 @@ async fn fetch_status(
     }
     let (mut status, summary) = response?;
     let latency = started.elapsed();
+
     let meant = survey::advertisers(list, client.url());
     let is_meant = meant.is_empty() || meant.contains(&Identity::of(status.header));
     ensure!(is_meant, Problem::OtherServer(client.url().to_owned()));
     kine::correct_status(&mut client, &mut status).await?;
     let header = status.header.unwrap_or_default();
-    let alarms = match status.is_learner || status.leader == 0 {
-        // A learner cannot list alarms, and without a leader the request would be slow to fail.
-        true => Vec::new(),
-        false => {
-            let request = client.request(AlarmRequest::default());
-            match client.maintenance.alarm(request).await {
-                Ok(response) => response.into_inner().alarms,
-                // The status itself is still valid.
-                Err(error) => {
-                    let error = format!("cannot list alarms: {}", status_message(&error));
-                    status.errors.push(error);
-                    Vec::new()
-                }
+
+    // A learner cannot list alarms or tenants, and without a leader the requests would be slow to
+    // fail.
+    let can_list = !status.is_learner && status.leader != 0;
+    let mut alarms = Vec::new();
+    if can_list {
+        match alarms_of(&mut client, header.member_id).await {
+            Ok(names) => alarms = names,
+            // The status itself is still valid.
+            Err(error) => {
+                let error = format!("cannot list alarms: {}", status_message(&error));
+                status.errors.push(error);
             }
         }
-    };
-    let standby = client.standby_status().await.ok().flatten();
+    }
+
     // Only kvtool reports on standbys, so no other server gets a further request.
-    *foundationdb = match standby {
-        Some(_) => FoundationDb::fetch(&client).await,
-        None => None,
+    let mut standby = client.standby_status().await.ok().flatten();
+    let is_kvtool = standby.is_some();
+    *foundationdb = if is_kvtool {
+        FoundationDb::fetch(&client).await
+    } else {
+        None
     };
-    if foundationdb.as_ref().is_some_and(|it| !it.available) {
-        status.errors.push("FoundationDB is unavailable".to_owned());
+    if let Some(store) = foundationdb.as_ref() {
+        status.errors.extend(store.errors());
     }
-    for Library { path, error, .. } in foundationdb.iter().flat_map(|it| &it.libraries) {
-        let text = |error| format!("the client library {path} is unusable: {error}");
-        status.errors.extend(error.as_ref().map(text));
+    if let Some(standby) = &mut standby {
+        status.errors.append(&mut standby.errors);
     }
-    let is_readable = status.leader != 0 && foundationdb.as_ref().is_none_or(|it| it.available);
-    let compression = match standby {
-        Some(_) if is_readable => Compression::fetch(&client).await,
-        _ => None,
+
+    let is_readable =
+        status.leader != 0 && foundationdb.as_ref().is_none_or(|store| store.available);
+    let compression = if is_kvtool && is_readable {
+        Compression::fetch(&client).await
+    } else {
+        None
     };
-    let standby = standby.and_then(|standby| {
-        status.errors.extend(standby.errors);
-        let record = standby.record.filter(|it| !it.is_promoted())?;
-        Some(Standby {
-            stopped: Some(standby.stopped).filter(|it| !it.is_empty()),
-            lag_revisions: standby.lag_revisions,
-            lag_seconds: standby.lag_ms as f64 / 1e3,
-            proxy: standby.proxy,
-            switching: record.is_switching(),
-        })
-    });
+    let tenant_warnings = if can_list {
+        tenant_warnings(&client).await
+    } else {
+        None
+    };
+
     Ok(EndpointStatus {
-        tenant_warnings: match status.is_learner || status.leader == 0 {
-            true => None,
-            false => tenant_warnings(&client).await,
-        },
-        member: summary.map(|it| RaftMember {
-            generation: format!("{:x}", it.generation.id),
-            warnings: it.warnings,
-            site: it.site,
+        tenant_warnings,
+        member: summary.map(|summary| RaftMember {
+            generation: format!("{:x}", summary.generation.id),
+            warnings: summary.warnings,
+            site: summary.site,
         }),
-        standby,
+        standby: standby.and_then(Standby::of),
         compression,
         member_id: format!("{:x}", header.member_id),
         cluster_id: format!("{:x}", header.cluster_id),
@@ -489,31 +552,40 @@ async fn fetch_status(
         raft_index: status.raft_index,
         raft_applied_index: status.raft_applied_index,
         revision: header.revision,
-        alarms: alarms
-            .iter()
-            // An alarm for member 0 may apply to any member.
-            .filter(|alarm| [0, header.member_id].contains(&alarm.member_id))
-            .map(|alarm| alarm_name(alarm.alarm))
-            .collect(),
+        alarms,
         errors: status.errors,
         latency_ms: round(latency.as_secs_f64() * 1e3, 3),
     })
 }
 
+/// Returns the names of the alarms that apply to a member.
+async fn alarms_of(client: &mut Client, member_id: u64) -> Result<Vec<String>, Status> {
+    let request = client.request(AlarmRequest::default());
+    let alarms = client.maintenance.alarm(request).await?.into_inner().alarms;
+
+    // An alarm for member 0 may apply to any member.
+    let own = alarms
+        .iter()
+        .filter(|alarm| [0, member_id].contains(&alarm.member_id));
+    Ok(own.map(|alarm| alarm_name(alarm.alarm)).collect())
+}
+
 /// Describes the tenants that cannot work. Returns `None` unless the client is an operator of tenants.
 async fn tenant_warnings(client: &Client) -> Option<Vec<String>> {
-    client.selection().await.ok()?.filter(|it| it.is_operator)?;
+    let selection = client.selection().await.ok()??;
+    if !selection.is_operator {
+        return None;
+    }
+
     let listed = timeout(TENANTS_TIMEOUT, list_with_reserved(client)).await;
-    Some(
-        match listed.context("cannot list the instances").flatten() {
-            Ok((listed, reserved)) => {
-                let alarms = listed.tenants.iter().flat_map(alarm_texts);
-                let waits = |name| format!("the tenant {} waits for a restore", some_of(&[name]));
-                alarms.chain(reserved.iter().map(waits)).collect()
-            }
-            Err(error) => vec![error_message(&error)],
-        },
-    )
+    let (listed, reserved) = match listed.context("cannot list the instances").flatten() {
+        Ok(lists) => lists,
+        Err(error) => return Some(vec![error_message(&error)]),
+    };
+
+    let alarms = listed.tenants.iter().flat_map(alarm_texts);
+    let waits = |name| format!("the tenant {} waits for a restore", some_of(&[name]));
+    Some(alarms.chain(reserved.iter().map(waits)).collect())
 }
 
 fn alarm_name(alarm: i32) -> String {
@@ -531,6 +603,7 @@ fn draw(rows: &[Row]) -> String {
         ],
         &["DB SIZE", "IN USE", "TERM", "REVISION", "INDEX", "LATENCY"],
     );
+
     let mut notes = String::new();
     for row in rows {
         let of = |cell: fn(&EndpointStatus) -> String| or_dash(row.status.as_ref().map(cell));
@@ -547,62 +620,56 @@ fn draw(rows: &[Row]) -> String {
             of(|status| join_or_dash(&status.alarms)),
             of(|status| format!("{:.1} ms", status.latency_ms)),
         ]);
-        if let Some(standby) = row.status.as_ref().and_then(|it| it.standby.as_ref()) {
-            notes += &format!(
-                "\n{}: {} standby, {} revisions and {:.1} s behind its source{}",
-                row.endpoint,
-                if standby.proxy {
-                    "proxy and"
-                } else {
-                    "read-only"
-                },
-                standby.lag_revisions,
-                standby.lag_seconds,
-                if standby.switching {
-                    "; a switch is in progress"
-                } else {
-                    ""
-                },
-            );
-        }
-        if let Some(store) = &row.foundationdb {
-            notes += &format!("\n{}: {}", row.endpoint, store.text());
-            for (index, library) in store
-                .libraries
-                .iter()
-                .enumerate()
-                .filter(|it| it.1.error.is_none())
-            {
-                let role = if index == 0 { "main" } else { "external" };
-                let version = library.version.as_deref().unwrap_or("?").escape_debug();
-                let path = library.path.escape_debug();
-                notes += &format!(
-                    "\n{}: {role} client library {version} ({path})",
-                    row.endpoint
-                );
-            }
-        }
-        if let Some(text) = (row.status.as_ref()).and_then(|it| it.compression.as_ref()?.text()) {
-            notes += &format!("\n{}: {text}", row.endpoint);
-        }
-        let member = row.status.as_ref().and_then(|it| it.member.as_ref());
-        let of_tenants = row
-            .status
-            .iter()
-            .flat_map(|it| it.tenant_warnings.iter().flatten());
-        for warning in member.iter().flat_map(|it| &it.warnings).chain(of_tenants) {
-            notes += &format!("\n{}: warning: {warning}", row.endpoint);
-        }
-        // Error messages are too long for a column, so they follow the table.
-        let own = row.status.iter().flat_map(|response| &response.errors);
-        for error in row.error.iter().chain(own) {
-            notes += &match error.contains(&row.endpoint) {
-                true => format!("\n{error}"),
-                false => format!("\n{}: {error}", row.endpoint),
-            };
-        }
+        notes += &notes_of(row);
     }
     format!("{}\n{notes}", table.draw().trim_end())
+}
+
+/// Returns the lines about an endpoint that are too long for a column, and so follow the table.
+/// Each begins with a line break.
+fn notes_of(row: &Row) -> String {
+    let endpoint = &row.endpoint;
+    let status = row.status.as_ref();
+    let mut notes = String::new();
+
+    if let Some(standby) = status.and_then(|status| status.standby.as_ref()) {
+        notes += &format!("\n{endpoint}: {}", standby.text());
+    }
+
+    if let Some(store) = &row.foundationdb {
+        notes += &format!("\n{endpoint}: {}", store.text());
+        for (index, library) in store.libraries.iter().enumerate() {
+            if library.error.is_some() {
+                continue;
+            }
+            let role = if index == 0 { "main" } else { "external" };
+            let version = library.version.as_deref().unwrap_or("?").escape_debug();
+            let path = library.path.escape_debug();
+            notes += &format!("\n{endpoint}: {role} client library {version} ({path})");
+        }
+    }
+
+    if let Some(status) = status {
+        if let Some(text) = status.compression.as_ref().and_then(Compression::text) {
+            notes += &format!("\n{endpoint}: {text}");
+        }
+
+        let of_member = status.member.iter().flat_map(|member| &member.warnings);
+        let of_tenants = status.tenant_warnings.iter().flatten();
+        for warning in of_member.chain(of_tenants) {
+            notes += &format!("\n{endpoint}: warning: {warning}");
+        }
+    }
+
+    let reported = row.status.iter().flat_map(|status| &status.errors);
+    for error in row.error.iter().chain(reported) {
+        if error.contains(endpoint) {
+            notes += &format!("\n{error}");
+        } else {
+            notes += &format!("\n{endpoint}: {error}");
+        }
+    }
+    notes
 }
 
 fn role(status: &EndpointStatus) -> &'static str {

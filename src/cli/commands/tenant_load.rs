@@ -68,6 +68,8 @@ impl Load {
 pub(super) fn alarm_texts(tenant: &Tenant) -> impl Iterator<Item = String> {
     let show = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
     let name = show(tenant.name());
-    let alarms = tenant.alarms.iter().filter(|_| !tenant.is_own);
-    alarms.map(move |alarm| format!("the tenant {name} has the alarm {}", show(alarm)))
+    let alarms: &[String] = if tenant.is_own { &[] } else { &tenant.alarms };
+    alarms
+        .iter()
+        .map(move |alarm| format!("the tenant {name} has the alarm {}", show(alarm)))
 }

@@ -249,13 +249,13 @@ fn draw_verified(verified: &Verified) -> String {
 }
 
 pub(super) async fn prune(args: PruneArgs) -> Result<()> {
-    let (archive, expirable) = (args.archive.open()?, args.expire_timeline.unwrap_or(0));
+    let archive = args.archive.open()?;
+    let expirable = args.expire_timeline.unwrap_or(0);
     let pruned = backup::prune::prune(&archive, args.keep, expirable, args.dry_run).await?;
+
     args.output.print(&pruned, |pruned| {
-        let (deleted, merged) = match args.dry_run {
-            true => ("would delete", "merge"),
-            false => ("deleted", "merged"),
-        };
+        let deleted = if args.dry_run { "would delete" } else { "deleted" };
+        let merged = if args.dry_run { "merge" } else { "merged" };
         format!(
             "{deleted} {} objects ({}) and {merged} {} segments, leaving everything from revision {} \
              at {}",

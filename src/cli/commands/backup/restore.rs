@@ -81,7 +81,8 @@ async fn print_plan(args: &RestoreArgs, target: Target) -> Result<()> {
         for Needed { object, bytes } in &plan.objects {
             table.add_row([object.clone(), output::bytes(*bytes)]);
         }
-        let (size, restored) = (output::bytes(plan.total_size), &plan.restored);
+        let size = output::bytes(plan.total_size);
+        let restored = &plan.restored;
         format!(
             "{}\nthe restore would read {size} for {restored}",
             table.draw()
@@ -107,7 +108,8 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
         )));
     }
 
-    let (archive, identities) = (args.archive.open()?, args.identities.load()?);
+    let archive = args.archive.open()?;
+    let identities = args.identities.load()?;
     let (file, path) = create_output(&args.file)?;
     let restoring = restore(archive, identities, args.timeline, target, file.reopen()?);
     let restored = restoring.await.map_err(anyhow::Error::from);

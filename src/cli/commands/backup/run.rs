@@ -73,7 +73,8 @@ pub(super) struct RunArgs {
 }
 
 pub(super) async fn run(args: RunArgs) -> Result<()> {
-    let (is_all, recipients) = (args.all.is_set()?, args.recipients.load()?);
+    let is_all = args.all.is_set()?;
+    let recipients = args.recipients.load()?;
     let dialer = Dialer::new(&args.client)?;
     Box::pin(check_creation(&args.archive.url, &dialer, is_all)).await?;
     let archive = Archive::create(&args.archive.url, args.archive.credentials)?;

@@ -54,18 +54,17 @@ pub async fn estimate(
     let mut client = dialer.connect().await?;
     let oldest = oldest_revision(&mut client, target).await?;
 
-    let mut share = 0.0;
-    if oldest < target
-        && let Some(snapshot) = snapshot(&client, in_use).await?
-    {
-        share = freed_share(&snapshot, target)?;
-    } else if oldest < target {
+    let share = if oldest >= target {
+        0.0
+    } else if let Some(snapshot) = snapshot(&client, in_use).await? {
+        freed_share(&snapshot, target)?
+    } else {
         let until_target = written_bytes(&client, oldest + 1..=target).await?;
         let since_target = written_bytes(&client, target + 1..=revision).await?;
         let replaced = live_bytes(dialer, oldest).await? + until_target;
         let freed = replaced - live_bytes(dialer, target).await?;
-        share = (freed / (replaced + since_target).max(1.0)).max(0.0);
-    }
+        (freed / (replaced + since_target).max(1.0)).max(0.0)
+    };
 
     let freed_bytes = (in_use as f64 * share) as u64;
     Ok(Estimate {
@@ -95,7 +94,8 @@ async fn snapshot(client: &Client, in_use: u64) -> Result<Option<Snapshot>> {
 
 /// Returns the share of a snapshot's versions that a compaction to `target` removes.
 fn freed_share(Snapshot { reader, .. }: &Snapshot, target: i64) -> Result<f64> {
-    let (mut all, mut freed) = (0.0, 0.0);
+    let mut all = 0.0;
+    let mut freed = 0.0;
     reader.changes::<Error>(|change| {
         let change = change?;
         all += size(&change.kv);
@@ -114,7 +114,8 @@ fn freed_share(Snapshot { reader, .. }: &Snapshot, target: i64) -> Result<f64> {
 
 /// Finds the oldest readable revision by bisection. Returns `target` if none below it is readable.
 async fn oldest_revision(client: &mut Client, target: i64) -> Result<i64> {
-    let (mut low, mut high) = (1, target);
+    let mut low = 1;
+    let mut high = target;
     while low < high {
         let middle = low + (high - low) / 2;
         let request = client.request(RangeRequest {
@@ -183,7 +184,8 @@ async fn sample(client: &Client, start: i64, length: i64) -> Result<f64> {
     let mut watch = RangeWatch::open(client, KeyRange::prefix(b""), start, false).await?;
 
     // The first revision that has not been seen.
-    let (mut next, mut bytes) = (start, 0.0);
+    let mut next = start;
+    let mut bytes = 0.0;
     while next < end && bytes < SAMPLE_BYTES {
         match watch.next().await? {
             Step::StartsAt(_) => bail!("the history was compacted while it was read"),

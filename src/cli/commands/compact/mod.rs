@@ -189,6 +189,7 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
     let mut client = dialer.connect().await?;
     warn_of_others(&dialer, &client, false).await?;
     let now = server_state(&mut client).await?;
+
     // Only kine reports no revision, so no other server gets a further request.
     if now.revision == 0 && Kine::detect(&mut client).await?.is_some() {
         bail!(kine::refusal(
@@ -196,10 +197,12 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
              start kine with --compact-interval"
         ));
     }
+
     let target = args.target(&dialer, &mut client, &now).await?;
     let started = Instant::now();
     let outcome = match target {
         None => Outcome::NothingToDo,
+        // The call above has raised the revision, which compacts all history.
         Some(_) if args.bump_revision.is_some() => Outcome::Compacted,
         Some(revision) if args.dry_run && revision > now.revision => {
             return Err(Status::from(Error::FutureRevision))
@@ -209,68 +212,24 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
         Some(revision) => compact(&mut client, revision, !args.no_wait).await?,
     };
     let seconds = round(started.elapsed().as_secs_f64(), 3);
-    let mut estimated = None;
-    if let Some(revision) = target.filter(|_| args.dry_run) {
-        match estimate(
-            &dialer,
-            revision,
-            now.revision,
-            now.size.db_size_in_use_bytes,
-        )
-        .await
-        {
-            Ok(estimate) => estimated = Some(estimate),
-            // The user may be allowed to compact but not to read every key.
-            Err(error) => progress::note(format_args!(
-                "cannot estimate the space freed: {}",
-                error_message(&error)
-            )),
-        }
-    }
+
+    let estimated = match target {
+        Some(revision) if args.dry_run => try_estimate(&dialer, revision, &now).await,
+        _ => None,
+    };
+
+    // The compaction cannot be undone, so later failures are returned together with its report.
     let mut defragmented = Vec::new();
-    let mut failure = None;
+    let mut defrag_result = Ok(());
     let mut size_result = Ok(());
     if args.defrag && !args.dry_run {
-        let endpoints = leader_last(&dialer).await;
-        let all = endpoints.len();
-        let mut previous = None;
-        for endpoint in endpoints {
-            let previous = previous.replace(endpoint);
-            match defragment(&dialer, endpoint, previous, &mut size_result).await {
-                Ok(done) => defragmented.push(done),
-                Err(error) => {
-                    let left = all - defragmented.len();
-                    let message = format!("{left} of {all} endpoints were not defragmented");
-                    failure = Some(error.context(message));
-                    break;
-                }
-            }
-        }
+        defrag_result = defragment_all(&dialer, &mut defragmented, &mut size_result).await;
+        note_other_members(&dialer, &client, defragmented.len()).await;
     }
-    // The compaction has succeeded, whether or not the server responds to these requests.
-    if args.defrag
-        && !args.dry_run
-        && let Ok(client) = dialer.connect_again(&client).await
-    {
-        let members = alarm::members(&client).await.unwrap_or_default();
-        let voters = members.iter().filter(|it| !it.is_learner).count();
-        if let left @ 1.. = voters.saturating_sub(defragmented.len()) {
-            progress::note(format_args!(
-                "{left} of {voters} members were not defragmented: `kvtool defrag <connection \
-                 flags>` covers them all"
-            ));
-        }
+    if now.has_errors {
+        warn_of_nospace(&dialer, &client).await;
     }
-    if now.has_errors
-        && let Ok(client) = dialer.connect_again(&client).await
-        && let Ok(alarms) = alarm::list(&client).await
-        && alarms.iter().any(|it| it.alarm() == AlarmType::Nospace)
-    {
-        progress::warn(
-            "writes fail until the NOSPACE alarm is cleared: run `kvtool defrag <connection \
-             flags>`",
-        );
-    }
+
     let report = Report {
         endpoint: client.url().to_owned(),
         outcome,
@@ -283,10 +242,85 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
         defragmented,
         estimate: estimated,
     };
-    Ok((report, failure.map_or(size_result, Err)))
+    Ok((report, defrag_result.and(size_result)))
+}
+
+/// Estimates the space that a compaction to `target` frees. A failure causes only a note, because
+/// the user may be allowed to compact but not to read every key.
+async fn try_estimate(dialer: &Dialer, target: i64, now: &ServerState) -> Option<Estimate> {
+    match estimate(dialer, target, now.revision, now.size.db_size_in_use_bytes).await {
+        Ok(estimate) => Some(estimate),
+        Err(error) => {
+            progress::note(format_args!(
+                "cannot estimate the space freed: {}",
+                error_message(&error)
+            ));
+            None
+        }
+    }
+}
+
+/// Defragments one endpoint after the other, and adds each to `defragmented`. The first failure
+/// stops the process.
+async fn defragment_all(
+    dialer: &Dialer,
+    defragmented: &mut Vec<Defragmented>,
+    size_result: &mut Result<()>,
+) -> Result<()> {
+    let endpoints = leader_last(dialer).await;
+    let all = endpoints.len();
+
+    let mut previous = None;
+    for endpoint in endpoints {
+        match defragment(dialer, endpoint, previous, size_result).await {
+            Ok(done) => defragmented.push(done),
+            Err(error) => {
+                let left = all - defragmented.len();
+                let message = format!("{left} of {all} endpoints were not defragmented");
+                return Err(error.context(message));
+            }
+        }
+        previous = Some(endpoint);
+    }
+    Ok(())
+}
+
+/// Prints a note if the cluster has more voters than were defragmented. This is only advice, so
+/// errors are ignored.
+async fn note_other_members(dialer: &Dialer, client: &Client, defragmented: usize) {
+    let Ok(client) = dialer.connect_again(client).await else {
+        return;
+    };
+
+    let members = alarm::members(&client).await.unwrap_or_default();
+    let voters = members.iter().filter(|member| !member.is_learner).count();
+    let left = voters.saturating_sub(defragmented);
+    if left > 0 {
+        progress::note(format_args!(
+            "{left} of {voters} members were not defragmented: `kvtool defrag <connection \
+             flags>` covers them all"
+        ));
+    }
+}
+
+/// Warns if a NOSPACE alarm is active. This is only advice, so errors are ignored.
+async fn warn_of_nospace(dialer: &Dialer, client: &Client) {
+    if let Ok(client) = dialer.connect_again(client).await
+        && let Ok(alarms) = alarm::list(&client).await
+        && alarms
+            .iter()
+            .any(|alarm| alarm.alarm() == AlarmType::Nospace)
+    {
+        progress::warn(
+            "writes fail until the NOSPACE alarm is cleared: run `kvtool defrag <connection \
+             flags>`",
+        );
+    }
 }
 
 impl CompactArgs {
+    /// Returns the revision to compact to, or `None` if there is nothing to discard. With
+    /// `--bump-revision`, this first raises the revision.
     async fn target(
         &self,
         dialer: &Dialer,
@@ -300,6 +334,7 @@ impl CompactArgs {
             }
             return Ok(Some(revision));
         }
+
         let target = match (self.revision, self.keep_last, self.older_than) {
             (Some(revision), ..) => Some(revision),
             (_, Some(keep), _) => Some(now.revision - keep),
@@ -311,6 +346,9 @@ impl CompactArgs {
 
     /// Records a sample of the current revision, and returns the newest sampled revision that is
     /// old enough.
+    ///
+    /// A sample of another keyspace could discard recent history. So earlier samples count only if
+    /// the server still has the marker lease that was saved with them. A dry run saves nothing.
     async fn revision_older_than(
         &self,
         dialer: &Dialer,
@@ -322,13 +360,11 @@ impl CompactArgs {
             Some(file) => file.clone(),
             None => {
                 let cert = self.client.cert.as_deref();
-                // The instances of a Raft cluster share its ID.
-                let tenant = dialer
-                    .tenant
-                    .iter()
-                    .map(|tenant| crc32c::crc32c(tenant.as_bytes()));
-                let keyspace =
-                    tenant.fold(now.cluster_id.clone(), |id, crc| format!("{id}-{crc:x}"));
+                // The instances of a Raft cluster share its ID, so the name includes the tenant.
+                let mut keyspace = now.cluster_id.clone();
+                if let Some(tenant) = &dialer.tenant {
+                    keyspace += &format!("-{:x}", crc32c::crc32c(tenant.as_bytes()));
+                }
                 default_file(&keyspace, dialer.endpoints(), cert)?
             }
         };
@@ -345,19 +381,22 @@ impl CompactArgs {
         samples.record(seconds, now.revision);
         let target = samples.older_than(seconds, age);
 
-        if !self.dry_run {
-            let mark = grant_marker(client, has_last_marker).await?;
-            samples.mark = mark.unwrap_or(last_marker);
-            samples.forget_below(target.unwrap_or_default());
-            samples.save(&file)?;
-            if mark.is_some() {
-                // Revoke the old marker only after saving, so that an interrupted run leaves
-                // samples with a valid marker.
-                let request = client.request(LeaseRevokeRequest { id: last_marker });
-                // Errors are harmless: the first run has no marker to revoke, and a leftover one
-                // expires.
-                let _ = client.lease.lease_revoke(request).await;
-            }
+        if self.dry_run {
+            return Ok(target);
+        }
+
+        let new_marker = grant_marker(client, has_last_marker).await?;
+        samples.mark = new_marker.unwrap_or(last_marker);
+        samples.forget_below(target.unwrap_or_default());
+        samples.save(&file)?;
+
+        // The old marker is revoked only after saving, so that an interrupted run leaves samples
+        // with a valid marker.
+        if new_marker.is_some() {
+            let request = client.request(LeaseRevokeRequest { id: last_marker });
+            // Errors are harmless: the first run has no marker to revoke, and a leftover one
+            // expires.
+            let _ = client.lease.lease_revoke(request).await;
         }
         Ok(target)
     }
@@ -442,9 +481,10 @@ async fn size_after(
 async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<Outcome> {
     let message = CompactionRequest { revision, physical };
     // Deletion time grows with the amount of history, so a physical compaction has no deadline.
-    let request = match physical {
-        true => Request::new(message),
-        false => client.request(message),
+    let request = if physical {
+        Request::new(message)
+    } else {
+        client.request(message)
     };
 
     let mut kv = client.kv.clone();

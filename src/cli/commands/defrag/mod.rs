@@ -101,8 +101,11 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
         step = next(&cluster, &[])?;
     }
 
-    let (mut report, mut done) = (Report::default(), Vec::new());
-    report.dry_run = args.dry_run;
+    let mut report = Report {
+        dry_run: args.dry_run,
+        ..Report::default()
+    };
+    let mut done = Vec::new();
     let full_size = cluster.full_size();
     let steps = async {
         while let Some((member, successor)) = step.take() {

@@ -70,13 +70,18 @@ impl Cluster {
         min_percent: u64,
         is_forced: bool,
     ) -> Result<Option<Step>, Obstacle> {
-        if (self.alarms.iter()).any(|alarm| alarm.alarm() == AlarmType::Corrupt) {
+        if self
+            .alarms
+            .iter()
+            .any(|alarm| alarm.alarm() == AlarmType::Corrupt)
+        {
             return Err(Obstacle::Corrupt);
         }
 
         let mut healthy = Vec::new();
         for member in self.members.iter().filter(|member| !member.is_learner) {
-            let (name, is_done) = (member.name.clone(), done.contains(&member.id));
+            let name = member.name.clone();
+            let is_done = done.contains(&member.id);
             match member.problem.clone() {
                 Some(problem) if is_done => return Err(Obstacle::NotRecovered(name, problem)),
                 Some(problem) if !is_forced => return Err(Obstacle::Unhealthy(name, problem)),
@@ -84,7 +89,9 @@ impl Cluster {
                 None => healthy.push(member),
             }
         }
-        healthy.first().ok_or(Obstacle::NoMember)?;
+        if healthy.is_empty() {
+            return Err(Obstacle::NoMember);
+        }
 
         let is_due = |member: &&Member| {
             let least = GAIN_BYTES_MIN.max(member.size / 100 * min_percent);
@@ -104,9 +111,10 @@ impl Cluster {
         let is_fit = |member: &&Member| !member.is_learner && member.problem.is_none();
         let mut healthy = self.members.iter().filter(is_fit);
         let own = healthy.clone().find(|member| member.id == id)?;
-        healthy
-            .find(|other| own.is_leader && !other.is_leader)
-            .cloned()
+        if !own.is_leader {
+            return None;
+        }
+        healthy.find(|other| !other.is_leader).cloned()
     }
 
     /// Returns why the NOSPACE alarms must stay, unless every member is known to have space.
@@ -122,7 +130,8 @@ impl Cluster {
         }
 
         let full = self.members.iter().find(|member| !member.has_space())?;
-        let (name, size) = (&full.name, bytes(full.size));
+        let name = &full.name;
+        let size = bytes(full.size);
         Some(match full.quota.map(bytes) {
             None => format!("the free space of member {name} is unknown: {unsure}"),
             Some(_) if full.is_learner => format!("the learner {name} is full: replace it"),

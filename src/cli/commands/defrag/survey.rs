@@ -46,7 +46,8 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     let found = Survey::take(dialer, list, Duration::MAX).await.members;
     let probes = join_all(found.iter().map(|member| probe(dialer, member))).await;
 
-    let (mut members, mut clients) = (Vec::new(), HashMap::new());
+    let mut members = Vec::new();
+    let mut clients = HashMap::new();
     for (found, probed) in found.into_iter().zip(probes) {
         let entry = found.listed;
         clients.extend(found.reached.map(|server| (entry.id, server)));
@@ -54,7 +55,8 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
             problem: Some(error_message(&error)),
             ..Member::default()
         });
-        (member.id, member.is_learner) = (entry.id, entry.is_learner);
+        member.id = entry.id;
+        member.is_learner = entry.is_learner;
         member.name = match entry.name.as_bytes() {
             [] => format!("{:x}", entry.id),
             name => printable(name, NAME_CHARS_MAX),
@@ -68,7 +70,9 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
         .iter()
         .filter(|member| !member.is_learner && member.in_use > 0);
     let in_use = voters.map(|member| member.in_use).min().unwrap_or_default();
-    members.iter_mut().for_each(|member| member.in_use = in_use);
+    for member in &mut members {
+        member.in_use = in_use;
+    }
 
     members.sort_by(|a, b| a.name.cmp(&b.name));
     Ok((Cluster { members, alarms }, clients))

@@ -71,7 +71,8 @@ struct Report {
 }
 
 pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
-    let (args, source) = (reader.args, reader.source);
+    let args = reader.args;
+    let source = reader.source;
     let mut pairs: BTreeMap<Pair, Sums> = BTreeMap::new();
     let mut add = |key: &[u8], sums: Sums| {
         let pair = key::resource(key, &args.etcd_prefix)
@@ -101,18 +102,15 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
         versions: 1,
         ..Sums::default()
     };
-    let history_from = match source.is_kine().await? {
+    let history_from = if source.is_kine().await? {
         // The history of kine cannot be read, so only the live versions are counted.
-        true => {
-            pairs
-                .values_mut()
-                .for_each(|sums| sums.versions = sums.objects);
-            head.revision
+        for sums in pairs.values_mut() {
+            sums.versions = sums.objects;
         }
-        false => {
-            let history = reader.history(head.revision, |kv| add(&kv.key, version(size(kv))));
-            history.await?
-        }
+        head.revision
+    } else {
+        let history = reader.history(head.revision, |kv| add(&kv.key, version(size(kv))));
+        history.await?
     };
     reader.finish(head.revision)?;
 
@@ -130,7 +128,9 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
     }
 
     let mut total = Sums::default();
-    pairs.values().for_each(|sums| total.add(*sums));
+    for sums in pairs.values() {
+        total.add(*sums);
+    }
     let rewritten = rewritten
         .finish()
         .into_iter()
@@ -143,29 +143,31 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
         revision: head.revision,
         history_from,
         total,
-        resources: rows(&pairs, true, false, args),
-        namespaces: rows(&pairs, false, true, args),
-        groups: rows(&pairs, true, true, args),
+        resources: rows(&pairs, GroupBy::Resource, args),
+        namespaces: rows(&pairs, GroupBy::Namespace, args),
+        groups: rows(&pairs, GroupBy::Both, args),
         largest: Large::list(largest),
         most_rewritten: rewritten.collect(),
     };
     args.output.print(&report, draw)
 }
 
-/// Sums the pairs by resource, by namespace or by both, and returns the first rows in the requested
-/// order.
-fn rows(
-    pairs: &BTreeMap<Pair, Sums>,
-    by_resource: bool,
-    by_namespace: bool,
-    args: &InspectArgs,
-) -> Vec<Row> {
+#[derive(Clone, Copy)]
+enum GroupBy {
+    Resource,
+    Namespace,
+    Both,
+}
+
+/// Sums the pairs of each group, and returns the first rows in the requested order.
+fn rows(pairs: &BTreeMap<Pair, Sums>, group_by: GroupBy, args: &InspectArgs) -> Vec<Row> {
     let mut groups: BTreeMap<_, Sums> = BTreeMap::new();
     for ((resource, namespace), sums) in pairs {
-        let name = (
-            by_resource.then_some(resource),
-            by_namespace.then_some(namespace),
-        );
+        let name = match group_by {
+            GroupBy::Resource => (Some(resource), None),
+            GroupBy::Namespace => (None, Some(namespace)),
+            GroupBy::Both => (Some(resource), Some(namespace)),
+        };
         groups.entry(name).or_default().add(*sums);
     }
 

@@ -205,15 +205,14 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     .await?;
     source.warn_of_others().await;
 
-    let page = args
-        .html
-        .as_ref()
-        .map(|path| KeyspacePage::new(path, args.separator));
-    let page = page.transpose()?;
-
-    let snapshot = match args.kubernetes || args.versions {
-        true => source.for_history().await?,
-        false => None,
+    let page = match &args.html {
+        Some(path) => Some(KeyspacePage::new(path, args.separator)?),
+        None => None,
+    };
+    let snapshot = if args.kubernetes || args.versions {
+        source.for_history().await?
+    } else {
+        None
     };
     let mut reader = Reader {
         args: &args,
@@ -237,13 +236,11 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     });
     let head = head.await?;
 
-    let history_from = match args.versions {
-        true => Some(
-            reader
-                .history(head.revision, |kv| groups.add_version(kv))
-                .await?,
-        ),
-        false => None,
+    let history_from = if args.versions {
+        let history = reader.history(head.revision, |kv| groups.add_version(kv));
+        Some(history.await?)
+    } else {
+        None
     };
     reader.finish(head.revision)?;
 
@@ -251,36 +248,21 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         watch(&server.connect().await?, args.range(), length, &mut groups).await?;
     }
 
-    // Always include the requested fields, even when they are zero, so that scripts can rely on
-    // them.
-    let with_requested_fields = |mut sums: Group| {
-        if args.versions {
-            sums.versions.get_or_insert_default();
-            sums.history_bytes = Some(sums.total_bytes() - sums.bytes());
-        }
-        if args.growth.is_some() {
-            sums.growth.get_or_insert_default();
-        }
-        sums
-    };
-
-    let total = with_requested_fields(groups.total());
+    let total = args.with_requested_fields(groups.total());
     let (list, other_groups, other) = groups.finish();
+    let rows = list.into_iter().map(|(prefix, sums)| Row {
+        prefix: Name::new("prefix", prefix),
+        sums: args.with_requested_fields(sums),
+    });
     let mut report = Report {
         endpoint: source.name(),
         revision: head.revision,
         seconds_watched: args.growth.map(|length| length.as_secs_f64()),
         history_from,
         total,
-        groups: list
-            .into_iter()
-            .map(|(prefix, sums)| Row {
-                prefix: Name::new("prefix", prefix),
-                sums: with_requested_fields(sums),
-            })
-            .collect(),
+        groups: rows.collect(),
         other_groups,
-        other: with_requested_fields(other),
+        other: args.with_requested_fields(other),
         largest: Large::list(largest),
     };
     sort(&mut report.groups, args.sort);
@@ -291,6 +273,19 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
 impl InspectArgs {
     fn range(&self) -> KeyRange {
         KeyRange::prefix(self.prefix.as_bytes())
+    }
+
+    /// Sets the fields that the flags ask for even if they are zero, so that scripts can rely on
+    /// them.
+    fn with_requested_fields(&self, mut sums: Group) -> Group {
+        if self.versions {
+            sums.versions.get_or_insert_default();
+            sums.history_bytes = Some(sums.total_bytes() - sums.bytes());
+        }
+        if self.growth.is_some() {
+            sums.growth.get_or_insert_default();
+        }
+        sums
     }
 }
 
@@ -346,7 +341,10 @@ impl Reader<'_> {
 
     /// Writes the page.
     fn finish(self, revision: i64) -> Result<()> {
-        (self.page).map_or(Ok(()), |page| page.write(&self.source.name(), revision))
+        match self.page {
+            Some(page) => page.write(&self.source.name(), revision),
+            None => Ok(()),
+        }
     }
 }
 

@@ -189,7 +189,9 @@ impl Groups {
     /// Returns the sum of all groups.
     pub fn total(&self) -> Group {
         let mut total = self.other.clone();
-        self.groups.values().for_each(|group| total.merge(group));
+        for group in self.groups.values() {
+            total.merge(group);
+        }
         total
     }
 

@@ -75,7 +75,9 @@ async fn inspect(store: &Store, only: Option<&str>, count: bool) -> Result<Repor
     let mut instances = Vec::new();
     let mut found = store.instances().await.map_err(Error::from)?;
     found.retain(|(name, _)| only.is_none_or(|only| only == name));
-    if let Some(only) = only.filter(|_| found.is_empty()) {
+    if let Some(only) = only
+        && found.is_empty()
+    {
         bail!("the store has no instance {only}");
     }
 
@@ -108,14 +110,18 @@ async fn measure(
     (mut from, end): (bytes::Bytes, bytes::Bytes),
     count: bool,
 ) -> Result<(Option<u64>, u64), StoreError> {
-    if let (Store::Fdb(fdb), false) = (store, count) {
+    if let Store::Fdb(fdb) = store
+        && !count
+    {
         let estimate = fdb.estimate(&from, &end).await?;
         if estimate > COUNTED_BYTES_MAX {
             return Ok((None, estimate));
         }
     }
 
-    let (mut keys, mut bytes, mut attempts) = (0, 0, 0);
+    let mut keys = 0;
+    let mut bytes = 0;
+    let mut attempts = 0;
     let mut view = store.view(Consistency::Linearizable).await?;
     loop {
         match view.scan(&from, &end, PAGE, Direction::Forward).await {
@@ -153,35 +159,31 @@ fn draw(report: &Report) -> String {
             )
         };
         for subspace in &instance.subspaces {
+            let how = if subspace.estimated {
+                "estimated"
+            } else {
+                "counted"
+            };
             drawn.add_row([
                 instance.instance.clone(),
                 format!("{} {}", subspace.letter, subspace.name),
                 or_dash(subspace.keys.map(|keys| keys.to_string())),
                 bytes(subspace.bytes),
                 share(subspace.bytes),
-                if subspace.estimated {
-                    "estimated"
-                } else {
-                    "counted"
-                }
-                .to_owned(),
+                how.to_owned(),
             ]);
         }
 
-        let is_exact = instance
+        // The total is unknown if any subspace has only an estimate.
+        let total_keys: Option<u64> = instance
             .subspaces
             .iter()
-            .all(|subspace| !subspace.estimated);
+            .map(|subspace| subspace.keys)
+            .sum();
         drawn.add_row([
             instance.instance.clone(),
             "(all)".to_owned(),
-            or_dash(is_exact.then(|| {
-                let keys = instance
-                    .subspaces
-                    .iter()
-                    .filter_map(|subspace| subspace.keys);
-                keys.sum::<u64>().to_string()
-            })),
+            or_dash(total_keys.map(|keys| keys.to_string())),
             bytes(instance.total_bytes),
             share(instance.total_bytes),
             String::new(),

@@ -64,7 +64,8 @@ impl Common {
             .endpoints()
             .iter()
             .map(|endpoint| dialer.connect_to(endpoint));
-        let (mut transports, mut errors) = (Vec::new(), Vec::new());
+        let mut transports = Vec::new();
+        let mut errors = Vec::new();
         for client in join_all(clients).await {
             match client {
                 Ok(client) => transports.push(client.transport),

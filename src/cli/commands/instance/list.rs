@@ -41,60 +41,106 @@ struct Row {
     alarms: Vec<String>,
 }
 
+/// What one server has reported. Each server lists all instances, but knows only its own load.
+struct Sample {
+    tenants: Vec<Tenant>,
+    loads: HashMap<String, Load>,
+}
+
+/// The samples of all servers, merged by the name of the instance.
+#[derive(Default)]
+struct Merged {
+    tenants: BTreeMap<String, Tenant>,
+    loads: HashMap<String, Load>,
+}
+
+/// Lists the instances, with the sum of their load on all servers.
+///
+/// If any server has listed an instance, the failures of the others are only warnings. Otherwise
+/// the first failure decides: an old server is asked in the old way, and any other error is
+/// returned.
 pub(super) async fn run(common: &Common) -> Result<()> {
     let servers = common.connect_all().await?;
-    let list = async |server: &Transport, only_open| {
-        let request = common.request(ListTenantsRequest { only_open });
-        let listed = tenants_client(server.clone()).list_tenants(request).await;
-        listed.map(|response| response.into_inner().tenants)
-    };
-    // Each server lists all instances, but knows only its own load.
-    let sample = async |server: &Transport| {
-        let tenants = list(server, false).await?;
-        let (listed_at, mut loads) = (Instant::now(), HashMap::new());
-        if tenants.iter().any(is_open) {
-            sleep(SAMPLE_TIME).await;
-            let later = list(server, true).await?;
-            loads = Load::between(&tenants, &later, listed_at.elapsed().as_secs_f64());
-        }
-        Ok::<_, Status>((tenants, loads))
-    };
-    let (mut tenants, mut loads) = (BTreeMap::new(), HashMap::<String, Load>::new());
+    let samples = join_all(servers.iter().map(|server| take_sample(common, server))).await;
+
+    let mut merged = Merged::default();
     let mut failures = Vec::new();
-    for sample in join_all(servers.iter().map(sample)).await {
-        let Ok((listed, load)) = sample.map_err(|status| failures.push(status)) else {
-            continue;
-        };
-        for tenant in listed {
-            // A server that has an instance open knows more about it.
-            if !tenants.get(tenant.name()).is_some_and(is_open) {
-                tenants.insert(tenant.name().to_owned(), tenant);
-            }
+    for sample in samples {
+        match sample {
+            Ok(sample) => merged.add(sample),
+            Err(status) => failures.push(status),
         }
-        for (name, load) in load {
-            loads.entry(name).or_default().add(load);
+    }
+
+    if merged.tenants.is_empty() && !failures.is_empty() {
+        let first = failures.swap_remove(0);
+        if first.code() == Code::Unimplemented {
+            return list_of_older(common).await;
         }
+        return Err(first.into());
     }
     for status in failures {
-        match status.code() {
-            _ if !tenants.is_empty() => {
-                let reason = printable(status.message().as_bytes(), REASON_CHARS_MAX);
-                progress::warn(format_args!("the load of one server is left out: {reason}"));
+        let reason = printable(status.message().as_bytes(), REASON_CHARS_MAX);
+        progress::warn(format_args!("the load of one server is left out: {reason}"));
+    }
+
+    let instances = merged.into_rows();
+    common.output.print(&Report { instances }, draw)
+}
+
+/// Lists the instances of a server. If any is open, a second list shows how much its totals grow.
+async fn take_sample(common: &Common, server: &Transport) -> Result<Sample, Status> {
+    let tenants = list(common, server, ListTenantsRequest { only_open: false }).await?;
+    let listed_at = Instant::now();
+
+    let mut loads = HashMap::new();
+    if tenants.iter().any(is_open) {
+        sleep(SAMPLE_TIME).await;
+        let later = list(common, server, ListTenantsRequest { only_open: true }).await?;
+        loads = Load::between(&tenants, &later, listed_at.elapsed().as_secs_f64());
+    }
+    Ok(Sample { tenants, loads })
+}
+
+async fn list(
+    common: &Common,
+    server: &Transport,
+    message: ListTenantsRequest,
+) -> Result<Vec<Tenant>, Status> {
+    let request = common.request(message);
+    let response = tenants_client(server.clone()).list_tenants(request).await?;
+    Ok(response.into_inner().tenants)
+}
+
+impl Merged {
+    /// Adds the sample of a server. A server that has an instance open knows more about it, so its
+    /// description is never replaced.
+    fn add(&mut self, sample: Sample) {
+        for tenant in sample.tenants {
+            let is_known_as_open = self.tenants.get(tenant.name()).is_some_and(is_open);
+            if !is_known_as_open {
+                self.tenants.insert(tenant.name().to_owned(), tenant);
             }
-            Code::Unimplemented => return list_of_older(common).await,
-            _ => return Err(status.into()),
+        }
+
+        for (name, load) in sample.loads {
+            self.loads.entry(name).or_default().add(load);
         }
     }
-    let row = |tenant: Tenant| {
-        let (load, settings) = (loads.get(tenant.name()).copied(), tenant.settings);
-        let suspended = settings.map(|it| it.is_suspended);
-        Row {
-            alarms: tenant.alarms,
-            ..row(tenant.instance.unwrap_or_default(), suspended, load)
+
+    /// Returns a row for each instance, sorted by name.
+    fn into_rows(self) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for (name, tenant) in self.tenants {
+            let load = self.loads.get(&name).copied();
+            let suspended = tenant.settings.map(|settings| settings.is_suspended);
+            rows.push(Row {
+                alarms: tenant.alarms,
+                ..row(tenant.instance.unwrap_or_default(), suspended, load)
+            });
         }
-    };
-    let instances = tenants.into_values().map(row).collect();
-    common.output.print(&Report { instances }, draw)
+        rows
+    }
 }
 
 fn is_open(tenant: &Tenant) -> bool {
@@ -157,37 +203,21 @@ fn draw(report: &Report) -> String {
         "REFUSED/S",
     ];
     let mut table = table(&columns, &columns[2..]);
-    // A value is followed by its limit, if there is one.
-    let limited = |value: Option<String>, limit: Option<String>| {
-        limit
-            .iter()
-            .fold(or_dash(value), |value, limit| format!("{value} of {limit}"))
-    };
 
     let mut rows = Vec::from_iter(&report.instances);
     rows.sort_by(|a, b| a.load.unwrap_or_default().rank(&b.load.unwrap_or_default()));
     for row in rows {
-        let state = match (row.suspended, row.open) {
-            (Some(true), _) => "suspended",
-            (_, true) => "open",
-            (_, false) => "closed",
-        };
         table.add_row([
             printable(row.name.as_bytes(), NAME_CHARS_MAX),
-            (row.alarms.iter()).fold(state.to_owned(), |state, alarm| {
-                format!(
-                    "{state}, alarm {}",
-                    printable(alarm.as_bytes(), NAME_CHARS_MAX)
-                )
-            }),
+            state_with_alarms(row),
             or_dash(row.revision.map(|revision| revision.to_string())),
             or_dash(row.keys.map(|keys| keys.to_string())),
-            limited(row.size_bytes.map(bytes), row.quota_bytes.map(bytes)),
-            limited(
+            with_limit(row.size_bytes.map(bytes), row.quota_bytes.map(bytes)),
+            with_limit(
                 row.load.map(|load| format!("{:.0}", load.calls_per_second)),
                 row.requests_per_second.map(|limit| limit.to_string()),
             ),
-            limited(
+            with_limit(
                 row.load.map(|load| bytes(load.written_bytes_per_second)),
                 row.write_bytes_per_second.map(bytes),
             ),
@@ -198,6 +228,27 @@ fn draw(report: &Report) -> String {
         ]);
     }
     table.draw()
+}
+
+fn state_with_alarms(row: &Row) -> String {
+    let mut state = String::from(match (row.suspended, row.open) {
+        (Some(true), _) => "suspended",
+        (_, true) => "open",
+        (_, false) => "closed",
+    });
+    for alarm in &row.alarms {
+        state += &format!(", alarm {}", printable(alarm.as_bytes(), NAME_CHARS_MAX));
+    }
+    state
+}
+
+/// Formats a value, followed by its limit if there is one.
+fn with_limit(value: Option<String>, limit: Option<String>) -> String {
+    let value = or_dash(value);
+    match limit {
+        Some(limit) => format!("{value} of {limit}"),
+        None => value,
+    }
 }
 
 #[cfg(test)]

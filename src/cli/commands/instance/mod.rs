@@ -200,64 +200,81 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
             if_not_exists,
             common,
             ..
-        } => {
-            let mut client = common.instances().await?;
-            let request = CreateRequest {
-                allowance: Some(bounds.to_proto()),
-                name: name.clone(),
-            };
-            let mut made = client.create(common.request(request)).await;
-            let exists = if_not_exists
-                && made
-                    .as_ref()
-                    .is_err_and(|status| status.code() == Error::InstanceExists.code());
-            if exists {
-                let unchanged = AllowRequest {
-                    name,
-                    ..AllowRequest::default()
-                };
-                made = client.allow(common.request(unchanged)).await;
-            }
-            let instance = unwrap_response(made, "no instance was created")?;
-            list::print_one(&common, instance, (!exists).then_some(false))
-        }
+        } => create(name, &bounds, if_not_exists, &common).await,
         Action::Quota {
             name,
             bounds,
             common,
-        } => {
-            let mut client = common.instances().await?;
-            let request = AllowRequest {
-                allowance: Some(bounds.to_proto()),
-                name: name.clone(),
-                default_size_bytes: bounds.size == Some(LimitValue::Default),
-                default_requests_per_second: bounds.requests == Some(LimitValue::Default),
-                default_write_bytes_per_second: bounds.write_bytes == Some(LimitValue::Default),
-            };
-            let changed = client.allow(common.request(request)).await;
-            let changed = unwrap_response(changed, &format!("{name} was not changed"))?;
-            list::print_one(&common, changed, None)
-        }
+        } => change_limits(name, &bounds, &common).await,
         Action::Delete { name, yes, common } => {
             if !yes {
-                confirm(
-                    &format!("delete {name} and all its data"),
-                    "its name",
-                    &name,
-                )?;
+                let action = format!("delete {name} and all its data");
+                confirm(&action, "its name", &name)?;
             }
-
-            let mut client = common.instances().await?;
-            let request = DeleteRequest { name: name.clone() };
-            let deleted = client.delete(common.request(request)).await;
-            unwrap_response(deleted, &format!("{name} was not deleted"))?;
-
-            let deleted = Deleted { deleted: name };
-            common
-                .output
-                .print(&deleted, |report| format!("deleted {}", report.deleted))
+            delete(name, &common).await
         }
     }
+}
+
+async fn create(
+    name: String,
+    limits: &LimitArgs,
+    if_not_exists: bool,
+    common: &Common,
+) -> Result<()> {
+    let mut client = common.instances().await?;
+    let request = CreateRequest {
+        allowance: Some(limits.to_proto()),
+        name: name.clone(),
+    };
+    let mut response = client.create(common.request(request)).await;
+
+    let keeps_existing = if_not_exists
+        && response
+            .as_ref()
+            .is_err_and(|status| status.code() == Error::InstanceExists.code());
+    if keeps_existing {
+        // A request that changes no limit returns the instance as it is.
+        let unchanged = AllowRequest {
+            name,
+            ..AllowRequest::default()
+        };
+        response = client.allow(common.request(unchanged)).await;
+    }
+
+    let instance = unwrap_response(response, "no instance was created")?;
+    // The response does not say whether an instance is suspended, but a new one never is.
+    let suspended = if keeps_existing { None } else { Some(false) };
+    list::print_one(common, instance, suspended)
+}
+
+async fn change_limits(name: String, limits: &LimitArgs, common: &Common) -> Result<()> {
+    let mut client = common.instances().await?;
+    let request = AllowRequest {
+        allowance: Some(limits.to_proto()),
+        name: name.clone(),
+        default_size_bytes: limits.size == Some(LimitValue::Default),
+        default_requests_per_second: limits.requests == Some(LimitValue::Default),
+        default_write_bytes_per_second: limits.write_bytes == Some(LimitValue::Default),
+    };
+    let response = client.allow(common.request(request)).await;
+
+    let instance = unwrap_response(response, &format!("{name} was not changed"))?;
+    list::print_one(common, instance, None)
+}
+
+/// Deletes an instance. The request is never repeated, because a second one could delete a new
+/// instance with the same name.
+async fn delete(name: String, common: &Common) -> Result<()> {
+    let mut client = common.instances().await?;
+    let request = DeleteRequest { name: name.clone() };
+    let response = client.delete(common.request(request)).await;
+    unwrap_response(response, &format!("{name} was not deleted"))?;
+
+    let report = Deleted { deleted: name };
+    common
+        .output
+        .print(&report, |report| format!("deleted {}", report.deleted))
 }
 
 async fn create_in_store(name: String, fdb: &FdbArgs, if_not_exists: bool) -> Result<Instance> {

@@ -119,15 +119,20 @@ struct Report {
     leases: u64,
 }
 
+/// Restores one instance or all tenants. The server discards an instance's data only with
+/// `--replace`.
 pub(super) async fn run(args: RestoreArgs) -> Result<()> {
+    // This call fails if the flag conflicts with --tenant.
     args.all.is_set()?;
     let source = args.source()?;
-    let _stopped = match args.snapshot.as_ref().filter(|_| args.skip_hash_check) {
-        Some(file) => crate::server::takeover::hold_stopped(file)?,
-        None => None,
+    // The lock keeps the etcd that owns the file from starting until the restore ends.
+    let _etcd_lock = match &args.snapshot {
+        Some(file) if args.skip_hash_check => crate::server::takeover::hold_stopped(file)?,
+        _ => None,
     };
 
-    let (manifest, transport) = (source.manifest().await?, args.common.connect().await?);
+    let manifest = source.manifest().await?;
+    let transport = args.common.connect().await?;
     let restore = async |name: &str, from: Option<&str>| {
         let recorded = from.and_then(|from| manifest.as_ref()?.tenants.get(from));
         let prepared = source.prepare(from, args.skip_hash_check).await?;
@@ -144,12 +149,12 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     };
 
     if let Some(name) = &args.name {
+        // The data comes from the tenant that --tenant names, or else from the one with the same
+        // name. A source without tenants has only one keyspace.
         let has_name = manifest.is_some() || source.has_tenant(name).await?;
         let from = tenant::selected().or(has_name.then(|| name.clone()));
-        return args
-            .common
-            .output
-            .print(&restore(name, from.as_deref()).await?, draw);
+        let report = restore(name, from.as_deref()).await?;
+        return args.common.output.print(&report, draw);
     }
 
     let Some(manifest) = manifest.clone() else {
@@ -200,10 +205,10 @@ fn without_others(mut manifest: Manifest, time_ms: i64) -> Result<Manifest> {
         ));
     }
 
-    match manifest.tenants.is_empty() {
-        true => bail!(UsageError::new("the source has no tenant to restore")),
-        false => Ok(manifest),
+    if manifest.tenants.is_empty() {
+        bail!(UsageError::new("the source has no tenant to restore"));
     }
+    Ok(manifest)
 }
 
 impl RestoreArgs {
@@ -224,7 +229,8 @@ impl Source<'_> {
         match self {
             Self::Snapshot(path) if !path.is_dir() => Ok(None),
             Self::Snapshot(directory) => {
-                let (path, mut bytes) = (directory.join(MANIFEST), Vec::new());
+                let path = directory.join(MANIFEST);
+                let mut bytes = Vec::new();
                 let read = |file: File| file.take(MANIFEST_BYTES_MAX).read_to_end(&mut bytes);
                 let failed =
                     |error| UsageError::new(format!("cannot read {}: {error}", path.display()));
@@ -283,9 +289,11 @@ impl Source<'_> {
             }
             #[cfg(feature = "backup")]
             Self::Archive(archive, args) => {
-                let (archive, target) = (archive.of_tenant(tenant), args.at.unwrap_or_default());
+                let archive = archive.of_tenant(tenant);
+                let target = args.at.unwrap_or_default();
                 let file = crate::input::TemporaryFile::new(Path::new(""))?.file;
-                let (identities, output) = (args.identities.load()?, file.try_clone()?);
+                let identities = args.identities.load()?;
+                let output = file.try_clone()?;
 
                 let restored =
                     backup::restore::restore(archive, identities, args.timeline, target, output);
@@ -312,7 +320,8 @@ async fn upload(
         bytes,
         ..
     } = prepared;
-    let (name, bar) = (some_of(&[&first.name]), progress::sized("uploading"));
+    let name = some_of(&[&first.name]);
+    let bar = progress::sized("uploading");
     let shown = bar.clone();
 
     // After a failed read, the server refuses the snapshot because it is too short.
@@ -338,11 +347,10 @@ async fn upload(
     bar.finish_and_clear();
 
     let exists = |status: &Status| status.message() == Error::InstanceExists.to_string();
-    let undone = match response.as_ref().is_err_and(exists) {
-        true => {
-            format!("{name} has data, which only --replace discards: save a snapshot of it first")
-        }
-        false => format!("{name} was not changed"),
+    let undone = if response.as_ref().is_err_and(exists) {
+        format!("{name} has data, which only --replace discards: save a snapshot of it first")
+    } else {
+        format!("{name} was not changed")
     };
     let restored = unwrap_response(response, &undone)?;
     Ok(Report {

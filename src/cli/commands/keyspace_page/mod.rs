@@ -40,7 +40,13 @@ pub struct KeyspacePage {
 
 /// The keys with the highest scores, highest first.
 #[derive(Default)]
-struct Ranking(Vec<(u64, String, Sums)>);
+struct Ranking(Vec<Ranked>);
+
+struct Ranked {
+    score: u64,
+    key: String,
+    sums: Sums,
+}
 
 impl KeyspacePage {
     /// Starts a page, and fails if `path` cannot be written. Path segments end with `separator`.
@@ -56,7 +62,8 @@ impl KeyspacePage {
 
     /// Counts a live key.
     pub fn add(&mut self, kv: &KeyValue) {
-        let (key, value_bytes) = (&kv.key[..], kv.value.len() as u64);
+        let key = &kv.key[..];
+        let value_bytes = kv.value.len() as u64;
         let sums = Sums {
             keys: 1,
             bytes: key.len() as u64 + value_bytes,
@@ -137,20 +144,18 @@ impl KeyspacePage {
 
 impl Ranking {
     fn add(&mut self, score: u64, key: &[u8], sums: Sums) {
-        let index = self.0.partition_point(|(higher, ..)| *higher >= score);
+        let index = self.0.partition_point(|ranked| ranked.score >= score);
         if index < RANKED_KEYS {
-            self.0
-                .insert(index, (score, printable(key, NAME_CHARS_MAX), sums));
+            let key = printable(key, NAME_CHARS_MAX);
+            self.0.insert(index, Ranked { score, key, sums });
             self.0.truncate(RANKED_KEYS);
         }
     }
 
     fn table(self) -> Markup {
-        let rows = self.0.into_iter().map(|(score, key, sums)| {
-            (
-                vec![key, bytes(sums.bytes), sums.writes.to_string()],
-                score as f64,
-            )
+        let rows = self.0.into_iter().map(|Ranked { score, key, sums }| {
+            let cells = vec![key, bytes(sums.bytes), sums.writes.to_string()];
+            (cells, score as f64)
         });
         bar_table(&["Key", "Size", "Writes"], rows)
     }
@@ -189,9 +194,10 @@ fn item(mut name: Vec<u8>, mut node: &Node, total: Sums) -> Item {
         children.sort_by_key(|child| Reverse(child.weight));
     }
 
-    let name = match name.is_empty() {
-        true => "(all keys)".to_owned(),
-        false => printable(&name, NAME_CHARS_MAX),
+    let name = if name.is_empty() {
+        "(all keys)".to_owned()
+    } else {
+        printable(&name, NAME_CHARS_MAX)
     };
     Item {
         children,

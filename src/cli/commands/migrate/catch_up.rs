@@ -15,7 +15,8 @@ pub async fn catch_up(
     target: &Target,
     mirror: &mut Mirror<'_>,
 ) -> Result<()> {
-    let (first, wanted) = (mirror.revision(), source.revision().await?);
+    let first = mirror.revision();
+    let wanted = source.revision().await?;
     if first == wanted {
         return Ok(());
     }

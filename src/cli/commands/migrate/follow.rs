@@ -59,10 +59,10 @@ impl CutOver {
         };
 
         self.is_signalled.set(is_cut_over);
-        match is_cut_over {
-            true => Ok(()),
-            false => Err(Interrupted.into()),
+        if !is_cut_over {
+            return Err(Interrupted.into());
         }
+        Ok(())
     }
 
     /// Returns whether a signal has requested the cut-over.
@@ -122,8 +122,10 @@ async fn stay_caught_up(
     lag: &mut LagLine,
 ) -> Result<()> {
     let mut feed = Feed::open(source, mirror).await?;
-    let (mut newest, mut written_at) = (0, Instant::now());
-    let (mut leases_at, mut users_at) = (Instant::now(), Instant::now());
+    let mut newest = 0;
+    let mut written_at = Instant::now();
+    let mut leases_at = Instant::now();
+    let mut users_at = Instant::now();
     let mut checked_at = Instant::now();
 
     while !cut_over.is_signalled() {
@@ -145,7 +147,8 @@ async fn stay_caught_up(
         check_not_ahead(mirror.revision(), wanted)?;
 
         if wanted != newest {
-            (newest, written_at) = (wanted, Instant::now());
+            newest = wanted;
+            written_at = Instant::now();
         }
         let quiet = asked_at.saturating_duration_since(written_at);
         if cut_over.quiet.is_some_and(|enough| quiet >= enough) {

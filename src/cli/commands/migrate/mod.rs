@@ -166,29 +166,18 @@ async fn run_all(args: &MigrateArgs) -> Result<()> {
     let target = |name: &str| (backend.clone(), name.to_owned());
     if args.dry_run {
         let plan_one = async |name: &str| {
-            Ok((
-                make_plan(args, &Dialer::new(&args.client)?, target(name)).await?,
-                Ok(()),
-            ))
+            let plan = make_plan(args, &Dialer::new(&args.client)?, target(name)).await?;
+            Ok((plan, Ok(())))
         };
-        return interruptible(all_tenants::each(
-            &manifest,
-            &args.output,
-            plan::draw,
-            plan_one,
-        ))
-        .await;
+        let planning = all_tenants::each(&manifest, &args.output, plan::draw, plan_one);
+        return interruptible(planning).await;
     }
 
     let copy_one = async |name: &str| {
-        let (dialer, settings) = (
-            Dialer::new(&args.client)?,
-            manifest.tenants[name].settings(),
-        );
-        Ok((
-            copy(args, &dialer, target(name), Some(settings.into())).await?,
-            Ok(()),
-        ))
+        let dialer = Dialer::new(&args.client)?;
+        let settings = manifest.tenants[name].settings();
+        let report = copy(args, &dialer, target(name), Some(settings.into())).await?;
+        Ok((report, Ok(())))
     };
     all_tenants::each(&manifest, &args.output, draw, copy_one).await
 }
@@ -281,12 +270,15 @@ impl Migration<'_> {
     }
 
     /// Replaces a copy that no server has opened with a new snapshot.
+    ///
+    /// The old copy is deleted only after the download has succeeded, and only if `Mirror::open`
+    /// accepts it as a copy of this source.
     async fn start_over(&mut self) -> Result<usize> {
         self.source.reconnect().await?;
-        // Download first, so that the old copy survives if the download fails.
         let snapshot = self.source.snapshot(&self.target.temp_dir).await?;
 
-        let (store, layout) = (&self.target.store, layout_of(self.target).await?);
+        let store = &self.target.store;
+        let layout = layout_of(self.target).await?;
         let mut former = Mirror::open(store, &layout, self.source.cluster).await?;
         former.abandon().await?;
         // This call discards the abandoned copy, which is now incomplete.
@@ -307,7 +299,8 @@ impl Migration<'_> {
 
     async fn copy_changes(&mut self, restored: Option<usize>) -> Result<Report, SourceError> {
         self.source.reconnect().await?;
-        let (target, layout) = (self.target, layout_of(self.target).await?);
+        let target = self.target;
+        let layout = layout_of(target).await?;
         let mut mirror = Mirror::open(&target.store, &layout, self.source.cluster).await?;
 
         if restored.is_none() && mirror.auth().enabled {
@@ -340,7 +333,8 @@ impl Migration<'_> {
         mirror: &mut Mirror<'_>,
         restored: Option<usize>,
     ) -> Result<Report, SourceError> {
-        let (source, target) = (&mut self.source, self.target);
+        let source = &mut self.source;
+        let target = self.target;
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;
 
@@ -352,9 +346,10 @@ impl Migration<'_> {
 
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;
-        let comparison = match self.compare {
-            true => verify::compare(source, mirror).await?,
-            false => None,
+        let comparison = if self.compare {
+            verify::compare(source, mirror).await?
+        } else {
+            None
         };
         source.reconnect().await?;
 

@@ -46,18 +46,21 @@ pub async fn make(
     let revision = existing_copy(source, backend, instance).await?;
     let source_revision = source.revision().await?;
 
-    let first_method = match source.is_kine() {
-        true => Method::Listing,
-        false => Method::Snapshot,
+    let first_method = if source.is_kine() {
+        Method::Listing
+    } else {
+        Method::Snapshot
     };
     let method = match revision {
         None => first_method,
         Some(copied) => {
             check_not_ahead(copied, source_revision)?;
-            match source.has_compacted(copied).await? {
-                false => Method::Changes,
-                true if anew => first_method,
-                true => return Err(SourceError::HistoryGone(copied).into()),
+            if !source.has_compacted(copied).await? {
+                Method::Changes
+            } else if anew {
+                first_method
+            } else {
+                return Err(SourceError::HistoryGone(copied).into());
             }
         }
     };

@@ -38,16 +38,20 @@ pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> 
     })
 }
 
-/// Brings the copy's users and roles up to date. If they `may_be_stale`, they are copied even if the
-/// auth revision is unchanged. Returns `false` if the source requires authentication but offers no
-/// snapshots.
+/// Brings the copy's users and roles up to date. If they `may_be_stale`, they are copied even if
+/// the auth revision is unchanged. Returns `false` if the source requires authentication but offers
+/// no snapshots.
 pub async fn copy_users(
     source: &mut Upstream<'_>,
     target: &Target,
     mirror: &mut Mirror<'_>,
     may_be_stale: bool,
 ) -> Result<bool> {
-    let known = (!may_be_stale).then(|| mirror.auth());
+    let known = if may_be_stale {
+        None
+    } else {
+        Some(mirror.auth())
+    };
     match source.users(known, &target.temp_dir).await? {
         Users::Unchanged => {}
         Users::Changed(database) => {

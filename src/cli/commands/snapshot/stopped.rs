@@ -100,9 +100,12 @@ pub(super) async fn save(
         || may_be_abandoned
         || marker::is_rolled_back(&path)
         || marker::is_forked(&path);
-    Ok(may_be_behind
-        .then(|| MAY_BE_BEHIND.to_owned())
-        .inspect(|text| progress::warn(text)))
+    if !may_be_behind {
+        return Ok(None);
+    }
+
+    progress::warn(MAY_BE_BEHIND);
+    Ok(Some(MAY_BE_BEHIND.to_owned()))
 }
 
 /// Writes the parts and their hash. This blocks.

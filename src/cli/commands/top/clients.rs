@@ -80,7 +80,7 @@ impl Totals {
 
         let sorted = BTreeMap::from_iter(self.0).into_iter();
         let mut clients = Vec::from_iter(sorted.filter(|(_, numbers)| *numbers != [0; 4]));
-        clients.sort_by(|a, b| share(&b.1).total_cmp(&share(&a.1)));
+        clients.sort_by(|(_, a), (_, b)| share(b).total_cmp(&share(a)));
         clients.truncate(CLIENTS_MAX);
 
         let rates = |((address, user), numbers): ((String, String), [u64; 4])| {

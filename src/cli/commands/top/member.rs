@@ -59,6 +59,21 @@ pub struct Poll {
     pub problems: Vec<String>,
 }
 
+impl Poll {
+    /// Measures how long one linearizable read takes.
+    async fn time_read(&mut self, client: &mut Client, url: &str) {
+        let started = Instant::now();
+        let read = timeout(STEP_TIMEOUT, header(client, "/".into())).await;
+        self.has_read = read.is_ok();
+        match read {
+            Ok(Ok(_)) => self.member.read_ms = Some(milliseconds(started.elapsed().as_secs_f64())),
+            // The user need not be allowed to read that key.
+            Ok(Err(_)) => {}
+            Err(_) => self.problems.push(format!("{url}: a read timed out")),
+        }
+    }
+}
+
 /// Polls one endpoint, reconnecting after a failure.
 pub struct Poller<'a> {
     dialer: &'a Dialer,
@@ -110,11 +125,8 @@ impl<'a> Poller<'a> {
             .is_some_and(|(page, _)| page.sum("kvtool_fdb_throttling") == Some(1.0));
         if poll.member.read_ms.is_some() && !is_throttled {
             self.lacks_foundationdb = false;
-        } else if let Some(client) = self
-            .target
-            .client
-            .as_ref()
-            .filter(|_| !self.lacks_foundationdb)
+        } else if !self.lacks_foundationdb
+            && let Some(client) = &self.target.client
         {
             let state = State::ask(client.transport.clone()).await;
             self.lacks_foundationdb = state.is_none();
@@ -126,9 +138,9 @@ impl<'a> Poller<'a> {
 
         // A connection on which a request hangs may be dead, so the next poll reconnects if this
         // one got no status.
-        self.target
-            .client
-            .take_if(|_| poll.member.revision.is_none());
+        if poll.member.revision.is_none() {
+            self.target.client = None;
+        }
         poll
     }
 
@@ -138,44 +150,42 @@ impl<'a> Poller<'a> {
         let mut poll = Poll::default();
         poll.member.endpoint = url.to_owned();
         poll.member.role = "unreachable";
-        let (mut previous, mut previous_clients) =
-            (self.previous.take(), self.previous_clients.take());
+
+        let mut previous = self.previous.take();
+        let mut previous_clients = self.previous_clients.take();
         let server = match in_time(self.target.reach(self.dialer)).await {
             Ok(found) => found,
             Err(error) => {
                 let message = error_message(&error);
-                poll.problems.push(match message.contains(url) {
-                    true => message,
-                    false => format!("{url}: {message}"),
-                });
+                if message.contains(url) {
+                    poll.problems.push(message);
+                } else {
+                    poll.problems.push(format!("{url}: {message}"));
+                }
                 return poll;
             }
         };
         poll.member.set_status(&server);
         let Reached { id, status, .. } = server;
         let mut client = server.client;
+
+        // If another server has responded, its totals cannot be compared with the earlier ones.
         if self.last.replace(id).is_some_and(|last| last != id) {
-            (previous, previous_clients, self.previous_tenants) = Default::default();
+            previous = None;
+            previous_clients = None;
+            self.previous_tenants = None;
             poll.problems
                 .push(Problem::Balanced(url.clone()).to_string());
         }
         let errors = status.errors.iter();
         poll.problems
             .extend(errors.map(|error| format!("{url}: {error}")));
+
         // A learner rejects the read, and without a leader it would only time out.
         if status.leader != 0 && !status.is_learner {
-            let started = Instant::now();
-            let read = timeout(STEP_TIMEOUT, header(&mut client, "/".into())).await;
-            poll.has_read = read.is_ok();
-            match read {
-                Ok(Ok(_)) => {
-                    poll.member.read_ms = Some(milliseconds(started.elapsed().as_secs_f64()))
-                }
-                // The user need not be allowed to read that key.
-                Ok(Err(_)) => {}
-                Err(_) => poll.problems.push(format!("{url}: a read timed out")),
-            }
+            poll.time_read(&mut client, url).await;
         }
+
         poll.tenants = self.tenants(&client).await;
         let listed = self
             .previous_tenants
@@ -184,9 +194,11 @@ impl<'a> Poller<'a> {
         poll.problems.extend(
             listed
                 .flat_map(alarm_texts)
-                .map(|it| format!("{url}: {it}")),
+                .map(|alarm| format!("{url}: {alarm}")),
         );
-        let (mut is_kvtool, mut metrics_problem) = (false, None);
+
+        let mut is_kvtool = false;
+        let mut metrics_problem = None;
         match in_time(Metrics::of_member(&self.target.metrics_url, id.member)).await {
             Ok(metrics) => {
                 poll.member.set_gauges(&metrics);
@@ -204,32 +216,52 @@ impl<'a> Poller<'a> {
                 metrics_problem = Some(problem);
             }
         }
-        // Other servers would count the request as an error.
+
+        // Other servers would count the request as an error. Without metrics, the kind of server is
+        // unknown.
         if is_kvtool || self.previous.is_none() {
-            let listing = client.clients.list_clients(ListClientsRequest {});
-            match timeout(STEP_TIMEOUT, listing).await {
-                Ok(Ok(response)) => {
-                    let totals = Totals::of(response.into_inner().clients);
-                    poll.clients = previous_clients
-                        .map(|it| totals.since(&it))
-                        .unwrap_or_default();
-                    self.previous_clients = Some(totals);
-                }
-                Ok(Err(status)) if status.code() == Code::PermissionDenied => {
-                    let reason = if is_tenant(&client).await {
-                        metrics_problem.take_if(|_| self.target.metrics_url.url() == url);
-                        "a tenant cannot see the server's clients, nor its metrics on this port"
-                    } else {
-                        "only a user with the root role sees the clients"
-                    };
-                    poll.problems.push(format!("{url}: {reason}"));
-                }
-                // An older kvtool has no such table.
-                Ok(Err(_)) | Err(_) => {}
+            let is_denied = self
+                .poll_clients(&mut client, previous_clients, &mut poll)
+                .await;
+            if is_denied {
+                let reason = if is_tenant(&client).await {
+                    // This reason also explains why there are no metrics on the same port.
+                    if self.target.metrics_url.url() == url {
+                        metrics_problem = None;
+                    }
+                    "a tenant cannot see the server's clients, nor its metrics on this port"
+                } else {
+                    "only a user with the root role sees the clients"
+                };
+                poll.problems.push(format!("{url}: {reason}"));
             }
         }
         poll.problems.extend(metrics_problem);
         poll
+    }
+
+    /// Sets what the clients have asked for since `previous`. Returns whether the server has denied
+    /// the permission to list them.
+    async fn poll_clients(
+        &mut self,
+        client: &mut Client,
+        previous: Option<Totals>,
+        poll: &mut Poll,
+    ) -> bool {
+        let listing = client.clients.list_clients(ListClientsRequest {});
+        match timeout(STEP_TIMEOUT, listing).await {
+            Ok(Ok(response)) => {
+                let totals = Totals::of(response.into_inner().clients);
+                poll.clients = previous
+                    .map(|before| totals.since(&before))
+                    .unwrap_or_default();
+                self.previous_clients = Some(totals);
+                false
+            }
+            // Other errors are ignored, because an older kvtool has no such table.
+            Ok(Err(status)) => status.code() == Code::PermissionDenied,
+            Err(_) => false,
+        }
     }
 
     /// Returns the load of the open instances since the previous poll.

@@ -114,10 +114,10 @@ pub struct TopArgs {
 
 pub(super) fn interval(text: &str) -> Result<Duration, String> {
     let interval = crate::units::duration::parse(text)?;
-    match INTERVALS.contains(&interval) {
-        true => Ok(interval),
-        false => Err("the interval must be between 100ms and 1h".to_owned()),
+    if !INTERVALS.contains(&interval) {
+        return Err("the interval must be between 100ms and 1h".to_owned());
     }
+    Ok(interval)
 }
 
 /// What happened during one interval.
@@ -179,7 +179,8 @@ impl Sampler<'_> {
         };
 
         let mut rates = Metrics::default();
-        let (mut own, mut clients) = (requests::Own::default(), clients::Totals::default());
+        let mut own = requests::Own::default();
+        let mut clients = clients::Totals::default();
         for poll in join_all(self.pollers.iter_mut().map(Poller::poll)).await {
             sample.members.push(poll.member);
             sample.problems.extend(poll.problems);
@@ -260,12 +261,13 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     sleep(args.interval).await;
     let sample = sampler.sample().await;
     let printed = args.output.print(&sample, tables::text);
+
     let all = dialer.endpoints().len();
     let is_down = |row: &&Member| row.revision.is_none() && dialer.is_given(&row.endpoint);
-    match sample.members.iter().filter(is_down).count() {
-        0 => printed,
-        down => {
-            Err(ConnectError::new(format!("{down} of {all} endpoints returned no status")).into())
-        }
+    let down = sample.members.iter().filter(is_down).count();
+    if down > 0 {
+        let message = format!("{down} of {all} endpoints returned no status");
+        return Err(ConnectError::new(message).into());
     }
+    printed
 }

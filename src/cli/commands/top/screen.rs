@@ -114,15 +114,17 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
     frame.render_widget(Paragraph::new(problems).wrap(Wrap { trim: true }), trouble);
     draw_graph(frame, graph, sample, history);
 
-    let [requests, prefixes] = match details.width >= WIDE {
-        true => Layout::horizontal([Length(56), Fill(1)]).areas(details),
-        false => Layout::vertical([Fill(1), Fill(1)]).areas(details),
+    let [requests, prefixes] = if details.width >= WIDE {
+        Layout::horizontal([Length(56), Fill(1)]).areas(details)
+    } else {
+        Layout::vertical([Fill(1), Fill(1)]).areas(details)
     };
     draw_grid(frame, requests, " Requests ", tables::requests(sample));
     // The prefixes are those of one instance, so an operator needs them only if it has writes.
-    let (title, grid) = match sample.prefixes.is_empty() && !sample.tenants.is_empty() {
-        true => (" Busiest tenants ", tables::tenants(sample)),
-        false => (" Busiest prefixes ", tables::prefixes(sample)),
+    let (title, grid) = if sample.prefixes.is_empty() && !sample.tenants.is_empty() {
+        (" Busiest tenants ", tables::tenants(sample))
+    } else {
+        (" Busiest prefixes ", tables::prefixes(sample))
     };
     draw_grid(frame, prefixes, title, grid);
 
@@ -147,12 +149,9 @@ fn draw_size(frame: &mut Frame<'_>, area: Rect, sample: &Sample) {
         ..0.9 => Color::Yellow,
         _ => Color::Red,
     };
+    let (size, quota) = fullest;
     let gauge = LineGauge::default()
-        .label(format!(
-            " Size: {} of {}",
-            bytes(fullest.0),
-            bytes(fullest.1)
-        ))
+        .label(format!(" Size: {} of {}", bytes(size), bytes(quota)))
         .ratio(share(fullest).min(1.0))
         .filled_symbol("█")
         .unfilled_symbol("░")
@@ -204,9 +203,12 @@ fn draw_grid(frame: &mut Frame<'_>, area: Rect, title: &str, grid: Grid) {
 
     let row = |cells: Vec<String>| {
         let cells = cells.into_iter().take(widths.len()).enumerate();
-        Row::new(cells.map(|(column, cell)| match column < grid.names {
-            true => Line::from(cell),
-            false => Line::from(cell).right_aligned(),
+        Row::new(cells.map(|(column, cell)| {
+            if column < grid.names {
+                Line::from(cell)
+            } else {
+                Line::from(cell).right_aligned()
+            }
         }))
     };
     let header = row(grid.columns.iter().map(ToString::to_string).collect());

@@ -42,14 +42,18 @@ pub fn members(sample: &Sample) -> Grid {
     let rows = sample.members.iter().map(|member| {
         let standby = member.standby_lag_revisions.zip(member.standby_lag_seconds);
         let quota = member.db_size_bytes.zip(member.quota_bytes);
+        let role = match standby {
+            Some(_) => format!("standby {}", member.role),
+            None => member.role.to_owned(),
+        };
+        let lag = match standby {
+            Some((revisions, seconds)) => format!("{revisions} ({seconds:.1} s)"),
+            None => number(member.lag),
+        };
         vec![
             name(&member.endpoint),
-            standby.map_or(member.role.to_owned(), |_| {
-                format!("standby {}", member.role)
-            }),
-            standby.map_or(number(member.lag), |(count, age)| {
-                format!("{count} ({age:.1} s)")
-            }),
+            role,
+            lag,
             latency(member.read_ms),
             latency(member.fsync_p99_ms),
             or_dash(member.db_size_bytes.map(bytes)),

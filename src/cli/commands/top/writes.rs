@@ -116,7 +116,9 @@ impl Writes {
 
             let mut tally = self.0.lock();
             tally.problem = None;
-            events.iter().for_each(|event| tally.add(event));
+            for event in &events {
+                tally.add(event);
+            }
         }
     }
 }
