@@ -2,10 +2,30 @@
 //!
 //! | To | Use |
 //! |---|---|
+//! | call kvtool or etcd | [`client::Client::builder`], with the messages of [`pb::etcdserverpb`] |
 //! | run a server in this process | [`server::EmbeddedServer`] |
-//! | call kvtool or etcd | [`client::Client`], with the messages of [`pb::etcdserverpb`] |
 //! | call the sharded service | [`client::sharded::ShardClient`] |
 //! | build a `kvtool` with your own pipeline stage | [`shard::pipeline`] and [`cli::main`] |
+//!
+//! # Connect to any etcd
+//!
+//! ```
+//! use kvtool::client::Client;
+//! use kvtool::pb::etcdserverpb::MemberListRequest;
+//!
+//! # #[tokio::main]
+//! # async fn main() -> anyhow::Result<()> {
+//! # let server = kvtool::server::EmbeddedServer::start()?;
+//! # let url = server.endpoint();
+//! let mut client = Client::builder([url]).connect().await?;
+//!
+//! let members = client.cluster.member_list(MemberListRequest::default()).await?;
+//! assert_eq!(members.get_ref().members.len(), 1);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! The [builder](client::ClientBuilder) also takes TLS files, a user, a tenant and timeouts.
 //!
 //! # Run a server and call it
 //!
@@ -19,29 +39,11 @@
 //! let server = EmbeddedServer::start()?;
 //! let mut kv = server.client().await?.kv;
 //!
-//! let (key, value) = ("greeting".into(), "hello".into());
-//! kv.put(PutRequest { key, value, ..Default::default() }).await?;
+//! let put = PutRequest { key: "greeting".into(), value: "hello".into(), ..Default::default() };
+//! kv.put(put).await?;
+//!
 //! let get = RangeRequest { key: "greeting".into(), ..Default::default() };
 //! assert_eq!(kv.range(get).await?.get_ref().kvs[0].value, "hello");
-//! # Ok(())
-//! # }
-//! ```
-//!
-//! # Connect to any etcd
-//!
-//! ```
-//! use kvtool::client::Client;
-//! use kvtool::client::sharded::default_args;
-//! use kvtool::pb::etcdserverpb::MemberListRequest;
-//!
-//! # #[tokio::main]
-//! # async fn main() -> anyhow::Result<()> {
-//! # let server = kvtool::server::EmbeddedServer::start()?;
-//! # let url = server.endpoint().to_owned();
-//! // The other fields of the arguments hold the TLS files, the user and the timeouts.
-//! let mut client = Client::connect(&default_args(vec![url])).await?;
-//! let members = client.cluster.member_list(MemberListRequest::default()).await?;
-//! assert_eq!(members.get_ref().members.len(), 1);
 //! # Ok(())
 //! # }
 //! ```

@@ -1,5 +1,6 @@
 //! gRPC clients: [`Client`] for kvtool and etcd servers, and [`sharded`] for the sharded service.
 
+// - `builder`: the settings of a connection, for programs that use the library.
 // - `endpoint`: the connection flags and the transport built from them.
 // - `tls_files`: the certificates of a client.
 // - `host_url`: a URL that names a TCP address or a Unix socket.
@@ -17,6 +18,7 @@
 // - `tenant`: selects the instance of an operator's connections.
 // - `testing`: an in-process server with authentication enabled, for tests.
 
+mod builder;
 pub(crate) mod diagnosis;
 pub mod endpoint;
 pub(crate) mod errors;
@@ -36,6 +38,8 @@ pub(crate) mod tenant;
 pub(crate) mod testing;
 mod tls_files;
 pub(crate) mod watch;
+
+pub use builder::{ClientBuilder, DialError};
 
 use crate::api::origin::TENANT;
 use crate::error::Error;

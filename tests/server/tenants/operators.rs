@@ -410,3 +410,30 @@ async fn second_ca_of_a_name_is_logged_once() {
         assert_eq!(server.logged("two CAs"), lines);
     }
 }
+
+#[tokio::test]
+async fn library_client_selects_a_tenant_with_an_operators_certificate() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let mut tenant = site.client("one").await;
+    tenant.kv.put(put_request("owner", "one")).await.unwrap();
+
+    // The command writes the operator's TLS files.
+    let command = site.operator(&[]);
+    let files = command.get_current_dir().unwrap();
+    let mut operator =
+        kvtool::client::Client::builder([format!("https://localhost:{}", site.port)])
+            .ca_file(files.join("ca"))
+            .certificate_files(files.join("cert"), files.join("key"))
+            .tenant(site.name("one"))
+            .dial_timeout(Duration::from_secs(60))
+            .connect()
+            .await
+            .unwrap();
+
+    let read = RangeRequest {
+        key: "owner".into(),
+        ..RangeRequest::default()
+    };
+    let found = operator.kv.range(read).await.unwrap().into_inner();
+    assert_eq!(found.kvs[0].value, "one");
+}
