@@ -52,6 +52,7 @@ impl Discovery {
             let problem = "discovery requires a peer listener: add --listen-peer-urls";
             return Err(UsageError::new(problem).into());
         }
+
         match self {
             Self::Registry(registry) => registry.complete(name, config).await,
             Self::Dns(domain) => domain.complete(name, config).await,
@@ -76,11 +77,13 @@ impl Registry {
                  members with --initial-cluster and remove --discovery-endpoints";
             return Err(UsageError::new(problem).into());
         }
+
         let urls = texts(&config.advertised);
         let id = member_id(&urls, &self.token, None);
         let entries: Vec<_> = urls.iter().map(|url| format!("{name}={url}")).collect();
         let (size, initial_cluster) = self.find(&format!("{id:x}"), &entries.join(",")).await?;
         tracing::info!(founders = initial_cluster, "discovered the cluster members");
+
         let found = config
             .with_initial_members(name, &initial_cluster, &self.token)
             .map_err(|problem| {
@@ -89,6 +92,7 @@ impl Registry {
         if found.initial.len() != size {
             bail!("the discovery registry lists {initial_cluster}: two members have the same name");
         }
+
         Ok(found)
     }
 
@@ -121,12 +125,14 @@ impl Registry {
     ) -> Result<(usize, String)> {
         let mut client = dialer.connect().await?;
         self.read(&client).await?.check(id)?;
+
         let put = PutRequest {
             key: self.key(&format!("members/{id}")).into(),
             value: entry.to_owned().into(),
             ..PutRequest::default()
         };
         client.kv.clone().put(client.request(put)).await?;
+
         loop {
             let found = self.read(&client).await?;
             found.check(id)?;
@@ -134,6 +140,7 @@ impl Registry {
             if let Some(initial_cluster) = found.initial_members() {
                 return Ok((found.size, initial_cluster));
             }
+
             tracing::info!(
                 found = found.members.len(),
                 size = found.size,
@@ -156,6 +163,7 @@ impl Registry {
             ..RangeRequest::default()
         };
         let response = client.kv.clone().range(client.request(range)).await?;
+
         let response = response.into_inner();
         let revision = response.header.map_or(0, |header| header.revision);
         Registered::of(&self.key(""), &response.kvs, revision)
@@ -194,24 +202,27 @@ impl Registered {
         const SIZE: &str = "_config/size";
         let advice = || format!("write the expected number of members to the key {root}{SIZE}");
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
+
         let mut size = None;
         let mut members = Vec::new();
-        for found in keys {
-            let (key, value) = (text(&found.key), text(&found.value));
+        for stored in keys {
+            let (key, value) = (text(&stored.key), text(&stored.value));
             let name = key.strip_prefix(root).unwrap_or_default();
             if name == SIZE {
                 size = Some(value);
             } else if let Some(id) = name.strip_prefix("members/") {
                 if value.contains('=') {
-                    members.push((found.create_revision, id.to_owned(), value));
+                    members.push((stored.create_revision, id.to_owned(), value));
                 } else {
                     tracing::warn!(key, value, "ignoring malformed discovery registry entry");
                 }
             }
         }
+
         let size = size.with_context(|| format!("size key not found: {}", advice()))?;
         let counted = size.parse().ok().filter(|size| *size > 0);
         let size = counted.with_context(|| format!("size key is bad: {size}: {}", advice()))?;
+
         members.sort_unstable();
         let members = members.into_iter().map(|(_, id, entry)| (id, entry));
         Ok(Self {

@@ -38,6 +38,7 @@ impl Domain {
                 asked.join(" or ")
             );
         }
+
         let urls = Vec::from_iter(members.iter().flatten().map(HostUrl::to_string));
         let Some(own) = peer_urls::find(&config.advertised, &members).await? else {
             bail!(
@@ -47,6 +48,7 @@ impl Domain {
             );
         };
         tracing::info!(founders = urls.join(","), "discovered the cluster members");
+
         // Each member publishes its name when it starts. Until then, its URL stands for it.
         let mut names = urls;
         names[own] = name.to_owned();

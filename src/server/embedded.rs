@@ -69,7 +69,7 @@ impl EmbeddedServer {
     ///
     /// Fails if a flag is invalid, or the server cannot listen or open its store.
     pub fn with_flags(flags: impl IntoIterator<Item: AsRef<OsStr>>) -> Result<Self, EmbeddedError> {
-        Self::launch(flags.into_iter().map(|it| it.as_ref().into()).collect())
+        Self::launch(flags.into_iter().map(|flag| flag.as_ref().into()).collect())
     }
 
     fn launch(flags: Vec<OsString>) -> Result<Self, EmbeddedError> {
@@ -77,6 +77,7 @@ impl EmbeddedServer {
         let mut settings = Settings::validate(&layers)?;
         let node = NodeSettings::validate(&layers, &mut settings)?;
         let extras = Extras::validate(&layers, &settings)?;
+
         let (stop, stopped) = oneshot::channel();
         let (announce, announced) = mpsc::sync_channel(1);
         let serve = move || {
@@ -91,9 +92,11 @@ impl EmbeddedServer {
             let signal = stopped.map(drop).boxed();
             Runtime::new()?.block_on(serve_until(&settings, None, node, extras, host, signal))
         };
+
         let thread = thread::Builder::new().name("kvtool".into());
         let thread = thread.stack_size(STACK_BYTES).spawn(serve);
         let thread = thread.map_err(|error| EmbeddedError::Failed(error.to_string()))?;
+
         let Ok(Some(endpoint)) = announced.recv() else {
             join(thread)?;
             return Err(EmbeddedError::Failed("it stopped during startup".into()));

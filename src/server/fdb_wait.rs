@@ -1,7 +1,13 @@
 //! Lets a server outlast the operations on FoundationDB: a restore, a failover and new coordinators.
 //!
 //! Each of them ends the server's connection. The server then waits, unready, until it finds its
-//! instance again. It never creates that instance again, because a missing one may belong to a restore.
+//! instance again. It never creates that instance again, because a restore may be about to bring
+//! it back.
+//!
+//! A restore or a failover can lose writes that clients have seen. To notice that, the server keeps
+//! raising a count in its instance, and remembers how far the instance has come (a [`Mark`]). While
+//! it serves, [`Witness::interrupted`] decides when it must stop. Afterwards, [`Witness::connect`]
+//! decides whether it may serve again.
 
 use super::settings::Settings;
 use super::storage::open_store;
@@ -41,16 +47,20 @@ pub(super) enum Interruption {
 struct Mark {
     cluster: u64,
     revision: i64,
-    /// A number that this server keeps raising, because tenants have revisions of their own. Other
-    /// servers do not write it, so they cannot hide that it has gone back.
+    /// A number that this server keeps raising. The revision alone would miss lost writes of
+    /// tenants, which have revisions of their own. Each server has its own count, so the writes of
+    /// other servers cannot hide that it has gone back.
     count: u64,
 }
 
 /// What a server has found after it has connected again.
 #[derive(Debug, PartialEq, Eq)]
 enum Finding {
+    /// The instance has come at least as far as the server has seen.
     Continued,
+    /// The instance has lost writes that the server has seen.
     Older,
+    /// An instance with another cluster ID has the same name.
     OtherCluster,
 }
 
@@ -111,6 +121,7 @@ impl Witness {
     pub(super) fn note(&self, own: &Instance, count: u64) -> u64 {
         let term = own.leadership().borrow().term;
         self.term.fetch_max(term, Ordering::Relaxed);
+
         let mut seen = self.seen.lock();
         let count = count.max(seen.unwrap_or_default().count);
         let (cluster, revision) = (own.cluster_id(), own.state().revision);
@@ -243,7 +254,7 @@ fn count_key(layout: &Layout, server: &str) -> Bytes {
 fn decode(record: &Option<Bytes>) -> u64 {
     record
         .clone()
-        .and_then(|mut it| it.try_get_u64().ok())
+        .and_then(|mut bytes| bytes.try_get_u64().ok())
         .unwrap_or_default()
 }
 

@@ -35,6 +35,7 @@ pub(crate) fn raise_connection_limit(settings: &Settings) -> usize {
         Some(cluster) if !cluster.listen.is_empty() => PEER_CONNECTIONS_MAX,
         _ => 0,
     };
+
     let files = current.and_then(|files| usize::try_from(files).ok());
     files.map_or(usize::MAX, |files| {
         left_for_clients(files, has_store, members)

@@ -36,6 +36,7 @@ impl Log for Forwarder {
         if !self.enabled(record.metadata()) {
             return;
         }
+
         let (module, message) = (record.target(), record.args().to_string());
         let is_expected = EXPECTED.iter().any(|part| message.contains(part));
         match record.level() {

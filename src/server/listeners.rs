@@ -41,6 +41,7 @@ pub(super) fn advertised(settings: &Settings, listeners: &[Listener]) -> Adverti
         }
         client_urls = listeners.iter().map(Listener::url).collect();
     }
+
     Advertised {
         client_urls,
         peer_urls: match &settings.group {
@@ -59,12 +60,14 @@ pub(super) async fn bind_all(
     let tls = tls.map(|options| Tls::open(options.clone())).transpose();
     let tls = tls.map_err(|error| UsageError::new(error.to_string()))?;
     let tls = tls.map(Arc::new);
+
     let mut listeners = Vec::with_capacity(urls.len());
     for (index, url) in urls.iter().enumerate() {
         let shares = |other: &HostUrl| other.shares_port(url);
         if urls[..index].iter().any(shares) {
             continue;
         }
+
         let shared = urls[index..].iter().any(shares);
         let tls = tls.clone().filter(|_| url.tls || shared);
         let bound = Listener::bind_place(&url.place, tls).await;

@@ -81,10 +81,14 @@ impl LogFile {
 
     fn rotate(&mut self, rotation: Rotation) -> io::Result<()> {
         let stem = self.path.file_stem().unwrap_or_default().to_string_lossy();
-        let extension = self.path.extension().map(|it| format!(".{}", it.display()));
+        let extension = self
+            .path
+            .extension()
+            .map(|text| format!(".{}", text.display()));
         let (prefix, suffix) = (format!("{stem}-"), extension.unwrap_or_default());
         let name = format!("{prefix}{}{suffix}", time_text(SystemTime::now()));
         let rotated = self.path.with_file_name(name);
+
         let permissions = self.file.metadata()?.permissions();
         match fs::rename(&self.path, &rotated) {
             // An operator has deleted the file.
@@ -93,6 +97,7 @@ impl LogFile {
         }
         self.file = Self::open(&self.path, None)?.file;
         self.file.set_permissions(permissions)?;
+
         // The next lines must not wait for the compression.
         let tidy = move || {
             let compressed = match rotation.compress {
@@ -123,6 +128,7 @@ fn compress(path: &Path) -> io::Result<()> {
     name.push(".gz");
     let compressed = File::create(name)?;
     compressed.set_permissions(file.metadata()?.permissions())?;
+
     let mut encoder = GzEncoder::new(compressed, Compression::default());
     io::copy(&mut file, &mut encoder)?;
     encoder.finish()?.sync_all()?;
@@ -136,15 +142,19 @@ fn prune(newest: &Path, prefix: &str, suffix: &str, rotation: Rotation) -> io::R
         let time = name.strip_prefix(prefix)?.strip_suffix(suffix)?;
         (time.replace(|it: char| it.is_ascii_digit(), "0") == TIME_PATTERN).then(|| time.to_owned())
     };
+
     let mut files = Vec::new();
     for entry in fs::read_dir(newest.parent().unwrap_or(newest))? {
         let entry = entry?;
         files.extend(time_of(&entry.file_name().to_string_lossy()).map(|it| (it, entry.path())));
     }
     files.sort_unstable();
+
+    // The times sort as text. Without a limit on the age, `oldest` is empty, and no time is lower.
     let oldest = SystemTime::now().checked_sub(DAY * rotation.maxage);
-    let oldest = oldest.filter(|it| rotation.maxage > 0 && *it > SystemTime::UNIX_EPOCH);
+    let oldest = oldest.filter(|time| rotation.maxage > 0 && *time > SystemTime::UNIX_EPOCH);
     let oldest = oldest.map(time_text).unwrap_or_default();
+
     for (newer, (time, path)) in files.iter().rev().enumerate() {
         if (1..=newer).contains(&rotation.maxbackups) || *time < oldest {
             fs::remove_file(path)?;

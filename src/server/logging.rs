@@ -38,15 +38,19 @@ pub fn start_rotating(log: &Log, rotation: Option<Rotation>) -> Result<()> {
     let files = log
         .outputs
         .iter()
-        .filter(|it| matches!(it, Output::File(_)));
+        .filter(|output| matches!(output, Output::File(_)));
     ensure!(
         rotation.is_none() || files.count() == 1,
         "--enable-log-rotation needs exactly one file in --log-outputs"
     );
+
     // Below the warning level, dependencies log only their own internals. foyer would log every
     // corrupt entry, and the disk cache reports its own failures.
     let filter = EnvFilter::new(format!("warn,foyer=off,kvtool={}", log.level));
-    let opened = log.outputs.iter().map(|it| open(it, rotation, log.json));
+    let opened = log
+        .outputs
+        .iter()
+        .map(|output| open(output, rotation, log.json));
     let sinks = Sinks(opened.collect::<Result<_>>()?);
     let lines = tracing_subscriber::fmt()
         .with_ansi(log.outputs.iter().all(is_terminal))
@@ -54,6 +58,7 @@ pub fn start_rotating(log: &Log, rotation: Option<Rotation>) -> Result<()> {
         // Internal errors are printed to stderr, which would end the process if stderr is closed.
         .log_internal_errors(false)
         .with_writer(sinks);
+
     // `init` would also forward the `log` records of every dependency.
     match log.json {
         true => set_global_default(lines.event_format(Json).finish()),
@@ -79,6 +84,7 @@ where
     ) -> fmt::Result {
         let mut fields = Fields::default();
         event.record(&mut fields);
+
         let metadata = event.metadata();
         let level = match metadata.name() {
             FATAL => FATAL.to_owned(),
@@ -86,6 +92,7 @@ where
         };
         let ts = humantime::format_rfc3339_micros(SystemTime::now());
         let (caller, message) = (Value::from(caller(metadata)), Value::from(fields.message));
+
         write!(
             writer,
             r#"{{"level":"{level}","ts":"{ts}","caller":{caller},"msg":{message}"#
@@ -176,6 +183,7 @@ fn open(output: &Output, rotation: Option<Rotation>, is_json: bool) -> Result<Ar
             Box::new(move |lines| file.append(lines))
         }
     };
+
     let queue = LineQueue::start("kvtool-log", Duration::ZERO, move |lines, dropped| {
         if dropped > 0 {
             write(dropped_notice(dropped, is_json).as_bytes())?;

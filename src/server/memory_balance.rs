@@ -19,16 +19,22 @@ pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
     let resident = memory_limit::resident_bytes();
     let Resources { memory, caches, .. } = resources;
     fit_memtables(plan.limit_bytes);
+
     let (limit, calls) = (plan.limit_bytes, memory.used_bytes(Share::Calls));
     let pinned = calls + memory.used_bytes(Share::Requests);
+
     // The accounts are estimates, so the resident size has the last word.
     let headroom = limit.saturating_sub(resident.unwrap_or(0));
     allocator::release_immediately(headroom < ALLOCATOR_HEADROOM_BYTES.max(limit / 5));
     memory.set_overloaded(headroom < limit / 10);
+
+    // When free memory is short, the caches give up four times what is lacking, but they keep a
+    // sixteenth of their planned size.
     let lacking = CACHE_HEADROOM_BYTES.max(limit / 5).saturating_sub(headroom);
     let planned = plan.all_caches_bytes(pinned);
     let withheld = (4 * lacking).min(planned - planned / 16);
     let cached = caches.divide(plan.cache_bytes(), planned - withheld);
+
     // The plan reserves what the store needs under full load. While most of the memory is in fact
     // free, clients may use more. Of their memory, only the share for calls is certain to be part
     // of the resident size already.
@@ -67,7 +73,8 @@ pub(super) fn log_plan(plan: MemoryPlan) {
     let (caches, clients) = (plan.all_caches_bytes(0), plan.client_bytes(0));
     let cache = caches.min(plan.cache_bytes());
     tracing::info!(limit, fixed, cache, clients, "divided the memory limit");
-    if let Some(available) = memory_limit::detect().filter(|it| *it < limit) {
+
+    if let Some(available) = memory_limit::detect().filter(|bytes| *bytes < limit) {
         tracing::warn!(
             limit,
             available,

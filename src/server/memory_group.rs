@@ -47,6 +47,7 @@ impl Directory {
                 let _ = fs::remove_dir_all(&path);
             }
         }
+
         let root = tempfile::Builder::new().prefix(PREFIX).tempdir_in(parent)?;
         let lock = File::open(root.path())?;
         lock.lock()?;

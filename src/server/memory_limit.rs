@@ -39,16 +39,17 @@ fn limit_files(line: &str) -> Vec<PathBuf> {
     let (mount, names, cgroup): (_, &[_], _) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
         // Above `memory.high`, the kernel slows the process down until it stands still.
         [_, "", cgroup] => ("sys/fs/cgroup", &["memory.max", "memory.high"], cgroup),
-        [_, controllers, cgroup] if controllers.split(',').any(|it| it == "memory") => {
+        [_, controllers, cgroup] if controllers.split(',').any(|name| name == "memory") => {
             ("sys/fs/cgroup/memory", &["memory.limit_in_bytes"], cgroup)
         }
         _ => return Vec::new(),
     };
+
     let cgroups = Path::new(cgroup.trim_start_matches('/')).ancestors();
     let files = |cgroup| {
         names
             .iter()
-            .map(move |it| Path::new(mount).join(cgroup).join(it))
+            .map(move |name| Path::new(mount).join(cgroup).join(name))
     };
     cgroups.flat_map(files).collect()
 }

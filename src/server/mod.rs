@@ -98,6 +98,7 @@ pub(crate) async fn serve(
     let signals = Signals::listen()?;
     // Configurations of logrotate often send this signal. The audit log does not need it.
     let _ignored = extras.audit_log.as_ref().map(|_| hangup()).transpose()?;
+
     let host = Host {
         ready: &|_| notify_init("READY=1"),
         grace: server::SHUTDOWN_GRACE,
@@ -127,14 +128,16 @@ async fn serve_until(
     if let Some(path) = settings.home.directory() {
         takeover::check_beside(path)?;
     }
+
     let memory = memory_group::Directory::of(settings)?;
     let manager = Manager::of(
         settings,
         extras.membership.clone(),
-        memory.as_ref().map(|it| it.path()),
+        memory.as_ref().map(|directory| directory.path()),
     );
-    let spared = OptionFuture::from(manager.as_ref().map(|it| it.spared()));
+    let spared = OptionFuture::from(manager.as_ref().map(|manager| manager.spared()));
     let mut signal = pin!(signal.then(|()| spared).map(drop).boxed().fuse());
+
     // Bind first, so that configuration errors surface before the data is touched.
     let mut ports = bind(settings, node.clone()).await?;
     let witness = Witness::default();
@@ -148,6 +151,7 @@ async fn serve_until(
             witness: &witness,
         };
         let outcome = serve_store(opener, ports, extras.clone(), host, signal.as_mut()).await;
+
         let is_on_fdb = matches!(settings.home, Backend::Fdb(_));
         match outcome {
             Err(error) if is_on_fdb && is_interruption(&error, extras.creates_instances) => {
@@ -158,7 +162,8 @@ async fn serve_until(
                 extras.creates_instances = false;
             }
             outcome
-                if signal.is_terminated() || !manager.as_ref().is_some_and(|it| it.restarts()) =>
+                if signal.is_terminated()
+                    || !manager.as_ref().is_some_and(|manager| manager.restarts()) =>
             {
                 return outcome;
             }
@@ -188,6 +193,7 @@ async fn serve_store(
         None => None,
     };
     let _removal = cache.as_ref().map(|cache| cache.removal());
+
     let released = async {
         match manager {
             Some(manager) => manager.released().await,
@@ -198,6 +204,7 @@ async fn serve_store(
     let Some(opened) = opener.open(ports.peers, &ports.served, &mut stop).await? else {
         return Ok(());
     };
+
     let store = opened.store.clone();
     if let Some(Err(error)) = extras.etcd_dir.as_deref().map(takeover::mark_as_used) {
         // A full disk must not keep the server from starting, because only it can free space.
@@ -222,6 +229,7 @@ async fn serve_store(
         (true, None) => tracing::warn!("--unsafe-no-fsync has an effect only with --store raft"),
         (false, _) => {}
     }
+
     let options = opened.instance_options(settings, &ports.served.clients);
     let serving = Serving {
         settings,
@@ -246,16 +254,19 @@ async fn serve_store(
         host,
     };
     let outcome = serving.run(options, ports.served, ports.node, stop).await;
+
     resources.stop().await;
     let closed = store.close().await.map_err(Error::from);
+
     if let Some(raft) = store.member()
         && let Some(reason) = raft.fork()
-        && !manager.is_some_and(|it| it.restarts_itself())
+        && !manager.is_some_and(|manager| manager.restarts_itself())
     {
         drop(serving);
         out_of_service::refuse_until(signal, settings, raft).await;
         return Err(Error::Store(StoreError::Unreadable(reason)).into());
     }
+
     if let (Some(manager), Some(raft), Some(port)) = (manager, store.member(), serving.peer_port) {
         port.close().await;
         manager.stopped(raft);
@@ -278,18 +289,19 @@ struct Listeners {
 async fn bind(settings: &Settings, node: Option<NodeSettings>) -> Result<Listeners> {
     let tls = settings.tls.as_ref();
     let cluster = settings.group.as_ref();
-    let of_peers = cluster.and_then(|cluster| cluster.tls.as_ref());
-    let mut certificates = tls.into_iter().chain(of_peers);
+    let peer_tls = cluster.and_then(|cluster| cluster.tls.as_ref());
+    let mut certificates = tls.into_iter().chain(peer_tls);
     if let Some(path) = settings.home.directory()
         && certificates.any(|options| options.self_signed.is_some())
     {
         // Self-signed certificates are written to the data directory before the store is opened.
         make_directory(path).map_err(Error::from)?;
     }
+
     // Bind the client ports last, so that all ports are open once a client port is.
     Ok(Listeners {
         peers: match cluster {
-            Some(cluster) => bind_all(&cluster.listen, of_peers).await?,
+            Some(cluster) => bind_all(&cluster.listen, peer_tls).await?,
             None => Vec::new(),
         },
         node: match node {

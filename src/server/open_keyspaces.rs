@@ -25,10 +25,15 @@ pub(super) async fn warn_forever(router: Router<Remote>, master: ClientArgs) {
             targets.push(("the master".to_owned(), url.clone()));
         }
         for (name, urls) in &router.cached().configuration.groups {
-            targets.extend(urls.iter().map(|it| (format!("group {name}"), it.clone())));
+            targets.extend(
+                urls.iter()
+                    .map(|url| (format!("group {name}"), url.clone())),
+            );
         }
+
         checked.retain(|target, _| targets.contains(target));
         targets.retain(|it| checked.get(it).is_none_or(|it| it.0.elapsed() >= it.1));
+
         let results = join_all(targets.iter().map(|(_, url)| is_open(&master, url))).await;
         for (target, result) in targets.into_iter().zip(results) {
             let (name, url) = &target;
@@ -39,6 +44,7 @@ pub(super) async fn warn_forever(router: Router<Remote>, master: ClientArgs) {
                      enable <connection flags>` there, or require client certificates"
                 );
             }
+
             let delay = match (result, checked.get(&target)) {
                 (Some(_), _) => LONGEST_DELAY,
                 (None, Some((_, delay))) => LONGEST_DELAY.min(2 * *delay),
@@ -64,6 +70,7 @@ async fn is_open(master: &ClientArgs, url: &str) -> Option<bool> {
         password: None,
         ..master.clone()
     });
+
     let request = RangeRequest {
         key: "kvtool/shard/".into(),
         serializable: true,

@@ -22,6 +22,7 @@ pub(super) async fn refuse_until(
     if stop.is_terminated() {
         return;
     }
+
     let report = async {
         if let Some(cluster) = &settings.group {
             report_fork(raft, &member::dialer(cluster)).await;
@@ -42,6 +43,7 @@ pub(super) async fn refuse_until(
         let limits = settings.limits(raise_connection_limit(settings));
         serve_refusals(forked_router(), listeners, &limits).await;
     };
+
     tokio::select! {
         _ = async { tokio::join!(report, refuse) } => {}
         () = stop => {}

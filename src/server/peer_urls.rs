@@ -54,6 +54,7 @@ pub(super) fn find_now(
     if let Some(index) = find_literally(urls, candidates) {
         return Ok(Some(index));
     }
+
     let mut unresolved = None;
     let mut is_same_host = |one: &str, other: &str| {
         let compared = share_an_address(one, other);
@@ -62,7 +63,7 @@ pub(super) fn find_now(
             false
         })
     };
-    match (candidates.iter()).position(|it| are_same(urls, it, &mut is_same_host)) {
+    match (candidates.iter()).position(|candidate| are_same(urls, candidate, &mut is_same_host)) {
         Some(index) => Ok(Some(index)),
         None => unresolved.map_or(Ok(None), Err),
     }
@@ -70,7 +71,7 @@ pub(super) fn find_now(
 
 /// Like [`find`], but it resolves no names.
 pub(super) fn find_literally(urls: &[HostUrl], candidates: &[Vec<HostUrl>]) -> Option<usize> {
-    (candidates.iter()).position(|it| are_same(urls, it, &mut is_literally_same))
+    (candidates.iter()).position(|candidate| are_same(urls, candidate, &mut is_literally_same))
 }
 
 fn are_same(
@@ -85,7 +86,7 @@ fn are_same(
         (one, other) => one == other,
     };
     let mut are_among = |some: &[HostUrl], all: &[HostUrl]| {
-        (some.iter()).all(|url| all.contains(url) || all.iter().any(|it| is_same(url, it)))
+        (some.iter()).all(|url| all.contains(url) || all.iter().any(|other| is_same(url, other)))
     };
     ones.len() == others.len() && are_among(ones, others) && are_among(others, ones)
 }
@@ -104,13 +105,17 @@ fn share_an_address(one: &str, other: &str) -> Result<bool, Unresolved> {
     if is_literally_same(one, other) || is_local(one) || is_local(other) {
         return Ok(is_literally_same(one, other));
     }
+
     let (ones, others) = (resolve(one)?, resolve(other)?);
     Ok(ones.iter().any(|address| others.contains(address)))
 }
 
 fn resolve(host: &str) -> Result<Vec<IpAddr>, Unresolved> {
     match resolve_blocking(host, 0) {
-        Ok(found) => Ok(found.iter().map(|it| it.ip().to_canonical()).collect()),
+        Ok(found) => Ok(found
+            .iter()
+            .map(|address| address.ip().to_canonical())
+            .collect()),
         Err(error) => Err(Unresolved {
             host: host.to_owned(),
             error,

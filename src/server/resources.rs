@@ -43,6 +43,7 @@ impl OwnedResources {
         };
         owned.shared.compresses = extras.compresses;
         owned.shared.extra_progress_interval = extras.extra_progress_interval;
+
         let cpus = Handle::current().metrics().num_workers();
         let nice = getpriority_process(None).unwrap_or(0) + LONG_NICENESS;
         let mut long = Builder::new_multi_thread();
@@ -51,11 +52,17 @@ impl OwnedResources {
             long.on_thread_start(move || _ = setpriority_process(None, nice));
         }
         owned.shared.long = owned.start_threads(long.thread_name("kvtool-long"), cpus)?;
+
         let (mut disk, count) = (Builder::new_multi_thread(), cpus.max(DISK_THREADS_MIN));
         owned.shared.disk = owned.start_threads(disk.thread_name("kvtool-disk"), count)?;
-        let started = owned.runtimes.iter().map(|it| it.handle().clone());
+
+        let started = owned
+            .runtimes
+            .iter()
+            .map(|runtime| runtime.handle().clone());
         let runtimes = started.chain([Handle::current()]).collect();
         owned.shared.disk.spawn(keep_blocking_threads(runtimes));
+
         if let Some(plan) = extras.memory {
             memory_balance::balance(&plan, &owned.shared);
             let following = memory_balance::follow(plan, owned.shared.clone());

@@ -31,10 +31,12 @@ pub(crate) fn notify_init(state: &str) {
     let Some(path) = env::var_os("NOTIFY_SOCKET") else {
         return;
     };
+
     let path = path.as_encoded_bytes();
     let address = SocketAddr::from_pathname(OsStr::from_bytes(path));
     #[cfg(target_os = "linux")]
     let address = (path.strip_prefix(b"@")).map_or(address, SocketAddr::from_abstract_name);
+
     let sent = address
         .and_then(|address| UnixDatagram::unbound()?.send_to_addr(state.as_bytes(), &address));
     if let Err(error) = sent {

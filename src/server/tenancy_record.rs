@@ -94,13 +94,16 @@ fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decisi
         },
         None => return Decision::Write(wished(0)),
     };
+
     if record.rule == UNKNOWN && wish.rule.is_some() {
         return Decision::Write(wished(record.changes));
     }
     if record.rule == wish.rule() {
         return Decision::Serve;
     }
-    // The flag names one change, so it does nothing if it stays in the settings.
+
+    // `--instance-from-change` must give the number of the next change. It therefore allows no
+    // further change if it stays in the settings.
     match record.changes.checked_add(1) == Some(wish.change) {
         true => Decision::Write(wished(wish.change)),
         false => Decision::Refuse(record),
@@ -154,6 +157,7 @@ pub(super) async fn check(own: &Instance, wish: &Wish) -> Result<Option<String>>
             Decision::Refuse(record) => return Ok(Some(refusal(&record, wish, own.name()))),
             Decision::Write(record) => record,
         };
+
         let batch = Batch {
             id: BatchId::NOBODY,
             ops: vec![Op::Set(key.clone(), record.encode())],
@@ -212,11 +216,12 @@ async fn has_only_tenants(own: &Instance) -> Result<bool> {
     if own.state().revision > 1 || !own.store().is_on_disk() {
         return Ok(false);
     }
+
     let all = catalog::list_details(own.store()).await?;
     let mut written = all
         .iter()
-        .filter(|it| it.is_written)
-        .map(|it| &it.entry.name);
+        .filter(|instance| instance.is_written)
+        .map(|instance| &instance.entry.name);
     Ok(written.any(|name| name != own.name() && replace::original_of(name).is_none()))
 }
 
@@ -225,8 +230,8 @@ pub(super) async fn changed(own: &Instance, wish: &Wish) -> String {
     if own.store().is_shared() {
         let mut records = pin!(follow_record(own.store().clone(), own.layout().meta(META)));
         while let Some(record) = records.next().await {
-            let record = record.and_then(|it| Record::decode(&it).ok());
-            if let Some(record) = record.filter(|it| it.rule != wish.rule()) {
+            let record = record.and_then(|bytes| Record::decode(&bytes).ok());
+            if let Some(record) = record.filter(|record| record.rule != wish.rule()) {
                 return refusal(&record, wish, own.name());
             }
         }
