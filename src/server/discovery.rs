@@ -206,7 +206,8 @@ impl Registered {
         let mut size = None;
         let mut members = Vec::new();
         for stored in keys {
-            let (key, value) = (text(&stored.key), text(&stored.value));
+            let key = text(&stored.key);
+            let value = text(&stored.value);
             let name = key.strip_prefix(root).unwrap_or_default();
             if name == SIZE {
                 size = Some(value);

@@ -20,7 +20,8 @@ impl Domain {
         name: &str,
         config: &ClusterConfig,
     ) -> Result<ClusterConfig> {
-        let (mut asked, mut members) = (Vec::new(), Vec::<Vec<HostUrl>>::new());
+        let mut asked = Vec::new();
+        let mut members: Vec<Vec<HostUrl>> = Vec::new();
         for (scheme, service) in [("https", "_etcd-server-ssl"), ("http", "_etcd-server")] {
             let dash = if self.cluster.is_empty() { "" } else { "-" };
             let record = format!("{service}{dash}{}._tcp.{}", self.cluster, self.name);

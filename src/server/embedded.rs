@@ -130,10 +130,11 @@ impl EmbeddedServer {
     }
 
     fn shut_down(&mut self) -> Result<(), EmbeddedError> {
-        self.running.take().map_or(Ok(()), |(stop, thread)| {
-            drop(stop);
-            join(thread)
-        })
+        let Some((stop, thread)) = self.running.take() else {
+            return Ok(());
+        };
+        drop(stop);
+        join(thread)
     }
 }
 

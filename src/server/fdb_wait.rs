@@ -68,10 +68,19 @@ fn compare(seen: Mark, stored: Mark) -> Finding {
     if stored.cluster != seen.cluster {
         return Finding::OtherCluster;
     }
-    match stored.count < seen.count || stored.revision < seen.revision {
-        true => Finding::Older,
-        false => Finding::Continued,
+
+    if stored.count < seen.count || stored.revision < seen.revision {
+        Finding::Older
+    } else {
+        Finding::Continued
     }
+}
+
+/// The outcome of an attempt to connect.
+enum Attempt {
+    Serve(Store),
+    /// The store must not be served, for this reason.
+    Wait(String),
 }
 
 /// What a server remembers from one connection to the next.
@@ -88,8 +97,13 @@ pub(super) struct Witness {
 
 /// Returns whether a server on FoundationDB connects again after `error`, instead of exiting.
 pub(super) fn is_interruption(error: &anyhow::Error, creates_instances: bool) -> bool {
-    // The database can be cleared or locked again while the instance is being opened.
-    error.is::<Interruption>() || !creates_instances && is_worth_waiting(error)
+    if error.is::<Interruption>() {
+        return true;
+    }
+
+    // A server that connects again creates no instances. The database can be cleared or locked once
+    // more while such a server opens its instance.
+    !creates_instances && is_worth_waiting(error)
 }
 
 fn is_worth_waiting(error: &anyhow::Error) -> bool {
@@ -124,43 +138,38 @@ impl Witness {
 
         let mut seen = self.seen.lock();
         let count = count.max(seen.unwrap_or_default().count);
-        let (cluster, revision) = (own.cluster_id(), own.state().revision);
-        seen.insert(Mark {
-            cluster,
-            revision,
+        *seen = Some(Mark {
+            cluster: own.cluster_id(),
+            revision: own.state().revision,
             count,
-        })
-        .count
+        });
+        count
     }
 
-    /// Completes when the server must stop serving `own`.
+    /// Completes when the server must stop serving `own`, which is when:
+    ///
+    /// - the stored count is lower than one that this server has seen,
+    /// - the database is locked, or
+    /// - FoundationDB does not respond, and the cluster file has changed.
+    ///
+    /// An outage alone is no reason, because the client library connects again by itself.
     pub(super) async fn interrupted(&self, own: &Instance, name: &str) -> Interruption {
         let Store::Fdb(fdb) = own.store() else {
             return pending().await;
         };
+
         let key = count_key(own.layout(), name);
         loop {
             match fdb.probe(&key).await {
                 Probed::Read(record) => {
                     let count = decode(&record);
-                    // The instance itself notices that it was deleted or replaced.
-                    if count < self.note(own, count) && record.is_some() {
+                    let highest_count = self.note(own, count);
+                    // A missing record is no reason to stop here, because the instance itself
+                    // notices that it was deleted or replaced.
+                    if record.is_some() && count < highest_count {
                         return Interruption::Vanished;
                     }
-                    let batch = Batch {
-                        id: BatchId::NOBODY,
-                        guard: Some(Guard {
-                            key: key.clone(),
-                            expected: record,
-                        }),
-                        ops: vec![Op::Set(
-                            key.clone(),
-                            Bytes::copy_from_slice(&(count + 1).to_be_bytes()),
-                        )],
-                    };
-                    if let Ok(Ok(())) = timeout(2 * PAUSE, own.store().apply(batch)).await {
-                        self.note(own, count + 1);
-                    }
+                    self.raise_count(own, &key, record).await;
                 }
                 Probed::Locked => return Interruption::Locked,
                 Probed::Moved => return Interruption::Moved,
@@ -170,80 +179,136 @@ impl Witness {
         }
     }
 
+    /// Adds one to the count under `key`, if that still has `record`. The new count is noted only
+    /// once it is known to be stored, because a failed write would otherwise look like a lost one.
+    async fn raise_count(&self, own: &Instance, key: &Bytes, record: Option<Bytes>) {
+        let raised = decode(&record) + 1;
+        let batch = Batch {
+            id: BatchId::NOBODY,
+            guard: Some(Guard {
+                key: key.clone(),
+                expected: record,
+            }),
+            ops: vec![Op::Set(
+                key.clone(),
+                Bytes::copy_from_slice(&raised.to_be_bytes()),
+            )],
+        };
+
+        if let Ok(Ok(())) = timeout(2 * PAUSE, own.store().apply(batch)).await {
+            self.note(own, raised);
+        }
+    }
+
     /// Connects once FoundationDB is unlocked and has the server's instance. Each attempt reads the
     /// cluster file again.
+    ///
+    /// A server that remembers its instance waits after any error, because an exit would lose what
+    /// it remembers. Any other server waits only after an error that can end by itself or through
+    /// a restore.
     pub(super) async fn wait_for_instance(&self, settings: &Settings) -> Result<Store> {
         loop {
             let problem = match self.connect(settings).await {
-                Ok(Ok(store)) => {
+                Ok(Attempt::Serve(store)) => {
                     self.problem.lock().take();
                     return Ok(store);
                 }
-                Ok(Err(problem)) => problem,
-                // After an exit, the server would no longer know what it has served.
-                Err(error) if is_worth_waiting(&error) || self.seen.lock().is_some() => {
+                Ok(Attempt::Wait(problem)) => problem,
+                Err(error) if is_worth_waiting(&error) || self.remembers_instance() => {
                     error.root_cause().to_string()
                 }
                 Err(error) => return Err(error),
             };
-            if self.problem.lock().replace(problem.clone()).as_ref() != Some(&problem) {
-                tracing::warn!("this server waits, because {problem}");
-            }
+            self.report_problem(&problem);
             sleep(2 * PAUSE).await;
         }
     }
 
-    /// Returns the store, or why it must not be served.
-    async fn connect(&self, settings: &Settings) -> Result<Result<Store, String>> {
-        let (store, name) = (
-            open_store(settings.home.clone(), settings.blocks).await?,
-            &settings.instance,
-        );
+    fn remembers_instance(&self) -> bool {
+        self.seen.lock().is_some()
+    }
+
+    /// Records why the server waits, and logs the reason if it has changed.
+    fn report_problem(&self, problem: &str) {
+        let previous = self.problem.lock().replace(problem.to_owned());
+        if previous.as_deref() != Some(problem) {
+            tracing::warn!("this server waits, because {problem}");
+        }
+    }
+
+    /// Opens the store, and decides whether the server may serve it. The first rule that fits
+    /// applies:
+    ///
+    /// 1. If the instance is missing, the server waits.
+    /// 2. If the server remembers no instance, it serves the one that it finds.
+    /// 3. If the instance has another cluster ID, the server waits.
+    /// 4. If the instance has gone back, the server raises the term and the revisions, and serves.
+    /// 5. Otherwise the server serves the instance as it is.
+    async fn connect(&self, settings: &Settings) -> Result<Attempt> {
+        let store = open_store(settings.home.clone(), settings.blocks).await?;
+        let name = &settings.instance;
         if !is_stored(&store, name).await? {
-            return Ok(Err(format!(
+            return Ok(Attempt::Wait(format!(
                 "FoundationDB has no instance {name}: restore it, or create an empty one with \
                  `kvtool instance create {name} --store fdb`"
             )));
         }
+
         let Some(seen) = *self.seen.lock() else {
-            return Ok(Ok(store));
+            return Ok(Attempt::Serve(store));
         };
+
         let own = catalog::layout(&store, name).await?;
         let stored = read_mark(&store, &own, &settings.options.name).await?;
         match compare(seen, stored) {
-            Finding::Continued => {}
-            Finding::OtherCluster => {
-                return Ok(Err(format!(
-                    "the instance {name} no longer has the cluster ID {:x}: check the cluster file, \
-                     or restart this server to serve the other instance",
-                    seen.cluster
-                )));
-            }
+            Finding::Continued => Ok(Attempt::Serve(store)),
+            Finding::OtherCluster => Ok(Attempt::Wait(format!(
+                "the instance {name} no longer has the cluster ID {:x}: check the cluster file, \
+                 or restart this server to serve the other instance",
+                seen.cluster
+            ))),
             Finding::Older => {
-                if let Store::Fdb(fdb) = &store {
-                    let term = self.term.load(Ordering::Relaxed);
-                    fdb.raise_term(&own.leader(), term)
-                        .await
-                        .map_err(Error::from)?;
-                }
+                self.raise_term(&store, &own).await?;
                 tracing::warn!(
                     "FoundationDB has an older state than this server has served, so the server raises \
                      the revisions, and creates no tenant until it is restarted"
                 );
                 self.has_found_older.store(true, Ordering::Relaxed);
-                let mut layouts = vec![own];
-                if settings.tenants.is_some() {
-                    let all = store.instances().await.map_err(Error::from)?;
-                    layouts = Vec::from_iter(all.into_iter().map(|it| Layout::new(it.1)));
-                }
-                for layout in layouts {
-                    set_floor(&store, &layout, seen.revision).await?;
-                }
+                raise_revisions(&store, own, settings, seen.revision).await?;
+
+                // This comes last, so that the next attempt repeats the steps if one of them fails.
                 *self.seen.lock() = Some(stored);
+                Ok(Attempt::Serve(store))
             }
         }
-        Ok(Ok(store))
     }
+
+    /// Raises the stored term to the highest one that this server's clients can have seen.
+    async fn raise_term(&self, store: &Store, own: &Layout) -> Result<(), Error> {
+        if let Store::Fdb(fdb) = store {
+            let term = self.term.load(Ordering::Relaxed);
+            fdb.raise_term(&own.leader(), term).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Makes the instance `own` continue above all revisions that its clients may have seen. A server
+/// with tenants does so for every instance of the store.
+async fn raise_revisions(
+    store: &Store,
+    own: Layout,
+    settings: &Settings,
+    seen_revision: i64,
+) -> Result<(), Error> {
+    if settings.tenants.is_none() {
+        return set_floor(store, &own, seen_revision).await;
+    }
+
+    for (_, prefix) in store.instances().await? {
+        set_floor(store, &Layout::new(prefix), seen_revision).await?;
+    }
+    Ok(())
 }
 
 fn count_key(layout: &Layout, server: &str) -> Bytes {

@@ -19,10 +19,12 @@ struct Forwarder;
 pub(super) fn forward(level: tracing::Level) {
     // This fails only if a program that embeds the server has a logger, which then gets the records.
     if log::set_logger(&Forwarder).is_ok() {
-        log::set_max_level(match level >= tracing::Level::DEBUG {
-            true => LevelFilter::Info,
-            false => LevelFilter::Warn,
-        });
+        let max_level = if level >= tracing::Level::DEBUG {
+            LevelFilter::Info
+        } else {
+            LevelFilter::Warn
+        };
+        log::set_max_level(max_level);
     }
 }
 
@@ -37,7 +39,8 @@ impl Log for Forwarder {
             return;
         }
 
-        let (module, message) = (record.target(), record.args().to_string());
+        let module = record.target();
+        let message = record.args().to_string();
         let is_expected = EXPECTED.iter().any(|part| message.contains(part));
         match record.level() {
             Level::Error if !is_expected => tracing::error!(module, "{message}"),

@@ -29,11 +29,8 @@ pub(super) fn texts(urls: &[HostUrl]) -> Vec<String> {
 pub(super) fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
     let mut client_urls = texts(&settings.client_urls);
     if client_urls.is_empty() {
-        if listeners
-            .iter()
-            .filter_map(Listener::address)
-            .any(|address| address.ip().is_unspecified())
-        {
+        let mut addresses = listeners.iter().filter_map(Listener::address);
+        if addresses.any(|address| address.ip().is_unspecified()) {
             tracing::warn!(
                 "advertising a wildcard address that remote clients cannot reach: set \
                  --advertise-client-urls"
@@ -69,7 +66,7 @@ pub(super) async fn bind_all(
         }
 
         let shared = urls[index..].iter().any(shares);
-        let tls = tls.clone().filter(|_| url.tls || shared);
+        let tls = if url.tls || shared { tls.clone() } else { None };
         let bound = Listener::bind_place(&url.place, tls).await;
         let bound = bound.with_context(|| format!("cannot listen on {url}"))?;
         listeners.push(if shared { bound.with_plain() } else { bound });

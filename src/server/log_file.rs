@@ -67,10 +67,11 @@ impl LogFile {
     /// Appends whole lines. If the rotation fails, they go to the current file.
     pub(super) fn append(&mut self, lines: &[u8]) -> io::Result<()> {
         if let Some(rotation) = self.rotation {
-            let megabytes = Some(rotation.maxsize).filter(|it| *it > 0);
-            let bytes_max = megabytes
-                .unwrap_or(DEFAULT_MEGABYTES)
-                .saturating_mul(1 << 20);
+            let megabytes = match rotation.maxsize {
+                0 => DEFAULT_MEGABYTES,
+                megabytes => megabytes,
+            };
+            let bytes_max = megabytes.saturating_mul(1 << 20);
             let bytes = self.file.metadata()?.len();
             if bytes > 0 && bytes + lines.len() as u64 > bytes_max {
                 let _ = self.rotate(rotation);
@@ -85,7 +86,8 @@ impl LogFile {
             .path
             .extension()
             .map(|text| format!(".{}", text.display()));
-        let (prefix, suffix) = (format!("{stem}-"), extension.unwrap_or_default());
+        let prefix = format!("{stem}-");
+        let suffix = extension.unwrap_or_default();
         let name = format!("{prefix}{}{suffix}", time_text(SystemTime::now()));
         let rotated = self.path.with_file_name(name);
 
@@ -100,9 +102,10 @@ impl LogFile {
 
         // The next lines must not wait for the compression.
         let tidy = move || {
-            let compressed = match rotation.compress {
-                true => compress(&rotated),
-                false => Ok(()),
+            let compressed = if rotation.compress {
+                compress(&rotated)
+            } else {
+                Ok(())
             };
             let pruned = prune(&std::path::absolute(&rotated)?, &prefix, &suffix, rotation);
             compressed.and(pruned)
@@ -124,7 +127,8 @@ fn time_text(time: SystemTime) -> String {
 }
 
 fn compress(path: &Path) -> io::Result<()> {
-    let (mut file, mut name) = (File::open(path)?, path.as_os_str().to_owned());
+    let mut file = File::open(path)?;
+    let mut name = path.as_os_str().to_owned();
     name.push(".gz");
     let compressed = File::create(name)?;
     compressed.set_permissions(file.metadata()?.permissions())?;
@@ -140,13 +144,16 @@ fn prune(newest: &Path, prefix: &str, suffix: &str, rotation: Rotation) -> io::R
     let time_of = |name: &str| {
         let name = name.strip_suffix(".gz").unwrap_or(name);
         let time = name.strip_prefix(prefix)?.strip_suffix(suffix)?;
-        (time.replace(|it: char| it.is_ascii_digit(), "0") == TIME_PATTERN).then(|| time.to_owned())
+        let pattern = time.replace(|letter: char| letter.is_ascii_digit(), "0");
+        (pattern == TIME_PATTERN).then(|| time.to_owned())
     };
 
     let mut files = Vec::new();
     for entry in fs::read_dir(newest.parent().unwrap_or(newest))? {
         let entry = entry?;
-        files.extend(time_of(&entry.file_name().to_string_lossy()).map(|it| (it, entry.path())));
+        if let Some(time) = time_of(&entry.file_name().to_string_lossy()) {
+            files.push((time, entry.path()));
+        }
     }
     files.sort_unstable();
 
@@ -155,8 +162,9 @@ fn prune(newest: &Path, prefix: &str, suffix: &str, rotation: Rotation) -> io::R
     let oldest = oldest.filter(|time| rotation.maxage > 0 && *time > SystemTime::UNIX_EPOCH);
     let oldest = oldest.map(time_text).unwrap_or_default();
 
-    for (newer, (time, path)) in files.iter().rev().enumerate() {
-        if (1..=newer).contains(&rotation.maxbackups) || *time < oldest {
+    for (newer_files, (time, path)) in files.iter().rev().enumerate() {
+        let is_surplus = rotation.maxbackups > 0 && newer_files >= rotation.maxbackups;
+        if is_surplus || *time < oldest {
             fs::remove_file(path)?;
         }
     }

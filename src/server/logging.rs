@@ -60,10 +60,11 @@ pub fn start_rotating(log: &Log, rotation: Option<Rotation>) -> Result<()> {
         .with_writer(sinks);
 
     // `init` would also forward the `log` records of every dependency.
-    match log.json {
-        true => set_global_default(lines.event_format(Json).finish()),
-        false => set_global_default(lines.finish()),
-    }?;
+    if log.json {
+        set_global_default(lines.event_format(Json).finish())?;
+    } else {
+        set_global_default(lines.finish())?;
+    }
     library_log::forward(log.level);
     Ok(())
 }
@@ -91,7 +92,8 @@ where
             _ => metadata.level().as_str().to_lowercase(),
         };
         let ts = humantime::format_rfc3339_micros(SystemTime::now());
-        let (caller, message) = (Value::from(caller(metadata)), Value::from(fields.message));
+        let caller = Value::from(caller(metadata));
+        let message = Value::from(fields.message);
 
         write!(
             writer,
@@ -108,7 +110,8 @@ where
 fn caller(metadata: &Metadata<'_>) -> String {
     let path = Path::new(metadata.file().unwrap_or_default());
     let mut names = path.iter().rev().map(|name| name.to_string_lossy());
-    let (file, directory) = (names.next(), names.next());
+    let file = names.next();
+    let directory = names.next();
     format!(
         "{}/{}:{}",
         directory.unwrap_or_default(),
@@ -196,9 +199,10 @@ fn open(output: &Output, rotation: Option<Rotation>, is_json: bool) -> Result<Ar
 fn dropped_notice(lines: u64, is_json: bool) -> String {
     let ts = humantime::format_rfc3339_micros(SystemTime::now());
     let text = "dropped lines of this log, because they could not be written";
-    match is_json {
-        true => format!(r#"{{"level":"warn","ts":"{ts}","msg":"{text}","lines":{lines}}}"#) + "\n",
-        false => format!("{ts}  WARN {text} lines={lines}\n"),
+    if is_json {
+        format!(r#"{{"level":"warn","ts":"{ts}","msg":"{text}","lines":{lines}}}"#) + "\n"
+    } else {
+        format!("{ts}  WARN {text} lines={lines}\n")
     }
 }
 
@@ -223,7 +227,9 @@ impl Write for &Sinks {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.0.iter().for_each(|queue| queue.flush(WRITE_TIMEOUT));
+        for queue in &self.0 {
+            queue.flush(WRITE_TIMEOUT);
+        }
         Ok(())
     }
 }

@@ -20,7 +20,8 @@ pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
     let Resources { memory, caches, .. } = resources;
     fit_memtables(plan.limit_bytes);
 
-    let (limit, calls) = (plan.limit_bytes, memory.used_bytes(Share::Calls));
+    let limit = plan.limit_bytes;
+    let calls = memory.used_bytes(Share::Calls);
     let pinned = calls + memory.used_bytes(Share::Requests);
 
     // The accounts are estimates, so the resident size has the last word.
@@ -69,8 +70,10 @@ pub(super) async fn follow(mut plan: MemoryPlan, resources: Resources) {
 
 /// Logs how the memory limit is divided.
 pub(super) fn log_plan(plan: MemoryPlan) {
-    let (limit, fixed) = (plan.limit_bytes, plan.store_bytes());
-    let (caches, clients) = (plan.all_caches_bytes(0), plan.client_bytes(0));
+    let limit = plan.limit_bytes;
+    let fixed = plan.store_bytes();
+    let caches = plan.all_caches_bytes(0);
+    let clients = plan.client_bytes(0);
     let cache = caches.min(plan.cache_bytes());
     tracing::info!(limit, fixed, cache, clients, "divided the memory limit");
 

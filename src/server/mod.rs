@@ -177,7 +177,7 @@ async fn serve_until(
 async fn serve_store(
     opener: Opener<'_>,
     ports: Listeners,
-    extras: Extras,
+    mut extras: Extras,
     host: Host<'_>,
     mut signal: impl FusedFuture<Output = ()> + Unpin,
 ) -> Result<()> {
@@ -188,7 +188,7 @@ async fn serve_store(
         ..
     } = opener;
     let resources = OwnedResources::start(&extras)?;
-    let cache = match extras.cache {
+    let cache = match extras.cache.take() {
         Some(options) => Some(storage::open_disk_cache(options).await?),
         None => None,
     };
@@ -213,22 +213,7 @@ async fn serve_store(
     if let Some(cache) = &cache {
         store.use_disk_cache(cache);
     }
-    if let (Store::Fdb(fdb), true) = (&store, extras.reports_load) {
-        fdb.report_load();
-    }
-    if let (Store::Fdb(fdb), Some(id)) = (&store, &extras.datacenter) {
-        fdb.set_datacenter(id)
-            .context("cannot set --fdb-datacenter-id")?;
-    }
-    // The Raft log calls `fsync`, which does not flush the drive's cache there.
-    if cfg!(target_os = "macos") && settings.home.directory().is_some() {
-        tracing::warn!("syncs are not durable on macOS: use this server only for development");
-    }
-    match (extras.skips_syncs, store.member()) {
-        (true, Some(raft)) => raft.skip_syncs(),
-        (true, None) => tracing::warn!("--unsafe-no-fsync has an effect only with --store raft"),
-        (false, _) => {}
-    }
+    configure_store(&store, settings, &extras)?;
 
     let options = opened.instance_options(settings, &ports.served.clients);
     let serving = Serving {
@@ -276,6 +261,32 @@ async fn serve_store(
         Some(member) if member.was_removed() => Ok(()),
         _ => outcome.and(closed.context("cannot close the store")),
     }
+}
+
+/// Applies the settings that take effect on an open store, and warns about those that cannot.
+fn configure_store(store: &Store, settings: &Settings, extras: &Extras) -> Result<()> {
+    if let Store::Fdb(fdb) = store {
+        if extras.reports_load {
+            fdb.report_load();
+        }
+        if let Some(id) = &extras.datacenter {
+            fdb.set_datacenter(id)
+                .context("cannot set --fdb-datacenter-id")?;
+        }
+    }
+
+    // The Raft log calls `fsync`, which does not flush the drive's cache on macOS.
+    if cfg!(target_os = "macos") && settings.home.directory().is_some() {
+        tracing::warn!("syncs are not durable on macOS: use this server only for development");
+    }
+
+    if extras.skips_syncs {
+        match store.member() {
+            Some(raft) => raft.skip_syncs(),
+            None => tracing::warn!("--unsafe-no-fsync has an effect only with --store raft"),
+        }
+    }
+    Ok(())
 }
 
 /// The server's bound listeners.

@@ -32,7 +32,10 @@ pub(super) async fn warn_forever(router: Router<Remote>, master: ClientArgs) {
         }
 
         checked.retain(|target, _| targets.contains(target));
-        targets.retain(|it| checked.get(it).is_none_or(|it| it.0.elapsed() >= it.1));
+        targets.retain(|target| match checked.get(target) {
+            Some((checked_at, delay)) => checked_at.elapsed() >= *delay,
+            None => true,
+        });
 
         let results = join_all(targets.iter().map(|(_, url)| is_open(&master, url))).await;
         for (target, result) in targets.into_iter().zip(results) {

@@ -32,11 +32,13 @@ pub(super) async fn find(
     let deadline = Instant::now() + RESOLVE_TIMEOUT;
     let mut has_warned = false;
     loop {
-        let (urls, candidates) = (urls.to_vec(), candidates.to_vec());
+        let urls = urls.to_vec();
+        let candidates = candidates.to_vec();
         let finding = crate::task::spawn_blocking(move || find_now(&urls, &candidates));
         match finding.await.expect("comparing URLs does not panic") {
             Err(error) if Instant::now() < deadline => {
-                if !std::mem::replace(&mut has_warned, true) {
+                if !has_warned {
+                    has_warned = true;
                     tracing::warn!(%error, "peer URLs differ; waiting up to 30 s for their names");
                 }
                 sleep(RESOLVE_PAUSE).await;
@@ -106,7 +108,8 @@ fn share_an_address(one: &str, other: &str) -> Result<bool, Unresolved> {
         return Ok(is_literally_same(one, other));
     }
 
-    let (ones, others) = (resolve(one)?, resolve(other)?);
+    let ones = resolve(one)?;
+    let others = resolve(other)?;
     Ok(ones.iter().any(|address| others.contains(address)))
 }
 

@@ -53,7 +53,8 @@ impl OwnedResources {
         }
         owned.shared.long = owned.start_threads(long.thread_name("kvtool-long"), cpus)?;
 
-        let (mut disk, count) = (Builder::new_multi_thread(), cpus.max(DISK_THREADS_MIN));
+        let mut disk = Builder::new_multi_thread();
+        let count = cpus.max(DISK_THREADS_MIN);
         owned.shared.disk = owned.start_threads(disk.thread_name("kvtool-disk"), count)?;
 
         let started = owned
@@ -94,9 +95,9 @@ impl OwnedResources {
 
 impl Drop for OwnedResources {
     fn drop(&mut self) {
-        self.runtimes
-            .drain(..)
-            .for_each(Runtime::shutdown_background);
+        for runtime in self.runtimes.drain(..) {
+            runtime.shutdown_background();
+        }
         if let Some(log) = &self.shared.audit_log {
             log.close();
         }

@@ -49,6 +49,10 @@ pub(crate) fn hangup() -> Result<Option<Signal>> {
         .and_then(|signals| u64::from_str_radix(signals.trim(), 16).ok());
     // SIGHUP is signal 1, so it has the lowest bit.
     let is_handled = ignored.is_some_and(|signals| signals & 1 == 0);
-    let listener = is_handled.then(|| signal(SignalKind::hangup()));
-    listener.transpose().context("cannot listen for signals")
+    if !is_handled {
+        return Ok(None);
+    }
+
+    let listener = signal(SignalKind::hangup()).context("cannot listen for signals")?;
+    Ok(Some(listener))
 }

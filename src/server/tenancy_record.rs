@@ -38,8 +38,10 @@ impl Record {
     fn decode(record: &[u8]) -> Result<Self> {
         let parse = || {
             let (changes, rule) = str::from_utf8(record).ok()?.split_once(' ')?;
-            let (changes, rule) = (changes.parse().ok()?, rule.to_owned());
-            Some(Self { changes, rule })
+            Some(Self {
+                changes: changes.parse().ok()?,
+                rule: rule.to_owned(),
+            })
         };
         parse().ok_or(Error::CorruptRecord {
             subspace: 'm',
@@ -104,9 +106,10 @@ fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decisi
 
     // `--instance-from-change` must give the number of the next change. It therefore allows no
     // further change if it stays in the settings.
-    match record.changes.checked_add(1) == Some(wish.change) {
-        true => Decision::Write(wished(wish.change)),
-        false => Decision::Refuse(record),
+    if record.changes.checked_add(1) == Some(wish.change) {
+        Decision::Write(wished(wish.change))
+    } else {
+        Decision::Refuse(record)
     }
 }
 
@@ -147,7 +150,8 @@ fn refusal(record: &Record, wish: &Wish, own: &str) -> String {
 /// Compares the settings with the record, and writes it if it is missing or is to be changed.
 /// Returns the reason if the server must not serve.
 pub(super) async fn check(own: &Instance, wish: &Wish) -> Result<Option<String>> {
-    let (store, key) = (own.store(), own.layout().meta(META));
+    let store = own.store();
+    let key = own.layout().meta(META);
     for _ in 0..ATTEMPTS_MAX {
         let (_, expected) = store.view_and_get(&key, Consistency::Linearizable).await?;
         let stored = expected.as_deref().map(Record::decode).transpose()?;
@@ -206,8 +210,12 @@ pub(super) async fn restore(
         },
     };
     let key = catalog::layout(store, own).await?.meta(META);
-    let (id, guard, ops) = (BatchId::NOBODY, None, vec![Op::Set(key, record.encode())]);
-    Ok(store.apply(Batch { id, guard, ops }).await?)
+    let batch = Batch {
+        id: BatchId::NOBODY,
+        guard: None,
+        ops: vec![Op::Set(key, record.encode())],
+    };
+    Ok(store.apply(batch).await?)
 }
 
 /// Returns whether clients have written only to other instances. On FoundationDB, those may belong
