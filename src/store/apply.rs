@@ -56,6 +56,7 @@ impl<'a, B: Base> Overlay<'a, B> {
         {
             return Ok(Err(ApplyError::Conflict));
         }
+
         // Keep this batch's changes separate, because a range may exceed the limit partway through.
         let mut changes = ChangeSet::new();
         // Point writes since the last range deletion. They arrive in a few sorted runs, so building
@@ -82,6 +83,7 @@ impl<'a, B: Base> Overlay<'a, B> {
                 Op::ClearRange(..) => {}
             }
         }
+
         merge_into(&mut changes, latest.into_iter().collect());
         merge_into(&mut self.changes, changes);
         Ok(Ok(()))

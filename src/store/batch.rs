@@ -109,7 +109,7 @@ impl Limits {
     /// Checks that a batch is within the limits.
     pub(super) fn check(&self, batch: &Batch) -> Result<(), ApplyError> {
         let key_fits = |key: &Bytes| (1..=self.key_bytes).contains(&key.len());
-        let fits = batch.ops.iter().all(|op| match op {
+        let ops_fit = batch.ops.iter().all(|op| match op {
             Op::Set(key, value) => key_fits(key) && value.len() <= self.value_bytes,
             Op::Clear(key) => key_fits(key),
             // Range bounds need not be valid keys: the successor of the longest key is one byte
@@ -118,7 +118,8 @@ impl Limits {
         });
         let guard_fits = batch.guard.iter().all(|guard| key_fits(&guard.key));
         let bytes: usize = batch.ops.iter().map(Op::size_bytes).sum();
-        if fits && guard_fits && bytes <= self.batch_bytes {
+
+        if ops_fit && guard_fits && bytes <= self.batch_bytes {
             Ok(())
         } else {
             Err(ApplyError::TooLarge)

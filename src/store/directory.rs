@@ -60,6 +60,7 @@ pub fn appended(key: &[u8]) -> Option<([u8; PREFIX_BYTES + 1], [u8; PREFIX_BYTES
         [1, a, b, c, APPENDED_SUBSPACE + 1],
     ))
 }
+
 /// Page size for reading directory entries.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
@@ -152,6 +153,7 @@ impl Store {
         let Some(prefix) = self.find_instance(new).await? else {
             return Ok(false);
         };
+
         for _ in 0..ATTEMPTS_MAX {
             let may_have_replaced = match self {
                 Store::Fdb(store) => store.try_replace(name, new, guard).await?,
@@ -179,6 +181,7 @@ impl Store {
         let Some(last) = view.get(LAST_NUMBER).await? else {
             return Ok(true);
         };
+
         let number = view.get(&[ENTRY, name.as_bytes()].concat()).await?;
         let one = PageLimit { items: 1, ..PAGE };
         let written = view.scan(&[1], &[2], one, Direction::Forward).await?;
@@ -227,17 +230,18 @@ pub(super) fn prefixes(get: Get<'_>) -> Result<Vec<Bytes>, StoreError> {
 /// reused. [`sweep`] deletes the remaining keys.
 pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
     let entry = Bytes::from([ENTRY, name.as_bytes()].concat());
-    let mut found = None;
+    let mut first_seen = None;
     for _ in 0..ATTEMPTS_MAX {
         let view = store.view(Consistency::Linearizable).await?;
         let Some(value) = view.get(&entry).await? else {
-            return Ok(found.is_some());
+            return Ok(first_seen.is_some());
         };
         // If a later attempt finds the entry missing or recreated, the original was removed, by
         // this call or a concurrent one.
-        if *found.get_or_insert_with(|| value.clone()) != value {
+        if *first_seen.get_or_insert_with(|| value.clone()) != value {
             return Ok(true);
         }
+
         let prefix = encode(decode(&value)?)?;
         let guard = Guard {
             key: entry.clone(),
@@ -278,6 +282,7 @@ async fn try_replace(
     let Some((old, new)) = view.get(&entry).await?.zip(view.get(&new_entry).await?) else {
         return Ok(false);
     };
+
     let mut ops = removal(&old)?;
     // Clearing the guard's key makes any delayed earlier attempt fail its guard.
     ops.push(Op::Clear(guard.key.clone()));
@@ -300,10 +305,12 @@ pub async fn sweep(store: &Store) -> Result<(), StoreError> {
             .await?;
         // An open view would keep the deleted data on disk.
         drop(view);
+
         let Some((mark, _)) = pending.items.into_iter().next() else {
             return Ok(());
         };
         let prefix = encode(decode(&mark.slice(PENDING_DELETION.len()..))?)?;
+
         // Repeat until a pass finds nothing. A pass can miss late writes by servers that have not
         // noticed the removal, and deletions with an unknown outcome.
         while clear_all(store, &prefix).await? {}
@@ -323,6 +330,7 @@ async fn clear_all(store: &Store, prefix: &Bytes) -> Result<bool, StoreError> {
             return Ok(is_found);
         };
         is_found = true;
+
         // Scanning from the start would have to skip the tombstones of all earlier pages.
         from = [last, b"\0".as_slice()].concat();
         let keys = page.items.into_iter().map(|(key, _)| key);
@@ -396,10 +404,13 @@ async fn attempt(store: &Store, entry: &Bytes, sequence: u64) -> Result<Option<u
     if let Some(value) = view.get(entry).await? {
         return decode(&value).map(Some);
     }
+
     let last = view.get(LAST_NUMBER).await?;
     let number = last.as_ref().map(decode).transpose()?.unwrap_or(0) + 1;
+    // A number that does not fit in a prefix must not be stored.
     encode(number)?;
     let value = Bytes::copy_from_slice(&number.to_be_bytes());
+
     let applied = store
         .apply(Batch {
             id: BatchId {
@@ -416,6 +427,7 @@ async fn attempt(store: &Store, entry: &Bytes, sequence: u64) -> Result<Option<u
             ],
         })
         .await;
+
     match applied {
         Ok(()) => Ok(Some(number)),
         Err(ApplyError::Conflict | ApplyError::Unknown) => Ok(None),

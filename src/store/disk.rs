@@ -55,6 +55,7 @@ fn check_free(disk: &StatVfs, bytes: u64, reserve_bytes: u64) -> io::Result<()> 
     if disk.f_blocks == 0 {
         return Ok(());
     }
+
     let free = free_bytes(disk);
     let needed = bytes.saturating_add(reserve_bytes);
     if free < needed {
@@ -95,6 +96,7 @@ impl Disk {
         {
             return;
         }
+
         self.checked_at = Some(Instant::now());
         let is_full = statvfs(&*self.directory)
             .is_ok_and(|disk| is_nearly_full(&disk, table_bytes(), self.is_full));

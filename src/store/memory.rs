@@ -128,6 +128,7 @@ impl Memory {
         {
             return Err(ApplyError::Conflict);
         }
+
         for op in batch.ops {
             match op {
                 Op::Set(key, value) => state.set(key, value),

@@ -1,8 +1,12 @@
 //! The storage interface: an ordered byte map with snapshot reads and atomic, conditional writes.
 //!
 //! A [`View`] is a consistent snapshot. A [`Batch`] is applied atomically, and only if its guard
-//! key still holds the expected value. The layers above this module use only these two types, so
-//! they do not depend on the backend.
+//! key still holds the expected value. The layers above this module read and write keys through
+//! these two types, on every backend.
+//!
+//! Those layers do depend on the backend in other ways. They mostly ask for a capability, such as
+//! [`Store::is_shared`], but some of their code serves one backend: membership calls reach Raft
+//! through [`Store::member`], and code for FoundationDB matches on [`Store::Fdb`].
 //!
 //! ### Guarantees of every backend
 //! - A `Linearizable` view sees every batch acknowledged before the call.
@@ -219,6 +223,7 @@ impl Store {
             let (view, value) = store.view_and_get(key).await?;
             return Ok((View::Fdb(view), value));
         }
+
         let consistency = match self.member() {
             Some(_) => consistency,
             None => Consistency::Linearizable,

@@ -41,7 +41,9 @@ impl ChangeNotifier {
         if !is_tracked(key) {
             return self.next();
         }
+
         let mut by_key = self.by_key.lock();
+        // Before the map grows, drop the keys that no task waits for any more.
         if by_key.len() == by_key.capacity() {
             by_key.retain(|_, sender| !sender.is_closed());
         }

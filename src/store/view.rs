@@ -186,11 +186,11 @@ impl View {
         let Some(mut values) = own else {
             return self.get_many(keys).await;
         };
+
         let pairs = keys.iter().cloned().zip(&mut values);
-        let (missing, places): (Vec<_>, Vec<_>) =
-            pairs.filter(|(_, value)| value.is_none()).unzip();
-        for (place, value) in places.into_iter().zip(self.get_many(&missing).await?) {
-            *place = value;
+        let (missing, slots): (Vec<_>, Vec<_>) = pairs.filter(|(_, value)| value.is_none()).unzip();
+        for (slot, value) in slots.into_iter().zip(self.get_many(&missing).await?) {
+            *slot = value;
         }
         Ok(values)
     }

@@ -61,6 +61,7 @@ pub(super) fn claim(directory: &Path, bytes: u64) -> Result<File, OpenError> {
             return Err(OpenError::OtherFile(name.into()));
         }
     }
+
     let mut options = File::options();
     options.write(true).create(true).truncate(false).mode(0o600);
     let file = options.open(directory.join(FILE_NAME))?;
@@ -69,6 +70,7 @@ pub(super) fn claim(directory: &Path, bytes: u64) -> Result<File, OpenError> {
         TryLockError::Error(error) => OpenError::Io(error),
     })?;
     restrict(&directory.join(FILE_NAME));
+
     file.set_len(0)?;
     let disk = fstatvfs(&file).map_err(io::Error::from)?;
     check_room(&disk, bytes).map_err(OpenError::NoRoom)?;

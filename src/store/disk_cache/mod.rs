@@ -139,6 +139,7 @@ impl DiskCache {
             stats.read_bytes.add(chunk.len() as u64);
             return Ok(Some(chunk));
         }
+
         stats.misses.add(1);
         let chunk = read.await?;
         if let Some(chunk) = &chunk {
@@ -203,10 +204,12 @@ impl Disk {
         if self.has_failed() || self.overdue_reads.load(Ordering::Relaxed) > 0 {
             return None;
         }
+
         let mut load = Box::pin(load);
         if let Ok(chunk) = tokio::time::timeout(READ_TIMEOUT, &mut load).await {
             return chunk;
         }
+
         self.overdue_reads.fetch_add(1, Ordering::Relaxed);
         let disk = self.clone();
         crate::task::spawn(async move {

@@ -74,6 +74,7 @@ pub(super) async fn start(options: Options) -> io::Result<(Arc<Disk>, Queue)> {
             Err(error) => drop(reply.send(Err(error))),
         }
     };
+
     let thread = std::thread::Builder::new().name(THREAD_NAME.to_owned());
     thread.spawn(run)?;
     let disk = opened.await.map_err(io::Error::other)??;
@@ -113,6 +114,7 @@ async fn write(disk: &Disk, mut receiver: mpsc::UnboundedReceiver<Entry>) {
             disk.entries.insert(entry.key.clone(), entry.chunk.clone());
         }
         storage.wait().await;
+
         if group.iter().all(|entry| storage.may_contains(&entry.key)) {
             let bytes = group.iter().map(|entry| entry.room.num_permits() as u64);
             disk.stats.written_bytes.add(bytes.sum());

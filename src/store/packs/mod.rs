@@ -112,9 +112,10 @@ impl Appended {
         if !self.is_pack(record) {
             return Ok((record == key).then(|| Bytes::copy_from_slice(body)));
         }
+
         for entry in entries(body) {
-            let (at, value) = entry?;
-            if key.ends_with(at) {
+            let (suffix, value) = entry?;
+            if key.ends_with(suffix) {
                 return Ok(Some(Bytes::copy_from_slice(value)));
             }
         }
@@ -130,6 +131,7 @@ fn entries(mut pack: &[u8]) -> impl Iterator<Item = Result<(&[u8], &[u8]), Store
         let (value, rest) = rest.split_at_checked(length as usize)?;
         Some(((key, value), rest))
     };
+
     std::iter::from_fn(move || {
         if pack.is_empty() {
             return None;
@@ -157,6 +159,7 @@ pub(super) fn prune(
         if entries.first().is_some_and(|(key, _)| key.as_ref() >= end) {
             continue;
         }
+
         ops.push(Op::Clear(record));
         let mut rest = Pack::default();
         for (key, value) in entries {
@@ -168,6 +171,7 @@ pub(super) fn prune(
         }
         ops.extend(rest.finish());
     }
+
     ops.extend(to_delete.into_iter().map(Op::Clear));
     Ok(ops)
 }

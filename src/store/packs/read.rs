@@ -43,6 +43,7 @@ pub(in crate::store) trait ReadRecords {
             .flat_map(|near| near.chunks(GROUP_KEYS_MAX))
             .map(|indexes| self.get_group(appended, keys, indexes));
         let found = try_join_all(groups).await?;
+
         let mut values = vec![None; keys.len()];
         for (index, value) in indexes.into_iter().zip(found.into_iter().flatten()) {
             values[index] = value;
@@ -63,6 +64,7 @@ pub(in crate::store) trait ReadRecords {
             span.includes_next = true;
             let records = self.read(&span, usize::MAX, GROUP_BYTES, Direction::Forward);
             let records = records.await?;
+
             for record in records.pairs() {
                 let missing = indexes[values.len()..].iter().map(|index| &keys[*index]);
                 for key in missing.take_while(|key| key.as_ref() <= record.0) {
@@ -103,6 +105,7 @@ pub(in crate::store) trait ReadRecords {
         if start >= end {
             return Ok(Page::default());
         }
+
         let mut span = Span::new(start, end);
         // Keys before `end` may be in a pack whose own key is at or after `end`.
         span.includes_next = appended
@@ -115,6 +118,7 @@ pub(in crate::store) trait ReadRecords {
             let wanted = missing.saturating_add(1);
             let target_bytes = limit.bytes.saturating_sub(bytes).max(1);
             let records = self.read(&span, wanted, target_bytes, direction).await?;
+
             for record in records.pairs() {
                 let (key, value) = record;
                 let first = items.len();
@@ -131,6 +135,7 @@ pub(in crate::store) trait ReadRecords {
                 }
                 bytes += items[first..].iter().map(size).sum::<usize>();
             }
+
             let last_bytes = items.last().map_or(0, size);
             let is_past_limit = items.len() > 1 && bytes - last_bytes >= limit.bytes;
             match records.pairs().next_back().filter(|_| records.has_more()) {
@@ -140,6 +145,7 @@ pub(in crate::store) trait ReadRecords {
                 _ => break,
             }
         }
+
         collect(items.into_iter().map(Ok), limit)
     }
 
