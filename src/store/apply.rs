@@ -77,8 +77,9 @@ impl<'a, B: Base> Overlay<'a, B> {
                         }
                         changes.insert(key, None);
                     }
-                    let set_before = changes.range_mut::<Bytes, _>(start..end);
-                    set_before.for_each(|(_, value)| *value = None);
+                    for (_, value) in changes.range_mut::<Bytes, _>(start..end) {
+                        *value = None;
+                    }
                 }
                 Op::ClearRange(..) => {}
             }
@@ -99,8 +100,9 @@ impl<'a, B: Base> Overlay<'a, B> {
 
 /// Merges `changes` into `below`, overwriting existing entries.
 fn merge_into(below: &mut ChangeSet, changes: ChangeSet) {
-    match below.is_empty() {
-        true => *below = changes,
-        false => below.extend(changes),
+    if below.is_empty() {
+        *below = changes;
+    } else {
+        below.extend(changes);
     }
 }

@@ -112,7 +112,8 @@ pub async fn prefix(store: &Store, name: &str) -> Result<Bytes, StoreError> {
 
 /// Returns the name and prefix of every instance.
 pub async fn instances(view: &View) -> Result<Vec<(String, Bytes)>, StoreError> {
-    let (mut from, end) = (ENTRY.to_vec(), [ENTRY, &[0xff]].concat());
+    let mut from = ENTRY.to_vec();
+    let end = [ENTRY, &[0xff]].concat();
     let mut instances = Vec::new();
     loop {
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
@@ -277,7 +278,8 @@ async fn try_replace(
     new: &str,
     guard: &Guard,
 ) -> Result<bool, StoreError> {
-    let [entry, new_entry] = [name, new].map(|it| Bytes::from([ENTRY, it.as_bytes()].concat()));
+    let entry = Bytes::from([ENTRY, name.as_bytes()].concat());
+    let new_entry = Bytes::from([ENTRY, new.as_bytes()].concat());
     let view = store.view(Consistency::Linearizable).await?;
     let Some((old, new)) = view.get(&entry).await?.zip(view.get(&new_entry).await?) else {
         return Ok(false);
@@ -321,7 +323,8 @@ pub async fn sweep(store: &Store) -> Result<(), StoreError> {
 
 /// Deletes the keys with `prefix` in one pass. Returns whether there were any.
 async fn clear_all(store: &Store, prefix: &Bytes) -> Result<bool, StoreError> {
-    let (mut from, end) = (prefix.to_vec(), [prefix.as_ref(), &[0xff]].concat());
+    let mut from = prefix.to_vec();
+    let end = [prefix.as_ref(), &[0xff]].concat();
     let mut is_found = false;
     loop {
         let view = store.view(Consistency::Linearizable).await?;
@@ -350,7 +353,8 @@ async fn clear(store: &Store, ops: Vec<Op>) -> Result<(), StoreError> {
 
 /// Returns the total size of the keys with `prefix` and their values.
 pub async fn size(store: &Store, prefix: &Bytes) -> Result<u64, StoreError> {
-    let (mut from, end) = (prefix.to_vec(), [prefix.as_ref(), &[0xff]].concat());
+    let mut from = prefix.to_vec();
+    let end = [prefix.as_ref(), &[0xff]].concat();
     let mut bytes = 0;
     let view = store.view(Consistency::Serializable).await?;
     loop {

@@ -59,9 +59,10 @@ fn check_free(disk: &StatVfs, bytes: u64, reserve_bytes: u64) -> io::Result<()> 
     let free = free_bytes(disk);
     let needed = bytes.saturating_add(reserve_bytes);
     if free < needed {
-        let (needed, free) = (needed.div_ceil(1 << 20), free >> 20);
+        let needed_mib = needed.div_ceil(1 << 20);
+        let free_mib = free >> 20;
         let message = format!(
-            "not enough disk space: {needed} MiB must be free, but only {free} MiB are \
+            "not enough disk space: {needed_mib} MiB must be free, but only {free_mib} MiB are \
              available"
         );
         return Err(io::Error::other(message));

@@ -192,16 +192,14 @@ impl Store {
     ///
     /// Fails if the store is unavailable, closed or has failed.
     pub async fn view(&self, consistency: Consistency) -> Result<View, StoreError> {
-        match (self, consistency) {
+        match self {
             // With a single copy of the data, every view is linearizable.
-            (Store::Memory(store), _) => Ok(View::Memory(store.view()?)),
-            (Store::Local(store), _) => Ok(View::Local(store.view()?)),
-            (Store::Raft(store), consistency) => {
-                Ok(View::Local(store.any_view(consistency).await?))
-            }
-            (Store::Fdb(store), consistency) => Ok(View::Fdb(store.view(consistency).await?)),
+            Store::Memory(store) => Ok(View::Memory(store.view()?)),
+            Store::Local(store) => Ok(View::Local(store.view()?)),
+            Store::Raft(store) => Ok(View::Local(store.any_view(consistency).await?)),
+            Store::Fdb(store) => Ok(View::Fdb(store.view(consistency).await?)),
             #[cfg(test)]
-            (Store::Faulty(store), _) => Box::pin(store.view(consistency)).await,
+            Store::Faulty(store) => Box::pin(store.view(consistency)).await,
         }
     }
 
@@ -293,13 +291,13 @@ impl Store {
     /// Completes when `key` may have changed since this call (not since the first poll), so call it
     /// before reading the key. Spurious wake-ups are possible.
     pub fn changed(&self, key: &[u8]) -> BoxFuture<'static, ()> {
-        match (self, key) {
-            (Store::Memory(store), _) => store.changed(),
-            (Store::Local(store), key) => store.changed_key(key),
-            (Store::Raft(store), key) => store.state().changed_key(key),
-            (Store::Fdb(store), key) => store.changed(key),
+        match self {
+            Store::Memory(store) => store.changed(),
+            Store::Local(store) => store.changed_key(key),
+            Store::Raft(store) => store.state().changed_key(key),
+            Store::Fdb(store) => store.changed(key),
             #[cfg(test)]
-            (Store::Faulty(store), key) => store.changed(key),
+            Store::Faulty(store) => store.changed(key),
         }
     }
 
@@ -318,13 +316,13 @@ impl Store {
     /// Joins the election among the servers that use the same `key` as `candidate`, if the store
     /// can be shared. Returns a receiver of the current leadership and its changes.
     pub fn leadership(&self, key: &Bytes, candidate: u64) -> watch::Receiver<Leadership> {
-        match (self, key) {
-            (Store::Memory(store), _) => store.leadership(),
-            (Store::Local(store), _) => store.leadership(),
-            (Store::Raft(store), _) => store.leadership(),
-            (Store::Fdb(store), key) => store.leadership(key, candidate),
+        match self {
+            Store::Memory(store) => store.leadership(),
+            Store::Local(store) => store.leadership(),
+            Store::Raft(store) => store.leadership(),
+            Store::Fdb(store) => store.leadership(key, candidate),
             #[cfg(test)]
-            (Store::Faulty(store), key) => store.leadership(key, candidate),
+            Store::Faulty(store) => store.leadership(key, candidate),
         }
     }
 
@@ -422,13 +420,13 @@ impl Store {
     ///
     /// Fails if the store is unavailable, closed or has failed.
     pub async fn usage(&self, prefix: &Bytes) -> Result<Usage, StoreError> {
-        match (self, prefix) {
-            (Store::Memory(store), _) => store.usage(),
-            (Store::Local(store), _) => store.usage(),
-            (Store::Raft(store), _) => store.recent_usage().await,
-            (Store::Fdb(store), prefix) => store.usage(prefix).await,
+        match self {
+            Store::Memory(store) => store.usage(),
+            Store::Local(store) => store.usage(),
+            Store::Raft(store) => store.recent_usage().await,
+            Store::Fdb(store) => store.usage(prefix).await,
             #[cfg(test)]
-            (Store::Faulty(store), prefix) => Box::pin(store.usage(prefix)).await,
+            Store::Faulty(store) => Box::pin(store.usage(prefix)).await,
         }
     }
 
@@ -541,12 +539,13 @@ impl Store {
 
     /// Like [`instances`](Self::instances), but a Raft member without a leader lists those of its copy.
     pub(crate) async fn known_instances(&self) -> Result<Vec<(String, Bytes)>, StoreError> {
-        if self
+        let is_leaderless = self
             .member()
-            .is_none_or(|raft| raft.leadership().borrow().is_known())
-        {
+            .is_some_and(|raft| !raft.leadership().borrow().is_known());
+        if !is_leaderless {
             return self.instances().await;
         }
+
         let available = self.reading(Replica::Available);
         directory::instances(&available.view(Consistency::Serializable).await?).await
     }

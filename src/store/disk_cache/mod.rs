@@ -133,8 +133,8 @@ impl DiskCache {
         read: impl Future<Output = Result<Option<Bytes>, E>>,
     ) -> Result<Option<Bytes>, E> {
         let stats = self.stats();
-        let (disk, wanted) = (self.disk.clone(), key.clone());
-        if let Some(chunk) = self.disk.in_time(disk.load(wanted)).await {
+        let load = self.disk.clone().load(key.clone());
+        if let Some(chunk) = self.disk.in_time(load).await {
             stats.hits.add(1);
             stats.read_bytes.add(chunk.len() as u64);
             return Ok(Some(chunk));

@@ -65,10 +65,10 @@ pub(in crate::store) trait ReadRecords {
             let records = self.read(&span, usize::MAX, GROUP_BYTES, Direction::Forward);
             let records = records.await?;
 
-            for record in records.pairs() {
+            for (record_key, body) in records.pairs() {
                 let missing = indexes[values.len()..].iter().map(|index| &keys[*index]);
-                for key in missing.take_while(|key| key.as_ref() <= record.0) {
-                    values.push(appended.value(key, record.0, record.1)?);
+                for key in missing.take_while(|key| key.as_ref() <= record_key) {
+                    values.push(appended.value(key, record_key, body)?);
                 }
             }
             if records.pairs().next().is_none() || !records.has_more() {
@@ -88,7 +88,7 @@ pub(in crate::store) trait ReadRecords {
         let span = Span::new(key, &appended.end());
         let records = self.read(&span, 1, usize::MAX, Direction::Forward).await?;
         match records.pairs().next() {
-            Some(record) => appended.value(key, record.0, record.1),
+            Some((record_key, body)) => appended.value(key, record_key, body),
             None => Ok(None),
         }
     }
@@ -111,7 +111,9 @@ pub(in crate::store) trait ReadRecords {
         span.includes_next = appended
             .as_ref()
             .is_some_and(|appended| appended.surround(end));
-        let (mut items, mut bytes) = (Vec::new(), 0);
+
+        let mut items = Vec::new();
+        let mut bytes = 0;
         loop {
             // Read one extra item to find out whether more follow.
             let missing = limit.items.max(1).saturating_sub(items.len());
@@ -136,14 +138,18 @@ pub(in crate::store) trait ReadRecords {
                 bytes += items[first..].iter().map(size).sum::<usize>();
             }
 
+            // Stop once the range ends, or once there is an item beyond the page, which shows that
+            // more follow.
             let last_bytes = items.last().map_or(0, size);
-            let is_past_limit = items.len() > 1 && bytes - last_bytes >= limit.bytes;
-            match records.pairs().next_back().filter(|_| records.has_more()) {
-                Some((last, _)) if !is_past_limit && items.len() <= limit.items.max(1) => {
-                    span.advance(last, direction);
-                }
-                _ => break,
+            let is_past_bytes = items.len() > 1 && bytes - last_bytes >= limit.bytes;
+            let is_past_items = items.len() > limit.items.max(1);
+            if is_past_bytes || is_past_items || !records.has_more() {
+                break;
             }
+            let Some((last, _)) = records.pairs().next_back() else {
+                break;
+            };
+            span.advance(last, direction);
         }
 
         collect(items.into_iter().map(Ok), limit)
@@ -163,11 +169,11 @@ pub(in crate::store) trait ReadRecords {
         loop {
             let forward = Direction::Forward;
             let records = self.read(&span, usize::MAX, usize::MAX, forward).await?;
-            let found = records.pairs().filter(|record| appended.is_pack(record.0));
+            let found = records.pairs().filter(|(key, _)| appended.is_pack(key));
             packs.extend(found.map(copied));
-            match records.pairs().next_back().filter(|_| records.has_more()) {
-                Some((last, _)) => span.advance(last, forward),
-                None => return prune(appended, packs, end, keys),
+            match records.pairs().next_back() {
+                Some((last, _)) if records.has_more() => span.advance(last, forward),
+                _ => return prune(appended, packs, end, keys),
             }
         }
     }
