@@ -60,10 +60,12 @@ impl Connection {
         };
         let failed = |error| errors::open(error, &name);
         let path = cluster_file.map(|path| path.to_string_lossy());
+
         let read_from = file
             .is_none()
             .then(|| probe::read_cluster_file(cluster_file))
             .flatten();
+
         let database = Database::new(path.as_deref()).map_err(failed)?;
         let milliseconds = TRANSACTION_TIMEOUT.as_millis() as i32;
         let wanted = [
@@ -76,6 +78,7 @@ impl Connection {
         for option in wanted {
             database.set_option(option).map_err(failed)?;
         }
+
         match tokio::time::timeout(OPEN_TIMEOUT, first_response(&database)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) if error.code() == errors::LOCKED || !error.is_retryable() => {

@@ -47,6 +47,7 @@ impl Elections {
         if let Some(leadership) = running {
             return leadership.clone();
         }
+
         let (sender, receiver) = watch::channel(Leadership {
             is_leader: false,
             leader: None,
@@ -70,10 +71,10 @@ impl Elections {
     pub(super) async fn resign(&self, store: &Fdb) {
         let elections = std::mem::take(&mut *self.0.lock());
         for (key, leadership) in elections {
-            let led = *leadership.borrow();
+            let last_known = *leadership.borrow();
             drop(leadership);
-            if led.is_leader {
-                vacate(store, &key, led.term).await;
+            if last_known.is_leader {
+                vacate(store, &key, last_known.term).await;
             }
         }
     }
@@ -142,6 +143,7 @@ impl Candidacy {
                 _ = ticker.tick() => {}
                 () = sender.closed() => return,
             }
+
             let Some(store) = store.upgrade().map(Fdb) else {
                 return;
             };
@@ -151,6 +153,7 @@ impl Candidacy {
                 }
                 return;
             }
+
             match tokio::time::timeout(LEASE_DURATION, self.tick(&store)).await {
                 Ok(Ok(leadership)) => {
                     last_read = Instant::now();
@@ -162,6 +165,8 @@ impl Candidacy {
                 }
                 Err(_) => tracing::debug!("timed out reading or updating the leader record"),
             }
+
+            // A leader steps down if it could not renew its lease in time.
             if sender.borrow().is_leader && !sender.borrow().leads() {
                 sender.send_modify(|leadership| {
                     leadership.is_leader = false;
@@ -175,7 +180,12 @@ impl Candidacy {
         }
     }
 
-    /// Reads the record, then sends a heartbeat or takes over if appropriate.
+    /// Reads the record, and acts on it:
+    ///
+    /// - If this server leads, it sends a heartbeat.
+    /// - If there is no leader, or the record has not changed for the election timeout, it takes
+    ///   over in the next term.
+    /// - Otherwise it follows the record's leader.
     async fn tick(&mut self, store: &Fdb) -> Result<Leadership, StoreError> {
         let begin = Instant::now();
         let (_, stored) = store.fresh_view(Mode::Urgent, Some(&self.key)).await?;
@@ -185,6 +195,7 @@ impl Candidacy {
             self.seen = Some((record, begin));
         }
         let since = self.seen.map_or(begin, |(_, since)| since);
+
         // Each term has one leader, so it identifies this server's heartbeats, including any with
         // an unknown outcome.
         let leads = self
@@ -217,6 +228,7 @@ impl Candidacy {
                 });
             }
         };
+
         match write(store, &self.key, stored, next).await {
             Ok(()) => {
                 self.own = Some(next);
@@ -228,12 +240,12 @@ impl Candidacy {
                     until: Some(begin + LEASE_DURATION),
                 })
             }
-            // The next tick reads the record again. Existing leadership lasts until its lease
-            // expires.
             Err(ApplyError::Fatal(message)) => Err(StoreError::Fatal(message)),
             Err(error @ (ApplyError::InstanceDeleted | ApplyError::InstanceRestored)) => {
                 Err(StoreError::Fatal(error.to_string().into()))
             }
+            // The next tick reads the record again. Existing leadership lasts until its lease
+            // expires.
             Err(error) => Err(StoreError::Unavailable(error.to_string().into())),
         }
     }
@@ -242,7 +254,8 @@ impl Candidacy {
 /// Publishes the leadership. A lease extension is stored but does not wake receivers.
 fn publish(sender: &watch::Sender<Leadership>, leadership: Leadership) {
     sender.send_if_modified(|held| {
-        let identity = |it: &Leadership| (it.is_leader, it.leader, it.is_heard, it.term);
+        let identity =
+            |state: &Leadership| (state.is_leader, state.leader, state.is_heard, state.term);
         let has_changed = identity(held) != identity(&leadership);
         *held = leadership;
         has_changed

@@ -69,6 +69,7 @@ impl GuardCache {
             let holds = known.value == guard.expected && known.at.elapsed() < AGE_MAX;
             return known.version.filter(|_| holds);
         }
+
         // Start caching reads of this key.
         remember(&mut guards, &guard.key).writing.send_replace(true);
         None

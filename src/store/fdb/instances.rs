@@ -38,6 +38,7 @@ impl Fdb {
             }
             Err(error) => return Err(read_error(error)),
         };
+
         let mut instances = Vec::with_capacity(names.len());
         for names in names.chunks(OPENED_AT_ONCE) {
             let prefixes = names
@@ -62,6 +63,7 @@ impl Fdb {
             self.0.prefixes.add(&prefix);
             return Ok(Some(prefix));
         }
+
         let prefix = self.0.prefix_of(&transaction, name).await;
         prefix.map_err(read_error)
     }
@@ -121,10 +123,12 @@ impl Fdb {
                 // The instance has been recreated since.
                 return Ok(true);
             }
+
             match self.0.finish(transaction, removed).await? {
                 ControlFlow::Break(_) => return Ok(found.is_some()),
                 ControlFlow::Continue(retry) => transaction = retry,
             }
+
             // A continuous writer would win every conflict, so clear the contents unconditionally,
             // which deletes its guard key. The writer misses this only if both commits have the
             // same version, and then the loop repeats.
@@ -158,6 +162,7 @@ impl Fdb {
             let (layer, from, to) = (DirectoryLayer::default(), path(new), path(name));
             layer.move_to(&transaction, &from, &to).await.map(|_| true)
         };
+
         let replaced = replaced.await;
         Ok(match self.0.finish(transaction, replaced).await? {
             ControlFlow::Break(is_replaced) => is_replaced,
@@ -180,6 +185,7 @@ impl Shared {
             let value = transaction.get(&key, false).await?;
             Ok::<_, FdbError>(value.as_deref().map(Bytes::copy_from_slice))
         };
+
         let expected = self.root.lock().clone();
         let (root, prefix) = tokio::try_join!(
             get(nodes.pack(&(DIRECTORIES, SUBDIRECTORIES, ROOT))),
@@ -189,6 +195,7 @@ impl Shared {
             *self.root.lock() = root.unwrap_or_default();
             return Ok(None);
         };
+
         let layer = get(nodes.pack(&(&prefix[..], LAYER))).await?;
         Ok(layer
             .is_some_and(|layer| layer.is_empty())
@@ -230,6 +237,7 @@ impl Shared {
         let Some(prefix) = set.and_then(|key| self.prefixes.of(key)) else {
             return Ok(true);
         };
+
         // A partition keeps its node subspace under its own prefix, which the prefixes of its
         // directories extend.
         for partition_bytes in 0..prefix.len() {

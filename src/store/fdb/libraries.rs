@@ -45,9 +45,10 @@ pub(super) fn check(options: &Options, api_version: i32) -> Vec<ClientLibrary> {
     let main = load(&path).ok();
     let mut libraries = vec![describe(
         &path,
-        main.filter(|it| select(it, api_version).is_some()),
+        main.filter(|library| select(library, api_version).is_some()),
         None,
     )];
+
     let mut files = variable("FDB_NETWORK_OPTION_EXTERNAL_CLIENT_LIBRARY");
     let mut directories = variable("FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY");
     directories.extend(options.external_client_dir.clone());
@@ -57,14 +58,15 @@ pub(super) fn check(options: &Options, api_version: i32) -> Vec<ClientLibrary> {
             .flatten()
             .flatten();
         let (found, ignored): (Vec<_>, Vec<_>) = entries
-            .map(|it| it.path())
-            .partition(|it| it.to_string_lossy().ends_with(DLL_SUFFIX));
+            .map(|entry| entry.path())
+            .partition(|file| file.to_string_lossy().ends_with(DLL_SUFFIX));
         // A directory may stay empty between upgrades.
         if found.is_empty() && (!ignored.is_empty() || directory.read_dir().is_err()) {
             libraries.push(describe(&directory, None, Some(Unusable::EmptyDirectory)));
         }
         files.extend(found);
     }
+
     files.sort();
     libraries.extend(files.iter().map(|path| match load(path) {
         Ok(library) => match select(library, api_version) {
@@ -79,7 +81,7 @@ pub(super) fn check(options: &Options, api_version: i32) -> Vec<ClientLibrary> {
 }
 
 fn variable(name: &str) -> Vec<PathBuf> {
-    let paths = var_os(name).filter(|it| !it.is_empty());
+    let paths = var_os(name).filter(|value| !value.is_empty());
     paths.iter().flat_map(split_paths).collect()
 }
 
@@ -110,7 +112,8 @@ fn select(library: &Library, version: c_int) -> Option<bool> {
 }
 
 fn problem(library: &Library, main: Option<&Library>, was_selected: bool) -> Option<Unusable> {
-    let is_missing = |it: &&str| main.is_some_and(|main| has(main, it)) && !has(library, it);
+    let is_missing =
+        |function: &&str| main.is_some_and(|main| has(main, function)) && !has(library, function);
     let missing = BLOB_GRANULES.into_iter().find(is_missing);
     // For several threads, the main library loads copies of the file instead.
     let is_copied = var_os("FDB_NETWORK_OPTION_CLIENT_THREADS_PER_VERSION").is_some();
@@ -133,7 +136,7 @@ fn describe(path: &Path, library: Option<&Library>, problem: Option<Unusable>) -
     ClientLibrary {
         path: path.display().to_string(),
         version: library.and_then(version),
-        error: problem.map(|it| it.to_string()),
+        error: problem.map(|problem| problem.to_string()),
     }
 }
 

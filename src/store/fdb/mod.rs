@@ -157,6 +157,7 @@ impl Shared {
         if mode == Mode::Urgent {
             return transaction.set_option(TransactionOption::PrioritySystemImmediate);
         }
+
         match self.tag.clone() {
             Some(tag) if self.reports_load.load(Ordering::Relaxed) => {
                 transaction.set_option(TransactionOption::AutoThrottleTag(tag))?;
@@ -217,6 +218,7 @@ impl Shared {
         let Some(key) = key else {
             return Ok((transaction.get_read_version().await?, None));
         };
+
         // An idle cluster keeps its version. If the version is unchanged, the cached value is still
         // valid.
         if let Some((seen_at, value)) = self.guards.steady(key)
@@ -224,6 +226,7 @@ impl Shared {
         {
             return Ok((seen_at, value));
         }
+
         #[cfg(test)]
         self.costs
             .note(|| call_counter::Call::Get(Bytes::copy_from_slice(key)));
@@ -250,7 +253,8 @@ impl Shared {
         Some(newest.version)
     }
 
-    /// Commits a batch at most once and returns its commit version.
+    /// Commits a batch at most once and returns its commit version. `known` is a version at which
+    /// the guard held, which spares the commit a read of the guard's key.
     async fn commit(
         &self,
         mode: Mode,
@@ -308,7 +312,9 @@ impl Shared {
         known: Option<i64>,
         packing: Packing,
     ) -> Result<Option<ApplyError>, FdbError> {
-        // Neither a cached read version nor one without the tag is subject to a throttle.
+        // FoundationDB throttles a transaction when it asks for a read version. A commit would
+        // escape that if it uses a cached version, or if it lacks the server's tag. Such a commit
+        // waits for the admission of another transaction.
         if mode != Mode::Urgent
             && (known.is_some() || self.tag.is_some())
             && !self.shares_admission(batch)
@@ -321,6 +327,7 @@ impl Shared {
             };
             self.admission.wait(begin).await?;
         }
+
         if let Some(guard) = &batch.guard {
             if let Some(version) = known {
                 // The wait may be long, and the cluster may have been restored during it.
@@ -340,12 +347,14 @@ impl Shared {
                 }
             }
         }
+
         let expects = |guard: &Guard| guard.expected.is_some();
         if !batch.guard.as_ref().is_some_and(expects)
             && !self.has_instance(transaction, batch).await?
         {
             return Ok(Some(ApplyError::InstanceDeleted));
         }
+
         #[cfg(test)]
         self.costs
             .note(|| call_counter::Call::Commit(batch.ops.clone()));
@@ -507,6 +516,7 @@ impl Fdb {
             .check_open()
             .map_err(|_| ApplyError::Fatal(closed()))?;
         LIMITS.check(&batch)?;
+
         let guard = batch.guard.as_ref();
         let writing = guard.map(|guard| self.0.guards.begin(guard));
         let known = writing.as_ref().and_then(|writing| writing.seen_at);
@@ -520,21 +530,24 @@ impl Fdb {
         };
         drop(writing);
         let version = committed?;
+
         // A read-only commit has version -1. Any other commit version must exceed all earlier
         // versions.
         if known.is_some_and(|known| (0..=known).contains(&version)) {
             return Err(ApplyError::InstanceRestored);
         }
+
         if let Some(guard) = guard {
-            let last = batch.ops.iter().rev().find_map(|op| match op {
+            let written = batch.ops.iter().rev().find_map(|op| match op {
                 Op::Set(key, value) if *key == guard.key => Some(Some(value.clone())),
                 Op::Clear(key) if *key == guard.key => Some(None),
                 _ => None,
             });
-            if let Some(value) = last {
+            if let Some(value) = written {
                 self.0.guards.wrote(&guard.key, &value, version);
             }
         }
+
         self.0.note_version(version);
         if let Some(cache) = self.0.disk_cache.get() {
             cache.write_through(&batch.ops);

@@ -62,6 +62,7 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
     if network.is_some() {
         return Ok(());
     }
+
     check_paths(options)?;
     load(options.library.as_deref())?;
     let newest = foundationdb::api::get_max_api_version();
@@ -71,6 +72,7 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
              {API_VERSION} is required): install version 7.1 or later"
         )));
     }
+
     let refused = |what: &'static str| {
         move |error: foundationdb::FdbError| {
             fatal(format!(
@@ -86,6 +88,7 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
         builder = builder.set_option(option).map_err(refused(what))?;
     }
     let (runner, running) = builder.build().map_err(refused("the network setup"))?;
+
     for library in LIBRARIES.get_or_init(|| libraries::check(options, API_VERSION)) {
         let ClientLibrary {
             path,
@@ -102,6 +105,7 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
             None => tracing::info!(path, version, "loaded a FoundationDB client library"),
         }
     }
+
     let thread = std::thread::Builder::new().name("kvtool-fdb".into());
     let thread = thread.spawn(move || {
         use_batch_scheduling();
@@ -111,6 +115,7 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
         }
     });
     let thread = thread.map_err(|error| fatal(format!("cannot start a thread: {error}")))?;
+
     *network = Some(Network {
         stop: running.wait(),
         thread,
@@ -174,6 +179,7 @@ fn check_paths(options: &Options) -> Result<(), StoreError> {
             return Err(fatal(format!("{flag} {path} cannot be read ({error})")));
         }
     }
+
     let directories = [
         ("--fdb-trace-dir", &options.trace_dir),
         ("--fdb-external-client-dir", &options.external_client_dir),
@@ -198,6 +204,7 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
     };
     let tls = &options.tls;
     let knob = |setting: &str| Some(NetworkOption::Knob(setting.into()));
+
     let named = [
         ("a knob setting", knob(VERSION_KNOB)),
         ("a knob setting", knob(GRV_BATCH_KNOB)),
@@ -228,6 +235,7 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
             path(&options.external_client_dir).map(NetworkOption::ExternalClientDirectory),
         ),
     ];
+
     let given = named.into_iter();
     given
         .filter_map(|(what, option)| Some((what, option?)))

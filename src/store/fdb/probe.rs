@@ -29,7 +29,7 @@ impl Fdb {
         let read = async {
             let transaction = self.0.new_transaction(Mode::Urgent)?;
             let record = transaction.get(key, true).await?;
-            Ok::<_, foundationdb::FdbError>(record.map(|it| Bytes::copy_from_slice(&it)))
+            Ok::<_, foundationdb::FdbError>(record.map(|value| Bytes::copy_from_slice(&value)))
         };
         match timeout(PROBE_TIMEOUT, read).await {
             Ok(Ok(record)) => Probed::Read(record),

@@ -38,12 +38,16 @@ impl Fdb {
             timeout(WAIT_MAX, self.fresh_view(Mode::Direct, None)),
             timeout(WAIT_MAX, crate::task::spawn(self.clone().refresh_status())),
         );
+
         let mut status = self.0.status.within(AGE_MAX).unwrap_or_default();
         status.libraries = network::LIBRARIES.get().cloned().unwrap_or_default();
         status.is_available = matches!(urgent, Ok(Ok(_)));
         // Once the ratekeeper grants nothing at all, the cluster no longer reports why.
         if status.is_available && usual.is_err() {
-            let reason = status.limited_by.take().filter(|it| it != "workload");
+            let reason = status
+                .limited_by
+                .take()
+                .filter(|reason| reason != "workload");
             status.limited_by = reason.or(Some("throttling".to_owned()));
         }
         status
@@ -54,11 +58,13 @@ impl Fdb {
         let last = &self.0.status;
         let is_due = last.within(timers::FDB_STATUS_INTERVAL.get()).is_none();
         let _asking = last.asking.try_lock().ok().filter(|_| is_due)?;
+
         let transaction = self.0.transaction(Mode::Buffered).ok()?;
         let limit = TransactionOption::Timeout(AGE_MAX.as_millis() as i32);
         transaction.set_option(limit).ok()?;
         let document = transaction.get(STATUS_KEY, true).await.ok()??;
         let status = parse(&serde_json::from_slice(&document).ok()?);
+
         // If the cluster does not respond, the client library returns a document without figures.
         let has_figures = status != FoundationDbStatus::default();
         has_figures.then(|| *last.received.lock() = Some((Instant::now(), status)))

@@ -42,6 +42,7 @@ impl Throttle {
         if !is_admitted {
             request_read_version(begin()?).await?;
         }
+
         let next = request_read_version(begin()?);
         self.pending.lock().push_back(next);
         *self.shared_bytes.lock() = SHARED_BYTES_MAX;

@@ -1,4 +1,5 @@
-//! Writes the operations of a batch into a transaction, without conflict ranges for keys that are never guards.
+//! Writes the operations of a batch into a transaction, without conflict ranges for keys that are
+//! never guards.
 
 use super::Shared;
 use crate::store::packs::Appended;

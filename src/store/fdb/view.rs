@@ -90,9 +90,10 @@ impl FdbView {
         self.shared
             .costs
             .note(|| super::call_counter::Call::Get(Bytes::copy_from_slice(key)));
-        if let Some(appended) = self.appended(key).filter(|it| it.has(key)) {
+        if let Some(appended) = self.appended(key).filter(|appended| appended.has(key)) {
             return self.get_appended(&appended, key).await;
         }
+
         let (age, mut attempts) = (self.begun.elapsed(), 0);
         let value = loop {
             match self.transaction.get(key, true).await {
@@ -100,6 +101,7 @@ impl FdbView {
                 Err(error) => self.check_retry(age, &mut attempts, error)?,
             }
         };
+
         let value = value.map(|value| Bytes::copy_from_slice(&value));
         self.shared.guards.seen(key, &value, self.version);
         Ok(value)
@@ -222,6 +224,7 @@ impl ReadRecords for FdbView {
             reverse: direction == Direction::Backward,
             ..RangeOption::default()
         };
+
         let (age, mut attempts) = (self.begun.elapsed(), 0);
         loop {
             match self.transaction.get_range(&options, 1, true).await {

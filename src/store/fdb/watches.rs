@@ -70,6 +70,7 @@ impl Watches {
                 receiver
             }
         };
+
         let count = move |counts: &ChangeCounts| match wanted {
             Wanted::Any => counts.any,
             Wanted::Elsewhere => counts.elsewhere,
@@ -77,7 +78,7 @@ impl Watches {
         let before = count(&receiver.borrow());
         Box::pin(async move {
             // An error means that the store was closed, which must also wake waiters.
-            let _ = receiver.wait_for(|noticed| count(noticed) != before).await;
+            let _ = receiver.wait_for(|counts| count(counts) != before).await;
         })
     }
 
@@ -121,36 +122,39 @@ async fn watch_key(
         if strong.check_open().is_err() || strong.notices.forget(&key) {
             return;
         }
+
         // If this process made the change, resume watching from the version of that write.
-        let own = last
+        let own_version = last
             .as_ref()
             .and_then(|last: &Observation| strong.guards.own_since(&key, last.version));
-        let observed = read_and_watch(&strong, &key, own).await;
+        let observed = read_and_watch(&strong, &key, own_version).await;
         match observed {
-            Ok((look, changed)) => {
-                let is_own = own.is_some() || strong.guards.is_own(&key, &look.value);
+            Ok((current, changed)) => {
+                let is_own = own_version.is_some() || strong.guards.is_own(&key, &current.value);
                 let interval = strong.notices.poll_interval();
                 drop(strong);
+
                 // The first value counts as a change for waiters that subscribed before it was
                 // read. So does a fired watch, because the value may have changed and changed back.
-                if has_fired || last.as_ref().is_none_or(|last| last.value != look.value) {
+                if has_fired || last.as_ref().is_none_or(|last| last.value != current.value) {
                     if !is_own && last.is_some() {
                         alone_from = Instant::now() + ALONE_AFTER;
                     }
-                    sender.send_modify(|noticed| {
-                        noticed.any += 1;
-                        noticed.elsewhere += u64::from(!is_own);
+                    sender.send_modify(|counts| {
+                        counts.any += 1;
+                        counts.elsewhere += u64::from(!is_own);
                     });
                 }
+
                 let waited = timeout(interval, changed).await;
                 has_fired = matches!(waited, Ok(Ok(())));
-                let own = |shared: Arc<Shared>| shared.guards.writing(&key, look.version);
-                if let Some(writing) = shared.upgrade().and_then(own) {
+                let own_writes = |shared: Arc<Shared>| shared.guards.writing(&key, current.version);
+                if let Some(writing) = shared.upgrade().and_then(own_writes) {
                     let is_alone = wanted == Wanted::Elsewhere && alone_from <= Instant::now();
                     let quiet = if is_alone { QUIET_ALONE } else { QUIET };
                     let _ = timeout(POLL_INTERVAL, pause(writing, quiet)).await;
                 }
-                last = Some(look);
+                last = Some(current);
             }
             Err(error) => {
                 drop(strong);
@@ -191,6 +195,7 @@ async fn read_and_watch(
     let value = transaction.get(key, true).await.map_err(errors::read)?;
     let value = value.map(|value| Bytes::copy_from_slice(&value));
     let version = transaction.get_read_version().await.map_err(errors::read)?;
+
     // The watch outlives its transaction and must not expire with the transaction's timeout.
     let changed = transaction.watch(key);
     let unlimited = TransactionOption::Timeout(0);
