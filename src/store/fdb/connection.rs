@@ -61,10 +61,10 @@ impl Connection {
         let failed = |error| errors::open(error, &name);
         let path = cluster_file.map(|path| path.to_string_lossy());
 
-        let read_from = file
-            .is_none()
-            .then(|| probe::read_cluster_file(cluster_file))
-            .flatten();
+        let read_from = match file {
+            Some(_) => None,
+            None => probe::read_cluster_file(cluster_file),
+        };
 
         let database = Database::new(path.as_deref()).map_err(failed)?;
         let milliseconds = TRANSACTION_TIMEOUT.as_millis() as i32;

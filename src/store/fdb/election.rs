@@ -207,12 +207,14 @@ impl Candidacy {
             Some(record) if record.leader == self.candidate => RESTART_ELECTION_TIMEOUT,
             _ => ELECTION_TIMEOUT,
         };
+        let has_timed_out = begin.duration_since(since) > timeout;
+
         let next = match record {
             Some(record) if leads => Record {
                 heartbeat: record.heartbeat + 1,
                 ..record
             },
-            _ if is_vacant || begin.duration_since(since) > timeout => Record {
+            _ if is_vacant || has_timed_out => Record {
                 term: record.map_or(0, |record| record.term) + 1,
                 leader: self.candidate,
                 heartbeat: 0,

@@ -67,7 +67,7 @@ impl GuardCache {
         if let Some(known) = guards.get_mut(&guard.key) {
             known.writing.send_replace(true);
             let holds = known.value == guard.expected && known.at.elapsed() < AGE_MAX;
-            return known.version.filter(|_| holds);
+            return if holds { known.version } else { None };
         }
 
         // Start caching reads of this key.
@@ -119,8 +119,10 @@ impl GuardCache {
             remember(&mut guards, key);
             return None;
         };
-        let version = known.version.filter(|_| known.is_steady)?;
-        Some((version, known.value.clone()))
+        if !known.is_steady {
+            return None;
+        }
+        Some((known.version?, known.value.clone()))
     }
 
     /// Ages all cache entries by the given duration.
@@ -135,7 +137,8 @@ impl GuardCache {
             && known.version.is_none_or(|known| known <= version)
         {
             known.is_steady = known.version == Some(version);
-            known.is_own = is_own || known.is_own && known.value == *value;
+            let is_still_own = known.is_own && known.value == *value;
+            known.is_own = is_own || is_still_own;
             known.value.clone_from(value);
             known.version = Some(version);
             known.at = Instant::now();

@@ -159,7 +159,9 @@ impl Fdb {
                 return Ok(false);
             }
             self.0.remove(&transaction, name).await?;
-            let (layer, from, to) = (DirectoryLayer::default(), path(new), path(name));
+            let layer = DirectoryLayer::default();
+            let from = path(new);
+            let to = path(name);
             layer.move_to(&transaction, &from, &to).await.map(|_| true)
         };
 
@@ -191,15 +193,20 @@ impl Shared {
             get(nodes.pack(&(DIRECTORIES, SUBDIRECTORIES, ROOT))),
             get(nodes.pack(&(&expected[..], SUBDIRECTORIES, name))),
         )?;
-        let Some(prefix) = prefix.filter(|_| root.as_ref() == Some(&expected)) else {
-            *self.root.lock() = root.unwrap_or_default();
-            return Ok(None);
+
+        let is_root_unchanged = root.as_ref() == Some(&expected);
+        let prefix = match prefix {
+            Some(prefix) if is_root_unchanged => prefix,
+            _ => {
+                *self.root.lock() = root.unwrap_or_default();
+                return Ok(None);
+            }
         };
 
+        // A partition has the name of a layer, which a plain directory lacks.
         let layer = get(nodes.pack(&(&prefix[..], LAYER))).await?;
-        Ok(layer
-            .is_some_and(|layer| layer.is_empty())
-            .then_some(prefix))
+        let is_plain = layer.is_some_and(|layer| layer.is_empty());
+        Ok(is_plain.then_some(prefix))
     }
 
     /// Returns the prefix of an instance's directory, if it exists.

@@ -68,16 +68,22 @@ pub(super) fn check(options: &Options, api_version: i32) -> Vec<ClientLibrary> {
     }
 
     files.sort();
-    libraries.extend(files.iter().map(|path| match load(path) {
-        Ok(library) => match select(library, api_version) {
-            Some(was_selected) => {
-                describe(path, Some(library), problem(library, main, was_selected))
-            }
-            None => describe(path, None, Some(Unusable::NotAClient)),
-        },
-        Err(error) => describe(path, None, Some(error)),
-    }));
+    for path in &files {
+        libraries.push(check_external(path, main, api_version));
+    }
     libraries
+}
+
+/// Loads and describes one external library.
+fn check_external(path: &Path, main: Option<&Library>, api_version: i32) -> ClientLibrary {
+    let library = match load(path) {
+        Ok(library) => library,
+        Err(error) => return describe(path, None, Some(error)),
+    };
+    let Some(was_selected) = select(library, api_version) else {
+        return describe(path, None, Some(Unusable::NotAClient));
+    };
+    describe(path, Some(library), problem(library, main, was_selected))
 }
 
 fn variable(name: &str) -> Vec<PathBuf> {
@@ -114,11 +120,17 @@ fn select(library: &Library, version: c_int) -> Option<bool> {
 fn problem(library: &Library, main: Option<&Library>, was_selected: bool) -> Option<Unusable> {
     let is_missing =
         |function: &&str| main.is_some_and(|main| has(main, function)) && !has(library, function);
-    let missing = BLOB_GRANULES.into_iter().find(is_missing);
-    // For several threads, the main library loads copies of the file instead.
+    if let Some(function) = BLOB_GRANULES.into_iter().find(is_missing) {
+        return Some(Unusable::Lacks(function));
+    }
+
+    // The main library selects the API version of each library that it accepts. With several
+    // threads, it loads copies of the file instead, so the original shows no sign of that.
     let is_copied = var_os("FDB_NETWORK_OPTION_CLIENT_THREADS_PER_VERSION").is_some();
-    let rejected = (!was_selected && !is_copied).then_some(Unusable::Rejected);
-    missing.map(Unusable::Lacks).or(rejected)
+    if was_selected || is_copied {
+        return None;
+    }
+    Some(Unusable::Rejected)
 }
 
 /// The library must have an API version selected.

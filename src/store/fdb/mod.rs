@@ -264,32 +264,27 @@ impl Shared {
     ) -> Result<i64, ApplyError> {
         let mut transaction = self.new_transaction(mode).map_err(not_applied)?;
         for _ in 0..COMMIT_ATTEMPTS_MAX {
-            let error = match self
-                .prepare(&transaction, mode, batch, known, packing)
-                .await
-            {
-                Ok(None) => match transaction.commit().await {
-                    Ok(committed) => return committed.committed_version().map_err(not_applied),
-                    Err(failed) => {
-                        let error = *failed;
-                        match errors::commit(error) {
-                            Outcome::Failed(rejection) => return Err(rejection),
-                            Outcome::Retry => {}
-                        }
-                        // Wait for FoundationDB's backoff before retrying.
-                        let retry = self.retry(mode, failed.on_error()).await;
-                        transaction = retry.map_err(not_applied)?;
-                        continue;
+            let prepared = self.prepare(&transaction, mode, batch, known, packing);
+            let retry = match prepared.await {
+                Ok(Some(rejection)) => return Err(rejection),
+                Ok(None) => {
+                    let failed = match transaction.commit().await {
+                        Ok(committed) => return committed.committed_version().map_err(not_applied),
+                        Err(failed) => failed,
+                    };
+                    match errors::commit(*failed) {
+                        Outcome::Failed(rejection) => return Err(rejection),
+                        Outcome::Retry => self.retry(mode, failed.on_error()).await,
                     }
-                },
-                Ok(Some(refusal)) => return Err(refusal),
-                Err(error) => error,
+                }
+                // A read failed, so nothing was written.
+                Err(error) => {
+                    if !errors::is_transient(error) || error.code() == errors::TIMED_OUT {
+                        return Err(not_applied(error));
+                    }
+                    self.retry(mode, transaction.on_error(error)).await
+                }
             };
-            // A read failed, so nothing was written.
-            if !errors::is_transient(error) || error.code() == errors::TIMED_OUT {
-                return Err(not_applied(error));
-            }
-            let retry = self.retry(mode, transaction.on_error(error)).await;
             transaction = retry.map_err(not_applied)?;
         }
         Err(ApplyError::Conflict)
@@ -315,10 +310,8 @@ impl Shared {
         // FoundationDB throttles a transaction when it asks for a read version. A commit would
         // escape that if it uses a cached version, or if it lacks the server's tag. Such a commit
         // waits for the admission of another transaction.
-        if mode != Mode::Urgent
-            && (known.is_some() || self.tag.is_some())
-            && !self.shares_admission(batch)
-        {
+        let may_escape_throttle = known.is_some() || self.tag.is_some();
+        if mode != Mode::Urgent && may_escape_throttle && !self.shares_admission(batch) {
             let begin = || {
                 #[cfg(test)]
                 self.costs.note(|| call_counter::Call::Begin);
@@ -348,10 +341,11 @@ impl Shared {
             }
         }
 
-        let expects = |guard: &Guard| guard.expected.is_some();
-        if !batch.guard.as_ref().is_some_and(expects)
-            && !self.has_instance(transaction, batch).await?
-        {
+        let expects_value = batch
+            .guard
+            .as_ref()
+            .is_some_and(|guard| guard.expected.is_some());
+        if !expects_value && !self.has_instance(transaction, batch).await? {
             return Ok(Some(ApplyError::InstanceDeleted));
         }
 

@@ -142,13 +142,14 @@ fn load(library: Option<&Path>) -> Result<(), StoreError> {
 /// Rejects a choice of library, because the published `foundationdb-sys` links it at build time.
 #[cfg(not(fdb_loaded_at_run_time))]
 fn load(library: Option<&Path>) -> Result<(), StoreError> {
-    library.map_or(Ok(()), |path| {
-        Err(fatal(format!(
-            "--fdb-client-library {} cannot be used, because this build of kvtool is linked to \
-             libfdb_c.so: remove the flag and put the library's directory in LD_LIBRARY_PATH",
-            path.display()
-        )))
-    })
+    let Some(path) = library else {
+        return Ok(());
+    };
+    Err(fatal(format!(
+        "--fdb-client-library {} cannot be used, because this build of kvtool is linked to \
+         libfdb_c.so: remove the flag and put the library's directory in LD_LIBRARY_PATH",
+        path.display()
+    )))
 }
 
 /// Keeps this thread from preempting the thread that wakes it. That thread usually has more
@@ -236,8 +237,8 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
         ),
     ];
 
-    let given = named.into_iter();
-    given
+    named
+        .into_iter()
         .filter_map(|(what, option)| Some((what, option?)))
         .collect()
 }

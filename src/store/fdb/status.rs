@@ -57,7 +57,10 @@ impl Fdb {
     async fn refresh_status(self) -> Option<()> {
         let last = &self.0.status;
         let is_due = last.within(timers::FDB_STATUS_INTERVAL.get()).is_none();
-        let _asking = last.asking.try_lock().ok().filter(|_| is_due)?;
+        if !is_due {
+            return None;
+        }
+        let _asking = last.asking.try_lock().ok()?;
 
         let transaction = self.0.transaction(Mode::Buffered).ok()?;
         let limit = TransactionOption::Timeout(AGE_MAX.as_millis() as i32);
@@ -66,8 +69,11 @@ impl Fdb {
         let status = parse(&serde_json::from_slice(&document).ok()?);
 
         // If the cluster does not respond, the client library returns a document without figures.
-        let has_figures = status != FoundationDbStatus::default();
-        has_figures.then(|| *last.received.lock() = Some((Instant::now(), status)))
+        if status == FoundationDbStatus::default() {
+            return None;
+        }
+        *last.received.lock() = Some((Instant::now(), status));
+        Some(())
     }
 }
 

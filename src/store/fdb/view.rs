@@ -94,7 +94,8 @@ impl FdbView {
             return self.get_appended(&appended, key).await;
         }
 
-        let (age, mut attempts) = (self.begun.elapsed(), 0);
+        let age = self.begun.elapsed();
+        let mut attempts = 0;
         let value = loop {
             match self.transaction.get(key, true).await {
                 Ok(value) => break value,
@@ -225,7 +226,8 @@ impl ReadRecords for FdbView {
             ..RangeOption::default()
         };
 
-        let (age, mut attempts) = (self.begun.elapsed(), 0);
+        let age = self.begun.elapsed();
+        let mut attempts = 0;
         loop {
             match self.transaction.get_range(&options, 1, true).await {
                 Ok(records) => return Ok(records),
