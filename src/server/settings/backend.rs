@@ -82,6 +82,7 @@ pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
     if !["raft", "local", "fdb", "memory"].contains(&store.text.as_str()) {
         return Err(store.refuse("the store must be raft, local, fdb or memory"));
     }
+
     if !["raft", "local"].contains(&store.text.as_str())
         && directory.source != Source::Default
         && !directory.is_default()
@@ -92,11 +93,13 @@ pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
         );
         return Err(directory.refuse(problem));
     }
+
     if store.text != "fdb"
         && let Some(setting) = layers.find_explicit("fdb-")
     {
         return Err(setting.refuse("requires --store fdb: add that flag or remove this setting"));
     }
+
     if !uses_raft(layers)
         && let Some(setting) = CLUSTER_FLAGS
             .iter()
@@ -107,6 +110,7 @@ pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
              this setting",
         ));
     }
+
     match store.text.as_str() {
         "raft" => parse(directory, non_empty).map(|path| Backend::Raft(path.into())),
         "local" => parse(directory, non_empty).map(|path| Backend::Local(path.into())),

@@ -77,12 +77,13 @@ fn source_address(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAd
     if !parse(layers.get("set-member-localaddr"), str::parse::<bool>)? {
         return Ok(None);
     }
+
     let address = |url: &HostUrl| match &url.place {
         ListenAddress::Tcp { host, .. } => host.parse::<IpAddr>().ok(),
         ListenAddress::Unix(_) => None,
     };
     let mut addresses = advertised.iter().filter_map(address);
-    let found = addresses.find(|it| !it.is_loopback() && !it.is_unspecified());
+    let found = addresses.find(|ip| !ip.is_loopback() && !ip.is_unspecified());
     if found.is_none() {
         tracing::warn!(
             "--set-member-localaddr is ignored: --initial-advertise-peer-urls has no \
@@ -177,12 +178,14 @@ impl InitialMembers {
         if args.initial_cluster.is_none() {
             return Ok(None);
         }
+
         let layers = Layers::of_process(&RawSettings::from_initial_members(args), None)?;
         let name = parse(layers.get("name"), non_empty)?;
         let mut advertised = parse(layers.get("initial-advertise-peer-urls"), values::urls)?;
         if advertised.is_empty() {
             advertised = values::urls(PEER_URL).unwrap_or_default();
         }
+
         let (members, unlisted) = Self::validate(&layers, &name, &advertised, false)?;
         let listed = Vec::from_iter(members.initial.get(&name).cloned());
         match (unlisted, peer_urls::find_now(&advertised, &listed)) {
@@ -200,15 +203,17 @@ impl InitialMembers {
         is_restart: bool,
     ) -> Result<(Self, Option<UsageError>), UsageError> {
         let cluster = layers.get("initial-cluster");
-        let is_in_name = |it: char| it.is_alphanumeric() || ".-_".contains(it);
+        let is_in_name = |letter: char| letter.is_alphanumeric() || ".-_".contains(letter);
         let mut initial = match parse(cluster, initial_cluster) {
-            // A list of addresses must be valid, because it shows whether this member is outdated.
+            // A member with data ignores a value that is only a word. A list of addresses must
+            // still be valid, because it shows whether this member is outdated.
             Err(error) if is_restart && cluster.text.chars().all(is_in_name) => {
                 tracing::warn!(%error, "ignoring --initial-cluster, because this member has data");
                 BTreeMap::new()
             }
             parsed => parsed?,
         };
+
         if initial.is_empty() {
             initial.insert(name.to_owned(), advertised.to_vec());
         }
@@ -217,6 +222,7 @@ impl InitialMembers {
                 "only other members may lack a name: add {name}=URL"
             )));
         }
+
         let listed = check_member_listed(&initial, name, advertised);
         let members = Self {
             name: name.to_owned(),
@@ -244,6 +250,7 @@ impl ClusterConfig {
                 false => listen.clone(),
             };
         }
+
         let joins = parse(layers.get("initial-cluster-state"), |state| match state {
             "new" => Ok(false),
             "existing" => Ok(true),
@@ -255,7 +262,8 @@ impl ClusterConfig {
         // As in etcd, a joining member uses the URLs that it was added with, regardless of its
         // flags.
         let unlisted = unlisted.filter(|_| !(joins && initial.contains_key(name)));
-        // Such servers find each other by their names.
+
+        // The servers of a cluster that manages its membership find each other by their names.
         let is_managed =
             layers.get("store").text == "memory" || !layers.get("cluster-size").text.is_empty();
         if is_managed && initial.contains_key("") {
@@ -267,11 +275,13 @@ impl ClusterConfig {
                 "a cluster of several members needs a peer listener: add --listen-peer-urls";
             return Err(layers.get("initial-cluster").refuse(problem));
         }
+
         let mut others = advertised.iter().chain(initial.values().flatten());
         // Behind a proxy that terminates TLS, outgoing peer connections still need certificates.
         let is_encrypted = listen.iter().any(|url| url.tls)
             || !layers.get("peer-cert-file").text.is_empty() && others.any(|url| url.tls);
         let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listening))?;
+
         let (heartbeat, election_heartbeats) = raft_timing(layers)?;
         Ok(Self {
             listen,
@@ -374,13 +384,13 @@ fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String>
     // As in etcd, a trailing comma is allowed.
     for part in parts.filter(|part| !part.is_empty()) {
         let (name, url) = part.split_once('=').ok_or(FORM)?;
-
         let url: HostUrl = url.parse()?;
         if !seen.insert(url.to_string()) {
             return Err(format!("{url} is given twice"));
         }
         members.entry(name.to_owned()).or_default().push(url);
     }
+
     // Reject a list of only commas, as left by unset variables: each member would bootstrap its own
     // cluster.
     if members.is_empty() && !text.is_empty() {
@@ -417,9 +427,11 @@ fn raft_timing(layers: &Layers) -> Result<(Duration, usize), UsageError> {
             .filter(|time| *time > 0)
             .ok_or("expected 1 or more milliseconds, or a duration such as 2s")
     };
+
     let heartbeat = parse(layers.get("heartbeat-interval"), milliseconds)?;
     let election = layers.get("election-timeout");
     let timeout = parse(election, milliseconds)?;
+
     if timeout < heartbeat.saturating_mul(HEARTBEATS_MIN) {
         return Err(election.refuse(format!(
             "must be at least {HEARTBEATS_MIN} heartbeats, and --heartbeat-interval is \
@@ -431,6 +443,7 @@ fn raft_timing(layers: &Layers) -> Result<(Duration, usize), UsageError> {
             "too long: the maximum is {ELECTION_TIMEOUT_MAX} ms"
         )));
     }
+
     let heartbeats = timeout / heartbeat;
     Ok((
         Duration::from_millis(heartbeat),

@@ -22,6 +22,7 @@ pub(crate) fn disk_cache(layers: &Layers) -> Result<Option<Options>, UsageError>
             capacity_bytes: parse(layers.get("cache-dir-bytes"), capacity_bytes)?,
         }));
     };
+
     match layers.find_explicit("cache-dir") {
         // An empty flag turns off a directory from the environment or the config file.
         Some(setting) if !setting.text.is_empty() => Err(setting.refuse(problem)),

@@ -75,7 +75,7 @@ impl Extras {
             creates_instances: creates_instances(layers, settings)?,
             reports_load: reports_load(layers)?,
             datacenter: Some(layers.get("fdb-datacenter-id").text.clone())
-                .filter(|it| !it.is_empty()),
+                .filter(|id| !id.is_empty()),
             root_password: root_password(layers, settings)?,
             membership: Membership::validate(layers, settings)?,
             compresses: parse(layers.get("compress-values"), str::parse)?,
@@ -113,10 +113,11 @@ fn root_password(layers: &Layers, settings: &Settings) -> Result<Option<String>,
     if settings.tenants.is_some() || !layers.get("follow").text.is_empty() {
         return Err(setting.refuse("conflicts with --instance-from and --follow: each tenant has its own users, and a standby has those of its source"));
     }
+
     let input = Input::open(Path::new(&setting.text)).and_then(Input::into_text);
-    let text = input.and_then(|it| io::read_to_string(it.take(PASSWORD_FILE_BYTES_MAX)));
+    let text = input.and_then(|input| io::read_to_string(input.take(PASSWORD_FILE_BYTES_MAX)));
     let text = text.map_err(|error| setting.refuse(format!("cannot read the file: {error}")))?;
-    match text.lines().next().filter(|it| !it.is_empty()) {
+    match text.lines().next().filter(|line| !line.is_empty()) {
         Some(password) => Ok(Some(password.to_owned())),
         None => Err(setting.refuse("the first line of the file must hold the password")),
     }
@@ -143,12 +144,14 @@ fn access(layers: &Layers, settings: &Settings) -> Result<Access, UsageError> {
         return Err(operators.refuse("requires --instance-from"));
     }
     let names = operators.text.split(',').map(str::trim);
-    let operators = Vec::from_iter(names.filter(|it| !it.is_empty()).map(str::to_owned));
+    let operators = Vec::from_iter(names.filter(|name| !name.is_empty()).map(str::to_owned));
+
     let rule = layers.get("instance-from");
     let is_kamaji = rule.text == KAMAJI;
     if is_kamaji && operators.is_empty() {
         return Err(rule.refuse("requires --instances-operators with the common name of the DataStore's client certificate"));
     }
+
     let creates: bool = parse(layers.get("instances-create"), str::parse)?;
     Ok(Access {
         operators,

@@ -85,6 +85,7 @@ impl FdbArgs {
 pub(super) fn foundationdb(layers: &Layers) -> Result<fdb::Options, UsageError> {
     let text = |key| Some(layers.get(key).text.clone()).filter(|text| !text.is_empty());
     let path = |key| text(key).map(PathBuf::from);
+
     let connection_string = text("fdb-connection-string");
     let cluster_file = path("fdb-cluster-file");
     if connection_string.is_some() && cluster_file.is_some() {
@@ -92,6 +93,7 @@ pub(super) fn foundationdb(layers: &Layers) -> Result<fdb::Options, UsageError> 
             .get("fdb-connection-string")
             .refuse("conflicts with --fdb-cluster-file: set only one of them"));
     }
+
     Ok(fdb::Options {
         library: path("fdb-client-library"),
         cluster_file,

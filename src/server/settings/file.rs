@@ -66,6 +66,7 @@ pub(super) fn read(path: &Path) -> Result<ConfigFile<BTreeMap<&'static str, Stri
             if matches!(&value, Node::List(items) if items.len() > 1) && !is_list(key) {
                 return Err(format!("{key} must be one value, not a list"));
             }
+
             let text = flag_value(key, value)?;
             if let Some(problem) = missing_unit(key, &text) {
                 return Err(problem);
@@ -86,6 +87,7 @@ pub(crate) fn read_etcd(path: &Path) -> Result<ConfigFile<Vec<(String, String)>>
         if has_more {
             warnings.push("only the first YAML document is read: remove the '---' after it".into());
         }
+
         let mut settings = Vec::new();
         for (key, value) in flatten(document.root, warnings)? {
             let text = match value {
@@ -132,6 +134,7 @@ fn describe(error: yaml::Error) -> String {
 fn flatten(root: Node, warnings: &mut Vec<String>) -> Result<Vec<(String, Node)>, String> {
     let top = entries(root, warnings)
         .ok_or("not a mapping of settings: expected lines such as 'name: a'")?;
+
     let mut flat = Vec::new();
     for (key, value) in top {
         let Some((section, prefix)) = TLS_SECTIONS.iter().find(|(section, _)| *section == key)
@@ -139,20 +142,21 @@ fn flatten(root: Node, warnings: &mut Vec<String>) -> Result<Vec<(String, Node)>
             flat.push((key, value));
             continue;
         };
+
         let held = entries(value, warnings)
             .ok_or_else(|| format!("{section} must contain indented settings"))?;
         for (key, value) in held {
-            let Some((_, end)) = TLS_KEYS.iter().find(|(name, _)| *name == key) else {
+            let Some((_, suffix)) = TLS_KEYS.iter().find(|(name, _)| *name == key) else {
                 flat.push((format!("{section}.{key}"), value));
                 continue;
             };
             // On both ports, these flags have the side as a prefix.
-            let has_side = *end != key || key == "skip-client-san-verification";
+            let has_side = *suffix != key || key == "skip-client-san-verification";
             let prefix = match prefix.is_empty() && has_side {
                 true => "client-",
                 false => *prefix,
             };
-            flat.push((format!("{prefix}{end}"), value));
+            flat.push((format!("{prefix}{suffix}"), value));
         }
     }
     Ok(flat)
@@ -166,6 +170,7 @@ fn entries(node: Node, warnings: &mut Vec<String>) -> Option<Vec<(String, Node)>
         Node::Map(written) => written,
         _ => return None,
     };
+
     let (mut own, mut merged) = (Vec::<(String, Node)>::new(), Vec::new());
     for (key, value) in written {
         if key == MERGE_KEY {
@@ -180,6 +185,8 @@ fn entries(node: Node, warnings: &mut Vec<String>) -> Option<Vec<(String, Node)>
             own.push((key, value));
         }
     }
+
+    // A merged entry applies only if the mapping does not have that key yet.
     for source in merged {
         for (key, value) in entries(source, warnings)? {
             if !own.iter().any(|(known, _)| *known == key) {
@@ -252,8 +259,8 @@ fn missing_unit(key: &str, text: &str) -> Option<String> {
 
 /// Formats a string as a single-line YAML scalar, quoted if necessary.
 pub(super) fn scalar(text: &str) -> String {
-    let number = text.parse::<u64>().is_ok_and(|n| n.to_string() == text);
-    if number || text == "true" || text == "false" {
+    let is_number = text.parse::<u64>().is_ok_and(|n| n.to_string() == text);
+    if is_number || text == "true" || text == "false" {
         return text.to_owned();
     }
     if text.contains('\n') {

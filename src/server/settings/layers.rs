@@ -100,6 +100,7 @@ impl Layers {
             Some(path) => Some((path, file::read(path)?)),
             None => None,
         };
+
         let mut layers = Self::of(|key| {
             let flag = flags[key].as_str();
             flag.map(|text| (text.to_owned(), Source::Flag))

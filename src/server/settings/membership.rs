@@ -90,10 +90,12 @@ impl Membership {
         let (Backend::Raft(_), Some(config)) = (&settings.home, &settings.group) else {
             return Err(size.refuse("requires --store raft"));
         };
+
         let mut servers = Self::of_all(config).servers;
         let listed = layers.get("initial-cluster").text.split(',');
         let names = Vec::from_iter(listed.filter_map(|part| Some(part.trim().split_once('=')?.0)));
         servers.sort_by_key(|server| names.iter().position(|name| *name == server.name));
+
         let size_file = size.text.contains('/').then(|| PathBuf::from(&size.text));
         Ok(Some(Self {
             size: parse(size, |text| match &size_file {
@@ -120,12 +122,14 @@ fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
             None => Ok(None),
         };
     }
+
     if !cfg!(feature = "backup") {
         return Err(url.refuse("this build lacks the feature `backup`"));
     }
     if !layers.get("follow").text.is_empty() {
         return Err(url.refuse("a standby copies its source instead: remove this setting"));
     }
+
     Ok(Some(Restore {
         url: url.text.clone(),
         #[cfg(feature = "backup")]

@@ -69,11 +69,12 @@ impl MemoryPlan {
         settings: &Settings,
         disk_cache: Option<&disk_cache::Options>,
     ) -> Result<Option<Self>, UsageError> {
-        let has_peers = (settings.group.as_ref()).is_some_and(|it| !it.listen.is_empty());
+        let has_peers = (settings.group.as_ref()).is_some_and(|cluster| !cluster.listen.is_empty());
         let has_tables = matches!(settings.home, Backend::Raft(_) | Backend::Local(_));
         let block_bytes = usize::from(has_tables) * settings.blocks.bytes();
-        // The index takes up to 24 MiB per GiB.
-        let disk_cache_bytes = disk_cache.map_or(0, |it| 48 * MIB + it.capacity_bytes / 42);
+        // The disk cache's index takes up to 24 MiB per GiB.
+        let disk_cache_bytes = disk_cache.map_or(0, |cache| 48 * MIB + cache.capacity_bytes / 42);
+
         let cache = layers.get("cache-bytes");
         let cache = (parse(cache, size::parse)?, cache.is_default());
         Ok(limit(layers)?.map(|limit_bytes| Self {

@@ -121,8 +121,9 @@ impl Settings {
         if listen.is_empty() {
             return Err(clients.refuse("at least one URL is required"));
         }
-        let https = layers.get("listen-client-http-urls");
-        let listen_http = client_urls(https, &mut seen)?;
+
+        let http = layers.get("listen-client-http-urls");
+        let listen_http = client_urls(http, &mut seen)?;
         let metrics = layers.get("listen-metrics-urls");
         let listen_metrics = listen_urls(metrics, &mut seen)?;
         let control = layers.get("listen-control-urls");
@@ -133,23 +134,27 @@ impl Settings {
                  http://127.0.0.1:PORT"
             )));
         }
+
         let listening = [
             (clients, &listen),
-            (https, &listen_http),
+            (http, &listen_http),
             (metrics, &listen_metrics),
         ];
         let encrypted = listening
             .into_iter()
             .find(|(_, urls)| urls.iter().any(|url| url.tls))
             .map(|(setting, _)| setting);
+
         let keepalive_interval = parse(layers.get("grpc-keepalive-interval"), duration::parse)?;
         let keepalive_timeout = parse(layers.get("grpc-keepalive-timeout"), duration::parse)?;
         // As in etcd, pings are disabled if either value is 0.
         let has_pings = !keepalive_interval.is_zero() && !keepalive_timeout.is_zero();
+
         let mode = layers.get("auto-compaction-mode");
         if !["periodic", "revision"].contains(&mode.text.as_str()) {
             return Err(mode.refuse("the mode must be periodic or revision"));
         }
+
         let backend = backend(layers)?;
         let name = parse(layers.get("name"), non_empty)?;
         let cluster = match backend::uses_raft(layers) {
@@ -158,12 +163,14 @@ impl Settings {
         };
         let min_ttl_seconds = cluster.as_ref().map_or(0, ClusterConfig::min_ttl_seconds);
         let request_timeout = cluster.as_ref().map(ClusterConfig::request_timeout);
+
         let tls = tls_files(layers, Side::Client, encrypted)?;
         let cache_bytes = memory::cache_bytes(layers)?;
         let (blocks, cache_bytes) = match backend {
             Backend::Raft(_) | Backend::Local(_) => BlockCache::divide(cache_bytes),
             Backend::Fdb(_) | Backend::Memory => (BlockCache::default(), cache_bytes),
         };
+
         Ok(Self {
             home: backend,
             blocks,
@@ -367,6 +374,7 @@ fn tenants(layers: &Layers, tls: Option<&TlsOptions>) -> Result<Option<Tenants>,
         let problem = "requires client certificates: listen on https and add --trusted-ca-file";
         return Err(setting.refuse(problem));
     }
+
     let bound = |key, parser: fn(&str) -> Result<u64, String>| {
         let bound = parse(layers.get(key), parser)?;
         Ok::<_, UsageError>(Some(bound).filter(|bound| *bound > 0))

@@ -105,7 +105,9 @@ pub(crate) struct ServiceSettings {
 impl ServiceSettings {
     /// Returns whether the clients of https URLs need a certificate.
     pub(crate) fn has_authorities(&self) -> bool {
-        self.tls.as_ref().is_some_and(|it| it.authorities.is_some())
+        self.tls
+            .as_ref()
+            .is_some_and(|tls| tls.authorities.is_some())
     }
 }
 
@@ -116,33 +118,43 @@ impl ServiceFlags<'_> {
         let invalid = |flag: &str, path: &Path, problem: &dyn Display| {
             UsageError::new(format!("--{prefix}{flag} {}: {problem}", path.display()))
         };
+
         let mut clients = None;
         if let Some(path) = self.auth_file {
-            let read: Clients = read_yaml(path).map_err(|it| invalid("auth-file", path, &it))?;
-            if read.has_names() && self.tls.as_ref().is_none_or(|it| it.authorities.is_none()) {
+            let read: Clients =
+                read_yaml(path).map_err(|error| invalid("auth-file", path, &error))?;
+            if read.has_names()
+                && self
+                    .tls
+                    .as_ref()
+                    .is_none_or(|tls| tls.authorities.is_none())
+            {
                 let problem = "common-name needs an https URL and --trusted-ca-file";
                 return Err(invalid("auth-file", path, &problem));
             }
             clients = Some(Arc::new(read));
         }
+
         let hosts = match self.allowed_hosts.filter(|text| !text.is_empty()) {
             Some(text) if text.contains(':') => Err("not a host: omit the scheme and the port"),
             Some(text) => values::hosts(&text.to_ascii_lowercase()),
             None => Ok(Allowed::Only(BTreeSet::new())),
         };
-        let hosts =
-            hosts.map_err(|it| UsageError::new(format!("--{prefix}allowed-hosts: {it}")))?;
+        let hosts = hosts
+            .map_err(|problem| UsageError::new(format!("--{prefix}allowed-hosts: {problem}")))?;
+
         let pipeline = match self.pipeline {
-            Some(path) => read_yaml(path).map_err(|it| invalid("pipeline", path, &it))?,
+            Some(path) => read_yaml(path).map_err(|error| invalid("pipeline", path, &error))?,
             None => Pipeline::default(),
         };
+
         if let Some(url) = &self.control_url {
             let refuse = |problem: &str| {
                 Err(UsageError::new(format!(
                     "--{prefix}control-url {url}: {problem}"
                 )))
             };
-            if !clients.as_ref().is_some_and(|it| it.has_admin()) {
+            if !clients.as_ref().is_some_and(|clients| clients.has_admin()) {
                 return refuse(&format!(
                     "needs a client with `role: admin` in --{prefix}auth-file"
                 ));
@@ -151,6 +163,7 @@ impl ServiceFlags<'_> {
                 return refuse("https needs --cert-file, --key-file and an https client URL");
             }
         }
+
         let mut snapshot_dir = None;
         if let Some(path) = self.snapshot_dir {
             if self.control_url.is_none() {
@@ -158,8 +171,9 @@ impl ServiceFlags<'_> {
                 return Err(invalid("snapshot-dir", path, &problem));
             }
             let real = std::fs::create_dir_all(path).and_then(|()| path.canonicalize());
-            snapshot_dir = Some(real.map_err(|it| invalid("snapshot-dir", path, &it))?);
+            snapshot_dir = Some(real.map_err(|error| invalid("snapshot-dir", path, &error))?);
         }
+
         Ok(ServiceSettings {
             clients,
             hosts,
@@ -192,8 +206,9 @@ impl NodeSettings {
         layers: &Layers,
         settings: &mut Settings,
     ) -> Result<Option<Self>, UsageError> {
-        let given = |key: &str| Some(layers.get(key)).filter(|it| !it.text.is_empty());
-        let path = |key: &str| given(key).map(|it| Path::new(&it.text));
+        let given = |key: &str| Some(layers.get(key)).filter(|setting| !setting.text.is_empty());
+        let path = |key: &str| given(key).map(|setting| Path::new(&setting.text));
+
         let Some(group) = given("shard-group") else {
             return match layers.find_explicit("shard-") {
                 Some(setting) => {
@@ -206,6 +221,7 @@ impl NodeSettings {
         if settings.tenants.is_some() {
             return Err(group.refuse("conflicts with --instance-from: a group is one keyspace"));
         }
+
         let urls = given("shard-master").ok_or_else(|| group.refuse("needs --shard-master"))?;
         for (one, other) in [("cert", "key"), ("user", "password-file")] {
             for (one, other) in [(one, other), (other, one)] {
@@ -215,28 +231,32 @@ impl NodeSettings {
                 }
             }
         }
+
         let password = given("shard-password-file");
-        let password = password.map(|it| parse(it, |path| std::fs::read_to_string(path)));
+        let password = password.map(|setting| parse(setting, |path| std::fs::read_to_string(path)));
         let password = password.transpose()?;
         let master = ClientArgs {
             cacert: path("shard-cacert").map(Path::to_owned),
             cert: path("shard-cert").map(Path::to_owned),
             key: path("shard-key").map(Path::to_owned),
-            user: given("shard-user").map(|it| it.text.clone()),
-            password: password.map(|it| it.trim_end_matches(['\r', '\n']).to_owned()),
+            user: given("shard-user").map(|setting| setting.text.clone()),
+            password: password.map(|text| text.trim_end_matches(['\r', '\n']).to_owned()),
             ..default_args(urls.text.split(',').map(str::to_owned).collect())
         };
         master.endpoints().map_err(|error| urls.refuse(error))?;
-        let control_url = given("shard-control-url").map(|it| parse(it, str::parse::<HostUrl>));
+
+        let control_url =
+            given("shard-control-url").map(|setting| parse(setting, str::parse::<HostUrl>));
         let flags = ServiceFlags {
             prefix: "shard-",
             auth_file: path("shard-auth-file"),
-            allowed_hosts: given("shard-allowed-hosts").map(|it| it.text.as_str()),
+            allowed_hosts: given("shard-allowed-hosts").map(|setting| setting.text.as_str()),
             pipeline: path("shard-pipeline"),
             control_url: control_url.transpose()?,
             snapshot_dir: path("shard-snapshot-dir"),
             tls: settings.tls.clone(),
         };
+
         let limit = layers.get("max-request-bytes");
         if limit.source != Source::Flag && limit.is_default() {
             settings.options.max_request_bytes = NODE_REQUEST_BYTES;

@@ -39,6 +39,7 @@ pub(crate) fn integer(text: &str) -> Option<i128> {
             return u64::from_str_radix(digits, radix).ok().map(i128::from);
         }
     }
+
     digits.parse().ok().or_else(|| {
         let float: f64 = digits.parse().ok()?;
         (float.fract() == 0.0 && float.abs() <= u64::MAX as f64).then_some(float as i128)

@@ -10,13 +10,14 @@ use std::path::Path;
 
 /// Returns the options of `--follow`, or `None` without that setting.
 pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Options>, UsageError> {
-    let given = |key| Some(layers.get(key)).filter(|it| !it.text.is_empty());
+    let given = |key| Some(layers.get(key)).filter(|setting| !setting.text.is_empty());
     let Some(follow) = given("follow") else {
         return match layers.find_explicit("follow-") {
             Some(setting) => Err(setting.refuse("requires --follow")),
             None => Ok(None),
         };
     };
+
     if settings.tenants.is_some() || layers.find_explicit("shard-").is_some() {
         return Err(follow.refuse("a standby cannot have tenants or be a shard node"));
     }
@@ -34,15 +35,17 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
     if given("follow-cert").is_some() {
         check_client_certificates(settings)?;
     }
+
     let mut args = default_args(follow.text.split(',').map(String::from).collect());
-    let path = |key| given(key).map(|it| it.text.clone().into());
+    let path = |key| given(key).map(|setting| setting.text.clone().into());
     args.cacert = path("follow-cacert");
     (args.cert, args.key) = (path("follow-cert"), path("follow-key"));
-    args.user = given("follow-user").map(|it| it.text.clone());
+    args.user = given("follow-user").map(|setting| setting.text.clone());
     if let Some(file) = given("follow-password-file") {
         let password = password::read(Path::new(&file.text));
         args.password = Some(password.map_err(|error| file.refuse(error))?);
     }
+
     let mut dialer = Dialer::new(&args).map_err(|error| follow.refuse(describe(&error.into())))?;
     dialer.password_file = path("follow-password-file");
     Ok(Some(Options {
@@ -52,7 +55,8 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
     }))
 }
 
-/// Keeps a standby from opening a source that requires certificates to other machines.
+/// Checks that clients on other machines need a certificate. A standby has a certificate for its
+/// source, and would otherwise serve the source's data to clients that have none.
 fn check_client_certificates(settings: &Settings) -> Result<(), UsageError> {
     let verifies = settings
         .tls

@@ -33,11 +33,13 @@ pub(super) fn tls_files(
         let is_wanted = parse(setting(key), str::parse::<bool>)?;
         Ok::<_, UsageError>(is_wanted.then(|| setting(key)))
     };
+
     let certificate = given("cert-file");
     let key = given("key-file");
     let authorities = given("trusted-ca-file");
-    let certified = wanted("client-cert-auth")?;
-    let own = wanted("auto-tls")?;
+    let cert_auth = wanted("client-cert-auth")?;
+    let auto_tls = wanted("auto-tls")?;
+
     let Some(encrypted) = encrypted else {
         let issued = match side {
             Side::Client => &CLIENT_ISSUED[..],
@@ -45,7 +47,7 @@ pub(super) fn tls_files(
         };
         let issued = issued.iter().map(|key| layers.get(key));
         let issued = issued.filter(|setting| !setting.text.is_empty());
-        for setting in issued.chain(certified).chain(own) {
+        for setting in issued.chain(cert_auth).chain(auto_tls) {
             tracing::warn!(
                 setting = setting.key,
                 "ignoring TLS setting: no {side} URL uses https, so traffic is not encrypted"
@@ -53,21 +55,23 @@ pub(super) fn tls_files(
         }
         return Ok(None);
     };
-    if let (Some(certified), None) = (certified, authorities) {
-        return Err(certified.refuse(format!(
+
+    if let (Some(cert_auth), None) = (cert_auth, authorities) {
+        return Err(cert_auth.refuse(format!(
             "requires a CA to verify certificates: add --{prefix}trusted-ca-file"
         )));
     }
-    if let Some(own) = own {
-        return self_signed(layers, side, own).map(Some);
+    if let Some(auto_tls) = auto_tls {
+        return self_signed(layers, side, auto_tls).map(Some);
     }
+
     match (certificate, key) {
         (Some(certificate), Some(key)) => Ok(Some(tls::Options {
             side,
             certificate: certificate.text.clone().into(),
             key: key.text.clone().into(),
             authorities: authorities.map(|setting| setting.text.clone().into()),
-            names_users: certified.is_some(),
+            names_users: cert_auth.is_some(),
             ..restrictions(layers, prefix, authorities.is_some())?
         })),
         (Some(one), None) => Err(one.refuse(format!(
@@ -100,6 +104,7 @@ fn restrictions(
         let names = setting.text.split(',').filter(|name| !name.is_empty());
         Ok(names.map(str::to_owned).collect())
     };
+
     let revoked = list(&format!("{side}crl-file"))?.join(",");
     let mut options = tls::Options {
         revoked: Some(revoked)
@@ -119,9 +124,13 @@ fn restrictions(
 
 fn ciphers(layers: &Layers) -> Result<tls::Ciphers, UsageError> {
     let ciphers = tls::Ciphers::default();
-    let ciphers = parse(layers.get("tls-min-version"), |it| ciphers.at_least(it))?;
-    let ciphers = parse(layers.get("tls-max-version"), |it| ciphers.at_most(it))?;
-    parse(layers.get("cipher-suites"), |it| ciphers.only(it))
+    let ciphers = parse(layers.get("tls-min-version"), |version| {
+        ciphers.at_least(version)
+    })?;
+    let ciphers = parse(layers.get("tls-max-version"), |version| {
+        ciphers.at_most(version)
+    })?;
+    parse(layers.get("cipher-suites"), |names| ciphers.only(names))
 }
 
 /// Returns the options for the self-signed certificate that `setting` requests.
@@ -131,6 +140,7 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
             "requires a data directory to store the certificate: use --store raft or local",
         ));
     }
+
     let (urls, issued) = match side {
         Side::Client => (&CLIENT_URLS[..], &CLIENT_ISSUED[..]),
         Side::Peer => (&PEER_URLS[..], &PEER_ISSUED[..]),
@@ -143,6 +153,7 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
             setting.key
         )));
     }
+
     let mut hosts = Vec::new();
     for url in urls
         .iter()
@@ -154,6 +165,7 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
             hosts.push(host);
         }
     }
+
     let directory = PathBuf::from(&layers.get("data-dir").text);
     let directory = directory.join(CERTIFICATES).join(side.to_string());
     let years = parse(layers.get("self-signed-cert-validity"), at_least_one)?;

@@ -44,6 +44,7 @@ fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String>
             }
         }
     }
+
     // An HMAC secret is not PEM.
     let is_secret = method.is_some_and(|method| method.starts_with("HS"));
     let read = |path: Option<&str>, content| {
@@ -58,6 +59,7 @@ fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String>
     };
     let private_key = read(private, Content::PrivateKey)?;
     let public_key = read(public, Content::PublicKey)?;
+
     let method = method.ok_or("jwt requires a signing method, such as sign-method=RS256")?;
     let jwt = Jwt::new(method, private_key.as_deref(), public_key.as_deref(), ttl);
     jwt.map(TokenOptions::Jwt).map_err(|error| match error {
