@@ -83,10 +83,9 @@ pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
         return Err(store.refuse("the store must be raft, local, fdb or memory"));
     }
 
-    if !["raft", "local"].contains(&store.text.as_str())
-        && directory.source != Source::Default
-        && !directory.is_default()
-    {
+    let has_directory = ["raft", "local"].contains(&store.text.as_str());
+    let is_directory_given = directory.source != Source::Default && !directory.is_default();
+    if is_directory_given && !has_directory {
         let problem = format!(
             "--store {} has no data directory: remove this setting",
             store.text

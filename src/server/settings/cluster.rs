@@ -164,7 +164,8 @@ impl InitialMembersArgs {
             &self.initial_advertise_peer_urls,
             &self.initial_cluster_token,
         ];
-        members.is_some() && members != variable.as_ref() || others.into_iter().any(Option::is_some)
+        let is_list_from_flag = members.is_some() && members != variable.as_ref();
+        is_list_from_flag || others.into_iter().any(Option::is_some)
     }
 }
 
@@ -245,9 +246,10 @@ impl ClusterConfig {
         let advertising = layers.get("initial-advertise-peer-urls");
         let mut advertised = parse(advertising, values::urls)?;
         if advertised.is_empty() {
-            advertised = match listen.is_empty() {
-                true => values::urls(PEER_URL).unwrap_or_default(),
-                false => listen.clone(),
+            advertised = if listen.is_empty() {
+                values::urls(PEER_URL).unwrap_or_default()
+            } else {
+                listen.clone()
             };
         }
 
@@ -261,7 +263,8 @@ impl ClusterConfig {
         let InitialMembers { initial, token, .. } = members;
         // As in etcd, a joining member uses the URLs that it was added with, regardless of its
         // flags.
-        let unlisted = unlisted.filter(|_| !(joins && initial.contains_key(name)));
+        let is_listed_joiner = joins && initial.contains_key(name);
+        let unlisted = if is_listed_joiner { None } else { unlisted };
 
         // The servers of a cluster that manages its membership find each other by their names.
         let is_managed =
@@ -276,10 +279,11 @@ impl ClusterConfig {
             return Err(layers.get("initial-cluster").refuse(problem));
         }
 
-        let mut others = advertised.iter().chain(initial.values().flatten());
         // Behind a proxy that terminates TLS, outgoing peer connections still need certificates.
-        let is_encrypted = listen.iter().any(|url| url.tls)
-            || !layers.get("peer-cert-file").text.is_empty() && others.any(|url| url.tls);
+        let mut peer_urls = advertised.iter().chain(initial.values().flatten());
+        let has_certificate = !layers.get("peer-cert-file").text.is_empty();
+        let calls_with_tls = has_certificate && peer_urls.any(|url| url.tls);
+        let is_encrypted = listen.iter().any(|url| url.tls) || calls_with_tls;
         let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listening))?;
 
         let (heartbeat, election_heartbeats) = raft_timing(layers)?;

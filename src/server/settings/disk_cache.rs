@@ -11,7 +11,8 @@ use crate::units::size;
 ///
 /// Fails if the size is invalid or has no directory, or the store is not FoundationDB.
 pub(crate) fn disk_cache(layers: &Layers) -> Result<Option<Options>, UsageError> {
-    let (store, directory) = (&layers.get("store").text, layers.get("cache-dir"));
+    let store = &layers.get("store").text;
+    let directory = layers.get("cache-dir");
     let problem = if store != "fdb" {
         format!("requires --store fdb, because --store {store} is not remote: remove this setting")
     } else if directory.text.is_empty() {

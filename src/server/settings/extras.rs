@@ -62,7 +62,8 @@ pub(crate) struct Extras {
 impl Extras {
     /// Fails if a value is invalid or does not apply to the selected backend.
     pub(crate) fn validate(layers: &Layers, settings: &Settings) -> Result<Self, UsageError> {
-        let (cache, audit_log) = (disk_cache(layers)?, &layers.get("audit-log").text);
+        let cache = disk_cache(layers)?;
+        let audit_log = &layers.get("audit-log").text;
         Ok(Self {
             memory: MemoryPlan::of(layers, settings, cache.as_ref())?,
             audit_log: (!audit_log.is_empty()).then(|| audit_log.into()),
@@ -90,10 +91,10 @@ impl Extras {
 fn extra_progress_interval(layers: &Layers) -> Result<Duration, UsageError> {
     let setting = layers.get("watch-extra-progress-interval");
     let interval = parse(setting, duration::parse)?;
-    match interval.is_zero() || (1..=100).contains(&interval.as_millis()) {
-        true => Ok(interval),
-        false => Err(setting.refuse("must be from 1ms to 100ms, or 0 for no extra notifications")),
+    if !interval.is_zero() && !(1..=100).contains(&interval.as_millis()) {
+        return Err(setting.refuse("must be from 1ms to 100ms, or 0 for no extra notifications"));
     }
+    Ok(interval)
 }
 
 fn leader_priority(layers: &Layers, settings: &Settings) -> Result<i64, UsageError> {
@@ -130,12 +131,11 @@ fn creates_instances(layers: &Layers, settings: &Settings) -> Result<bool, Usage
 
 fn reports_load(layers: &Layers) -> Result<bool, UsageError> {
     let setting = layers.get("fdb-auto-throttle");
-    match parse(setting, str::parse)? {
-        true if layers.get("fdb-transaction-tag").text.is_empty() => {
-            Err(setting.refuse("requires --fdb-transaction-tag"))
-        }
-        reports_load => Ok(reports_load),
+    let reports_load: bool = parse(setting, str::parse)?;
+    if reports_load && layers.get("fdb-transaction-tag").text.is_empty() {
+        return Err(setting.refuse("requires --fdb-transaction-tag"));
     }
+    Ok(reports_load)
 }
 
 fn access(layers: &Layers, settings: &Settings) -> Result<Access, UsageError> {

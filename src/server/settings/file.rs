@@ -152,9 +152,10 @@ fn flatten(root: Node, warnings: &mut Vec<String>) -> Result<Vec<(String, Node)>
             };
             // On both ports, these flags have the side as a prefix.
             let has_side = *suffix != key || key == "skip-client-san-verification";
-            let prefix = match prefix.is_empty() && has_side {
-                true => "client-",
-                false => *prefix,
+            let prefix = if prefix.is_empty() && has_side {
+                "client-"
+            } else {
+                *prefix
             };
             flat.push((format!("{prefix}{suffix}"), value));
         }
@@ -171,7 +172,8 @@ fn entries(node: Node, warnings: &mut Vec<String>) -> Option<Vec<(String, Node)>
         _ => return None,
     };
 
-    let (mut own, mut merged) = (Vec::<(String, Node)>::new(), Vec::new());
+    let mut own: Vec<(String, Node)> = Vec::new();
+    let mut merged = Vec::new();
     for (key, value) in written {
         if key == MERGE_KEY {
             match value {
@@ -241,8 +243,10 @@ fn flag_value(key: &str, value: Node) -> Result<String, String> {
 /// Returns the nanoseconds of a duration that is written as a plain number. `key` may be a
 /// deprecated name.
 fn nanoseconds(key: &str, text: &str) -> Option<i128> {
-    let is_duration = DURATION_KEYS.contains(&key.trim_start_matches("experimental-"));
-    spelling::integer(text).filter(|_| is_duration)
+    if !DURATION_KEYS.contains(&key.trim_start_matches("experimental-")) {
+        return None;
+    }
+    spelling::integer(text)
 }
 
 fn with_unit(key: &str, text: String) -> String {

@@ -165,7 +165,8 @@ impl Layers {
     pub fn to_yaml(&self) -> String {
         let mut yaml = String::new();
         for setting in &self.settings {
-            let (key, value) = (setting.key, file::scalar(&setting.text));
+            let key = setting.key;
+            let value = file::scalar(&setting.text);
             // Writing to a string cannot fail.
             let _ = writeln!(yaml, "{key}: {value} # {}", setting.origin());
         }

@@ -111,10 +111,8 @@ impl Membership {
 }
 
 fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
-    let (url, identity) = (
-        layers.get("restore-from"),
-        &layers.get("restore-identity").text,
-    );
+    let url = layers.get("restore-from");
+    let identity = &layers.get("restore-identity").text;
     if url.text.is_empty() {
         let explicit = layers.find_explicit("restore-i");
         return match explicit.or(layers.find_explicit("restore-at")) {
@@ -145,10 +143,8 @@ fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
 pub(crate) fn read_size(file: &Path, listed: usize) -> Result<usize, String> {
     let input = Input::open(file).and_then(Input::into_text);
     let text = input.and_then(|input| io::read_to_string(input.take(SIZE_FILE_BYTES_MAX)));
-    parse_size(
-        &text.map_err(|error| format!("cannot read the file: {error}"))?,
-        listed,
-    )
+    let text = text.map_err(|error| format!("cannot read the file: {error}"))?;
+    parse_size(&text, listed)
 }
 
 fn parse_size(text: &str, listed: usize) -> Result<usize, String> {

@@ -54,8 +54,10 @@ pub(crate) struct MemoryPlan {
     pub(crate) limit_bytes: usize,
     /// Whether the limit is that of the cgroup or the machine.
     pub(crate) is_detected: bool,
-    /// The value of `--cache-bytes`, and whether it is the default, which follows the limit.
-    cache: (usize, bool),
+    /// The value of `--cache-bytes`.
+    cache_setting_bytes: usize,
+    /// Whether that value is the default, which follows the limit.
+    is_cache_default: bool,
     has_tables: bool,
     has_queues: bool,
     /// The memory of the block cache and of the disk cache.
@@ -76,11 +78,12 @@ impl MemoryPlan {
         let disk_cache_bytes = disk_cache.map_or(0, |cache| 48 * MIB + cache.capacity_bytes / 42);
 
         let cache = layers.get("cache-bytes");
-        let cache = (parse(cache, size::parse)?, cache.is_default());
+        let cache_setting_bytes = parse(cache, size::parse)?;
         Ok(limit(layers)?.map(|limit_bytes| Self {
             limit_bytes,
             is_detected: layers.get("max-memory").text == "auto",
-            cache,
+            cache_setting_bytes,
+            is_cache_default: cache.is_default(),
             has_tables: has_tables || has_peers,
             has_queues: has_peers || matches!(settings.home, Backend::Fdb(_)),
             fixed_bytes: block_bytes + disk_cache_bytes,
@@ -103,14 +106,16 @@ impl MemoryPlan {
 
     /// Returns the capacity of one key cache if there is enough memory.
     pub(crate) fn cache_bytes(&self) -> usize {
-        let bytes = match self.cache {
-            (bytes, true) => bytes.min(self.limit_bytes / 4),
-            (bytes, false) => bytes,
-        };
-        match self.has_tables {
-            true => BlockCache::divide(bytes).1,
-            false => bytes,
+        let mut bytes = self.cache_setting_bytes;
+        if self.is_cache_default {
+            bytes = bytes.min(self.limit_bytes / 4);
         }
+        if !self.has_tables {
+            return bytes;
+        }
+
+        let (_, key_cache_bytes) = BlockCache::divide(bytes);
+        key_cache_bytes
     }
 
     /// Returns the capacity of all key caches together. They give way to the `pinned_bytes` of

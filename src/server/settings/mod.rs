@@ -157,12 +157,11 @@ impl Settings {
 
         let backend = backend(layers)?;
         let name = parse(layers.get("name"), non_empty)?;
-        let cluster = match backend::uses_raft(layers) {
-            true => Some(ClusterConfig::validate(layers, &name, &mut seen)?),
-            false => None,
+        let cluster = if backend::uses_raft(layers) {
+            Some(ClusterConfig::validate(layers, &name, &mut seen)?)
+        } else {
+            None
         };
-        let min_ttl_seconds = cluster.as_ref().map_or(0, ClusterConfig::min_ttl_seconds);
-        let request_timeout = cluster.as_ref().map(ClusterConfig::request_timeout);
 
         let tls = tls_files(layers, Side::Client, encrypted)?;
         let cache_bytes = memory::cache_bytes(layers)?;
@@ -171,34 +170,17 @@ impl Settings {
             Backend::Fdb(_) | Backend::Memory => (BlockCache::default(), cache_bytes),
         };
 
+        let instance = parse(layers.get("instance"), non_empty)?;
+        let tenants = tenants(layers, tls.as_ref())?;
+        let options = keyspace_options(layers, name, cluster.as_ref(), cache_bytes)?;
+
         Ok(Self {
             home: backend,
             blocks,
             group: cluster,
-            instance: parse(layers.get("instance"), non_empty)?,
-            tenants: tenants(layers, tls.as_ref())?,
-            options: Options {
-                name,
-                max_txn_ops: parse(layers.get("max-txn-ops"), at_least_one)?,
-                max_request_bytes: parse(layers.get("max-request-bytes"), request_bytes)?,
-                watch_progress_interval: parse(
-                    layers.get("watch-progress-notify-interval"),
-                    watch_progress_interval,
-                )?,
-                auto_compaction: parse(layers.get("auto-compaction-retention"), |retention| {
-                    values::auto_compaction(&mode.text, retention)
-                })?,
-                request_timeout: crate::timers::request_timeout_min()
-                    .max(request_timeout.unwrap_or_default()),
-                min_ttl_seconds,
-                quota_bytes: parse(layers.get("quota-backend-bytes"), quota_bytes)?,
-                cache_bytes,
-                auth: auth::Options {
-                    tokens: tokens::tokens(layers)?,
-                    bcrypt_cost: parse(layers.get("bcrypt-cost"), bcrypt_cost)?,
-                },
-                ..Options::default()
-            },
+            instance,
+            tenants,
+            options,
             tls,
             listen,
             listen_http,
@@ -235,6 +217,39 @@ impl Settings {
             keepalive_timeout: self.keepalive_timeout,
         }
     }
+}
+
+/// Returns the options of the keyspace that the server `name` serves.
+fn keyspace_options(
+    layers: &Layers,
+    name: String,
+    cluster: Option<&ClusterConfig>,
+    cache_bytes: usize,
+) -> Result<Options, UsageError> {
+    let compaction_mode = &layers.get("auto-compaction-mode").text;
+    let cluster_timeout = cluster.map_or(Duration::ZERO, ClusterConfig::request_timeout);
+
+    Ok(Options {
+        name,
+        max_txn_ops: parse(layers.get("max-txn-ops"), at_least_one)?,
+        max_request_bytes: parse(layers.get("max-request-bytes"), request_bytes)?,
+        watch_progress_interval: parse(
+            layers.get("watch-progress-notify-interval"),
+            watch_progress_interval,
+        )?,
+        auto_compaction: parse(layers.get("auto-compaction-retention"), |retention| {
+            values::auto_compaction(compaction_mode, retention)
+        })?,
+        request_timeout: crate::timers::request_timeout_min().max(cluster_timeout),
+        min_ttl_seconds: cluster.map_or(0, ClusterConfig::min_ttl_seconds),
+        quota_bytes: parse(layers.get("quota-backend-bytes"), quota_bytes)?,
+        cache_bytes,
+        auth: auth::Options {
+            tokens: tokens::tokens(layers)?,
+            bcrypt_cost: parse(layers.get("bcrypt-cost"), bcrypt_cost)?,
+        },
+        ..Options::default()
+    })
 }
 
 fn parse<T, E: Display>(

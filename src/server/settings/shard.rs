@@ -223,12 +223,14 @@ impl NodeSettings {
         }
 
         let urls = given("shard-master").ok_or_else(|| group.refuse("needs --shard-master"))?;
-        for (one, other) in [("cert", "key"), ("user", "password-file")] {
-            for (one, other) in [(one, other), (other, one)] {
-                let (one, other) = (format!("shard-{one}"), format!("shard-{other}"));
-                if let (Some(setting), None) = (given(&one), given(&other)) {
-                    return Err(setting.refuse(format!("needs --{other}")));
-                }
+        for (key, needed) in [
+            ("shard-cert", "shard-key"),
+            ("shard-key", "shard-cert"),
+            ("shard-user", "shard-password-file"),
+            ("shard-password-file", "shard-user"),
+        ] {
+            if let (Some(setting), None) = (given(key), given(needed)) {
+                return Err(setting.refuse(format!("needs --{needed}")));
             }
         }
 

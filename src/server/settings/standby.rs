@@ -21,12 +21,11 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
     if settings.tenants.is_some() || layers.find_explicit("shard-").is_some() {
         return Err(follow.refuse("a standby cannot have tenants or be a shard node"));
     }
-    for pair in [
-        ["follow-cert", "follow-key"],
-        ["follow-user", "follow-password-file"],
+    for (one, other) in [
+        ("follow-cert", "follow-key"),
+        ("follow-user", "follow-password-file"),
     ] {
-        if given(pair[0]).is_some() != given(pair[1]).is_some() {
-            let [one, other] = pair;
+        if given(one).is_some() != given(other).is_some() {
             return Err(UsageError::new(format!(
                 "--{one} and --{other} require each other"
             )));
@@ -39,7 +38,8 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
     let mut args = default_args(follow.text.split(',').map(String::from).collect());
     let path = |key| given(key).map(|setting| setting.text.clone().into());
     args.cacert = path("follow-cacert");
-    (args.cert, args.key) = (path("follow-cert"), path("follow-key"));
+    args.cert = path("follow-cert");
+    args.key = path("follow-key");
     args.user = given("follow-user").map(|setting| setting.text.clone());
     if let Some(file) = given("follow-password-file") {
         let password = password::read(Path::new(&file.text));

@@ -28,7 +28,10 @@ fn simple_ttl(text: &str) -> Result<Duration, &'static str> {
 }
 
 fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String> {
-    let (mut method, mut private, mut public, mut ttl) = (None, None, None, JWT_TTL);
+    let mut method = None;
+    let mut private = None;
+    let mut public = None;
+    let mut ttl = JWT_TTL;
     for part in parts {
         match part.split_once('=') {
             Some(("sign-method", name)) => method = Some(name),
@@ -49,9 +52,10 @@ fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String>
     let is_secret = method.is_some_and(|method| method.starts_with("HS"));
     let read = |path: Option<&str>, content| {
         let read = path.map(|path| {
-            let file = match is_secret {
-                true => std::fs::read(path),
-                false => pem::read(Path::new(path), content),
+            let file = if is_secret {
+                std::fs::read(path)
+            } else {
+                pem::read(Path::new(path), content)
             };
             file.map_err(|error| format!("cannot read {path}: {error}"))
         });

@@ -42,9 +42,10 @@ fn allowed(text: &str, is_good: impl Fn(&str) -> bool) -> Option<Allowed> {
         match name {
             "*" => return Some(Allowed::Any),
             "" if text.is_empty() => {}
-            name => is_good(name)
-                .then(|| names.insert(name.to_owned()))
-                .map(drop)?,
+            name if is_good(name) => {
+                names.insert(name.to_owned());
+            }
+            _ => return None,
         }
     }
     Some(Allowed::Only(names))
