@@ -280,9 +280,9 @@ impl ClusterConfig {
         }
 
         // Behind a proxy that terminates TLS, outgoing peer connections still need certificates.
-        let mut peer_urls = advertised.iter().chain(initial.values().flatten());
+        let mut all_urls = advertised.iter().chain(initial.values().flatten());
         let has_certificate = !layers.get("peer-cert-file").text.is_empty();
-        let calls_with_tls = has_certificate && peer_urls.any(|url| url.tls);
+        let calls_with_tls = has_certificate && all_urls.any(|url| url.tls);
         let is_encrypted = listen.iter().any(|url| url.tls) || calls_with_tls;
         let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listening))?;
 

@@ -272,6 +272,7 @@ impl Shared {
                         Ok(committed) => return committed.committed_version().map_err(not_applied),
                         Err(failed) => failed,
                     };
+
                     match errors::commit(*failed) {
                         Outcome::Failed(rejection) => return Err(rejection),
                         Outcome::Retry => self.retry(mode, failed.on_error()).await,
