@@ -47,8 +47,7 @@ mod watches;
 
 use super::disk_cache::DiskCache;
 use super::{
-    ApplyError, Batch, Consistency, Guard, Leadership, Limits, Op, Packing, StoreError, Usage,
-    closed,
+    ApplyError, Batch, Consistency, Leadership, Limits, Op, Packing, StoreError, Usage, closed,
 };
 use bytes::Bytes;
 pub use connection::Connection;
