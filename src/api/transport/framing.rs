@@ -77,6 +77,7 @@ pub(super) fn decode_printable(headers: &mut HeaderMap) {
 fn parse_hex(digits: &[u8]) -> Option<u8> {
     u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok()
 }
+
 /// A request extension with which the gateway asks for a large watch response as several messages.
 /// Each starts with one of the marks below, which no protobuf message starts with.
 #[derive(Clone, Copy)]

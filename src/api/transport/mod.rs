@@ -257,6 +257,7 @@ fn respond_http1<S: ConnectionService>(
         Ok(response)
     }
 }
+
 /// Calls the service with a request that carries the properties of its connection.
 fn call_service<S: ConnectionService, B>(
     service: &mut S,

@@ -294,8 +294,8 @@ impl Counts {
             found.checked_add_signed(counts.delta_since(revision, from, to))
         };
 
-        // Make `start` a boundary. If its bucket has a known count, that takes all keys from
-        // `start` to the end of the bucket.
+        // Make `start` a boundary. A bucket with a known count can be split there only if the range
+        // reaches the end of that bucket.
         let first = self.bucket(start);
         if self.starts[first] != *start {
             let bucket_end = self.end(first).cloned();
