@@ -40,9 +40,11 @@ pub(super) fn evaluate<B: Base>(
     let mut state = Overlay::new(base, LIMITS.batch_bytes);
     let mut point = point.clone();
     let (mut responses, mut guards) = (Vec::new(), Vec::new());
+
     for entry in committed {
         debug_assert_eq!(entry.index, point.index + 1);
         (point.index, point.term) = (entry.index, entry.term);
+
         let response = match entry.payload {
             Payload::Nothing => Ok(()),
             Payload::Data(data) => {
@@ -62,14 +64,17 @@ pub(super) fn evaluate<B: Base>(
                 let malformed = |_| ApplyFailure::Entry(Malformed);
                 let mut members = Members::decode(record).map_err(malformed)?;
                 members.change(&roles, Member::decode(context).map_err(malformed)?);
+
                 state.changes.insert(key, Some(members.encode()));
                 point.members = roles;
                 Ok(())
             }
             Payload::Members(None, _) => Err(ApplyError::Conflict),
         };
+
         responses.extend(entry.token.map(|token| (token, response)));
     }
+
     Ok(Outcome {
         changes: state.changes,
         point,

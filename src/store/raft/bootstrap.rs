@@ -39,6 +39,7 @@ pub(crate) fn bootstrap_in_term(
     if path.join(LOG).exists() {
         return Err(StoreError::Fatal(HAS_MEMBER.into()));
     }
+
     let wal = Wal::open(&path.join(LOG))?;
     let mut point = Point {
         index: FIRST_WITH_STATE,
@@ -56,6 +57,7 @@ pub(crate) fn record_generation(path: &Path, generation: Generation) -> Result<(
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
     check_no_member(&engine)?;
+
     let record = (HISTORY_KEY.into(), Some(History::new(generation).record()));
     let written = engine.commit([record].into());
     written.map_err(|error| engine.store_error("recording the generation", &error))

@@ -213,9 +213,11 @@ impl Members {
             }
         };
         debug_assert!(kind != AddLearnerNode || subject.is_learner);
+
         let mut single = ConfChangeSingle::default();
         single.set_change_type(kind);
         single.node_id = subject.id;
+
         let mut entry = ConfChangeV2::default();
         entry.set_changes(vec![single].into());
         entry.context = subject.encode_to_vec().into();
@@ -237,6 +239,7 @@ impl Members {
         if policy.is_strict && !is_started {
             return Err(Refused::NotEnoughStarted);
         }
+
         // The new member may never start, so the healthy voters must form a quorum without it.
         let steady = self
             .voters()
@@ -244,10 +247,12 @@ impl Members {
         if policy.is_strict && voters > 1 && steady.count() < quorum(voters + 1) {
             return Err(Refused::Unhealthy);
         }
+
         if self.members.contains_key(&added.id) || self.was_removed(added.id) || added.id == 0 {
             return Err(Refused::IdTaken);
         }
         self.check_urls(added.id, &added.peer_urls)?;
+
         let learners = self.members.len() - voters;
         if added.is_learner && learners >= policy.learners_max {
             return Err(Refused::TooManyLearners);
@@ -259,6 +264,7 @@ impl Members {
         if self.get(id)?.is_learner {
             return Ok(());
         }
+
         let (started, voters) = self.started(Some(id));
         if voters == 0 || (policy.is_strict && started < quorum(voters)) {
             return Err(Refused::NotEnoughStarted);
@@ -266,11 +272,12 @@ impl Members {
         if !policy.is_strict {
             return Ok(());
         }
+
         // An inactive member does not contribute to the current quorum, so removing it is safe.
         let is_steady = |voter: &&Member| health.steady.contains(&voter.id);
-        let left = self.voters().filter(|voter| voter.id != id);
-        let left = left.filter(is_steady);
-        if health.active.contains(&id) && left.count() < quorum(voters) {
+        let remaining = self.voters().filter(|voter| voter.id != id);
+        let remaining = remaining.filter(is_steady);
+        if health.active.contains(&id) && remaining.count() < quorum(voters) {
             return Err(Refused::Unhealthy);
         }
         Ok(())
@@ -289,11 +296,13 @@ impl Members {
         if !health.in_sync.contains(&id) {
             return Err(Refused::NotInSync);
         }
+
         let (started, voters) = self.started(None);
         let started = started + usize::from(!learner.name.is_empty());
         if policy.is_strict && started < quorum(voters + 1) {
             return Err(Refused::NotEnoughStarted);
         }
+
         Ok(Member {
             is_learner: false,
             ..learner.clone()

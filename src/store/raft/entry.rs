@@ -47,6 +47,7 @@ pub fn encode(batch: &Batch) -> Bytes {
     out.put_u8(VERSION);
     out.put_u64(batch.id.writer);
     out.put_u64(batch.id.sequence);
+
     match &batch.guard {
         None => out.put_u8(NO_GUARD),
         Some(Guard { key, expected }) => {
@@ -55,6 +56,7 @@ pub fn encode(batch: &Batch) -> Bytes {
             expected.iter().for_each(|value| put_bytes(&mut out, value));
         }
     }
+
     encode_varint(batch.ops.len() as u64, &mut out);
     let mut ends = HashMap::with_capacity(batch.ops.len());
     for (number, op) in batch.ops.iter().enumerate() {
@@ -108,6 +110,7 @@ fn common_suffix_len(one: &[u8], other: &[u8]) -> usize {
     let blocks = one.rchunks_exact(COMPARED_BYTES);
     let blocks = blocks.zip(other.rchunks_exact(COMPARED_BYTES));
     let same = COMPARED_BYTES * blocks.take_while(is_same).count();
+
     let (one, other) = (&one[..one.len() - same], &other[..other.len() - same]);
     let pairs = one.iter().rev().zip(other.iter().rev());
     same + pairs.take_while(|(one, other)| one == other).count()
@@ -127,6 +130,7 @@ pub fn decode(mut entry: Bytes, bytes_max: usize) -> Result<Batch, Malformed> {
         writer: take_u64(entry)?,
         sequence: take_u64(entry)?,
     };
+
     let guard = match take_u8(entry)? {
         NO_GUARD => None,
         tag @ (GUARD_ABSENT | GUARD_VALUE) => {
@@ -139,11 +143,13 @@ pub fn decode(mut entry: Bytes, bytes_max: usize) -> Result<Batch, Malformed> {
         }
         _ => return Err(Malformed),
     };
+
     let count = take_number(entry)?;
     // Each op takes at least one byte, which limits the allocation below.
     if count > entry.len() {
         return Err(Malformed);
     }
+
     let mut ops = Vec::with_capacity(count);
     let mut joined = BytesMut::with_capacity(entry.len().min(JOINED_BYTES));
     let mut bytes = 0;
@@ -155,6 +161,7 @@ pub fn decode(mut entry: Bytes, bytes_max: usize) -> Result<Batch, Malformed> {
         }
         ops.push(op);
     }
+
     if entry.is_empty() {
         Ok(Batch { id, guard, ops })
     } else {
@@ -180,9 +187,11 @@ fn take_op(
                 return Err(Malformed);
             };
             let start = value.len().checked_sub(length).ok_or(Malformed)?;
+
             if head.is_empty() {
                 return Ok(Op::Set(key, value.slice(start..)));
             }
+
             if head.len() + length > bytes_max {
                 return Err(Malformed);
             }

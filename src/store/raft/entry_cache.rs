@@ -21,10 +21,12 @@ impl EntryCache {
         let Some(first) = entries.first() else {
             return;
         };
+
         let kept = self.position(first.index).unwrap_or(0);
         self.entries
             .drain(kept..)
             .for_each(|entry| self.bytes -= size(&entry));
+
         for entry in entries {
             self.bytes += size(entry);
             self.entries.push_back(entry.clone());
@@ -56,6 +58,7 @@ impl EntryCache {
     /// cached.
     pub(super) fn entries(&self, low: u64, high: u64, bytes_max: u64) -> Option<Vec<Entry>> {
         let (start, end) = (self.position(low)?, self.position(high)?);
+
         // Stop at the limit to avoid copying entries that would be dropped.
         let mut bytes = 0;
         let within = |entry: &&Entry| {

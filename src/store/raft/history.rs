@@ -112,7 +112,8 @@ impl Generation {
     pub(crate) fn may_continue(&self, owner: u64, written_ms: i64) -> bool {
         let mut inherited = self.ancestors.iter().rev().take(self.inherited as usize);
         owner == self.id
-            || inherited.any(|it| *it == owner) && written_ms <= self.started_ms + CLOCK_ERROR_MS
+            || inherited.any(|ancestor| *ancestor == owner)
+                && written_ms <= self.started_ms + CLOCK_ERROR_MS
     }
 }
 
@@ -124,7 +125,8 @@ struct Term {
     /// The index of the term's first entry. With the mark [`UNKNOWN`], it may be a later one.
     #[prost(uint64, tag = "2")]
     first: u64,
-    /// A checksum of the term's first batch. A rolled-back member can use a number twice.
+    /// A checksum of the term's first batch. A member that was rolled back can use a term's number
+    /// twice, and the checksum distinguishes those terms.
     #[prost(fixed32, tag = "3")]
     mark: u32,
 }
@@ -219,14 +221,17 @@ impl History {
                     mark: NO_BATCH,
                 });
             }
-            if let Some(last) = self.terms.last_mut().filter(|it| it.mark == NO_BATCH) {
+
+            if let Some(last) = self.terms.last_mut().filter(|last| last.mark == NO_BATCH) {
                 if let Payload::Data(batch) = &entry.payload {
                     last.mark = crc32c::crc32c(batch).max(UNKNOWN + 1);
                 }
                 must_store = true;
             }
+
             self.committed = entry.index;
         }
+
         let excess = self.terms.len().saturating_sub(TERMS_MAX);
         self.terms.drain(..excess);
         must_store
@@ -234,13 +239,13 @@ impl History {
 
     /// Returns the term of the last entry.
     pub(crate) fn term(&self) -> u64 {
-        self.terms.last().map_or(0, |it| it.number)
+        self.terms.last().map_or(0, |last| last.number)
     }
 
     /// Returns whether a batch of the last term is recorded. Until then, that term looks like any
     /// other that has begun with the same number and index.
     pub(crate) fn has_batch_of_term(&self) -> bool {
-        self.terms.last().is_some_and(|it| it.mark != NO_BATCH)
+        self.terms.last().is_some_and(|last| last.mark != NO_BATCH)
     }
 
     /// Compares this member's entries with those of `other`.
@@ -248,17 +253,20 @@ impl History {
         if self.generation.log != other.generation.log {
             return Relation::Forked;
         }
+
         let (longer, shorter, agreement) = match self.committed >= other.committed {
             true => (self, other, Relation::Contains),
             false => (other, self, Relation::Behind),
         };
-        let shared = (longer.terms.iter().rev()).skip_while(|it| it.first > shorter.committed);
+
+        let shared = (longer.terms.iter().rev()).skip_while(|term| term.first > shorter.committed);
         let mut pairs = shared.zip(shorter.terms.iter().rev()).peekable();
         if pairs.peek().is_none() {
             return Relation::Unknown;
         }
+
         // The last term does not suffice: two forks can each begin that term at the same index.
-        match pairs.all(|(theirs, own)| theirs.begins_like(own)) {
+        match pairs.all(|(of_longer, of_shorter)| of_longer.begins_like(of_shorter)) {
             true => agreement,
             false => Relation::Forked,
         }

@@ -8,7 +8,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::time::Duration;
 
-/// A running server asks each listed one at least this often.
+/// A running server contacts each listed server at least this often.
 pub(crate) const CONTACT_TIME: Duration = Duration::from_secs(15);
 /// A quorum that is back within this time has only held an election.
 const ELECTION_MS: i64 = 10_000;
@@ -34,7 +34,8 @@ pub(crate) struct Liveness {
 }
 
 impl Liveness {
-    /// A server that starts may just have missed a request, which counts as one from the ID 0.
+    /// A server that starts may just have missed a request, so its start counts as a contact with
+    /// the member ID 0.
     pub(crate) fn new(now_ms: i64) -> Self {
         Self {
             started_ms: now_ms,
@@ -50,6 +51,7 @@ impl Liveness {
         let (first_ms, last_ms) = self.quorum_ms;
         let first_ms = if is_recent(last_ms) { first_ms } else { now_ms };
         self.quorum_ms = (first_ms, now_ms);
+
         let has_lasted = now_ms - first_ms >= CONTACT_TIME.as_millis() as i64;
         if self.served_ms == 0 || is_recent(self.served_ms) || has_lasted {
             self.served_ms = now_ms;
@@ -94,7 +96,7 @@ pub(crate) fn save_served(directory: &Path, time_ms: i64) -> io::Result<()> {
 pub(crate) fn load_served(directory: &Path) -> i64 {
     let bytes = fs::read(directory.join(LOG).join(SERVED)).unwrap_or_default();
     match bytes.as_chunks().0 {
-        [time, check] if time.map(|it| !it) == *check => i64::from_be_bytes(*time),
+        [time, check] if time.map(|byte| !byte) == *check => i64::from_be_bytes(*time),
         _ => 0,
     }
 }

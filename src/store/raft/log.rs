@@ -6,8 +6,8 @@ use raft::{GetEntriesContext, RaftState, Storage, StorageError};
 use std::error::Error;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// For how many messages of one `Ready` entries are read from the disk. The leader sends no heartbeat
-/// while it reads, and each response of a follower that catches up asks for more.
+/// The most messages of one `Ready` whose entries are read from the disk. The leader sends no
+/// heartbeat while it reads, and each response of a follower that catches up asks for more entries.
 const DISK_READS_MAX: usize = 2;
 
 /// The log could not be read.
@@ -98,12 +98,14 @@ impl<L: Log> Storage for LogStorage<L> {
         if low <= self.log.cut().0 {
             return Err(raft::Error::Store(StorageError::Compacted));
         }
+
         if context.can_async()
             && !self.log.is_recent(low)
             && self.disk_reads.fetch_add(1, Ordering::Relaxed) >= DISK_READS_MAX
         {
             return Err(raft::Error::Store(StorageError::LogTemporarilyUnavailable));
         }
+
         let bytes_max = bytes_max.into().unwrap_or(u64::MAX);
         self.log.entries(low, high, bytes_max).map_err(failed)
     }
@@ -162,6 +164,7 @@ impl Point {
         if self.index < cut {
             return Ok(Fit::Gap);
         }
+
         let term = match self.index {
             index if index == cut => cut_term,
             index if index > log.last_index() => return Ok(Fit::LogBehind),

@@ -32,7 +32,8 @@ pub(crate) struct Management {
     pub(crate) site: u64,
     /// Why the server is not in a cluster with a quorum, and what an operator can do.
     pub(crate) problem: Mutex<Option<String>>,
-    /// What has kept a cluster with a leader from being as desired for longer than a join takes.
+    /// Why a cluster that has a leader still differs from the desired one, once that has lasted
+    /// longer than a join takes.
     pub(crate) shortfall: Mutex<Option<String>>,
     /// Why the last Raft snapshot has not fit on this server's disk.
     pub(crate) no_space: Mutex<Option<String>>,
@@ -136,7 +137,7 @@ impl Raft {
             .members
             .borrow()
             .voters()
-            .any(|it| it.id == self.id);
+            .any(|voter| voter.id == self.id);
         is_voter && self.driver.leadership.borrow().is_known()
     }
 
@@ -170,9 +171,10 @@ impl Raft {
         if self.is_disk_slow() {
             warnings.push(slow_disk(self.driver.members.borrow().voters().count()));
         }
+
         Some(Summary {
             generation: self.generation()?,
-            site: management.map_or(0, |it| it.site),
+            site: management.map_or(0, |management| management.site),
             warnings,
         })
     }

@@ -93,6 +93,7 @@ impl Members {
             &roles.learners,
             &roles.learners_next,
         ];
+
         let mut before = std::mem::take(&mut self.members);
         before.insert(changed.id, changed);
         for id in all.into_iter().flatten() {
@@ -101,6 +102,7 @@ impl Members {
             member.is_learner = roles.learners.contains(id);
             self.members.entry(*id).or_insert(member);
         }
+
         for id in before.into_keys().filter(|id| *id != 0) {
             if !self.members.contains_key(&id) && !self.was_removed(id) {
                 self.removed.push(id);

@@ -37,7 +37,7 @@ impl Raft {
         others.find(|member| {
             !transport
                 .as_ref()
-                .is_some_and(|it| is_fit(&**it, member.id))
+                .is_some_and(|transport| is_fit(&**transport, member.id))
         })
     }
 
@@ -57,6 +57,7 @@ impl Raft {
             let received = self
                 .call_driver(DriverRequest::Change(change.clone(), reply), response)
                 .await;
+
             match received.map_err(NotChanged::Fatal)? {
                 Err(NotChanged::Refused(Refused::Busy) | NotChanged::NoLeader)
                     if Instant::now() < deadline =>
@@ -101,6 +102,7 @@ impl Raft {
         } else {
             return Ok(());
         };
+
         marker::write(&self.path, ALREADY_STARTED, &reason);
         self.stop(DriverRequest::Stop(reason.as_str().into())).await;
         Err(reason)
@@ -134,11 +136,13 @@ impl Raft {
         let (reply, response) = oneshot::channel();
         self.call_driver(DriverRequest::Transfer(to, reason, reply), response)
             .await?;
+
         let is_leading = |now: &Leadership| match to == self.id {
             true => now.is_leader,
             false => now.leader == Some(to),
         };
-        // This outlasts the request, so that no transfer follows the report that it has failed.
+        // The wait outlasts the driver's attempt. Otherwise the leadership could still move after
+        // this function has reported that the transfer failed.
         let limit = self.quorum_timeout().max(5 * self.election_timeout);
         let led = tokio::time::timeout(limit, leadership.wait_for(is_leading)).await;
         Ok(matches!(led, Ok(Ok(_))))
@@ -173,10 +177,11 @@ impl Raft {
             {
                 let _ = self
                     .leadership()
-                    .wait_for(|it| it.leader.is_some_and(|leader| leader != self.id))
+                    .wait_for(|now| now.leader.is_some_and(|leader| leader != self.id))
                     .await;
             }
         };
+
         let overdue = async {
             tokio::time::sleep(STEP_DOWN_TIMEOUT).await;
             let deadline = Instant::now() + self.election_timeout;
@@ -185,6 +190,7 @@ impl Raft {
                 tokio::time::sleep(STEP_DOWN_TIMEOUT / 10).await;
             }
         };
+
         // If the transfer fails, the other members fall back to an election.
         tokio::select! {
             () = transfer => {}

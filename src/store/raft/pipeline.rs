@@ -40,21 +40,26 @@ pub(super) fn advance<H: Host>(host: &mut H) -> Result<bool, H::Error> {
     let (durable, now) = (host.durable()?, host.now());
     let released = host.node().persisted(durable);
     host.send(released)?;
+
     host.node().set_time(now);
     let Some(mut batch) = host.node().begin() else {
         return Ok(false);
     };
+
     let (number, messages) = host.node().submit(&mut batch);
     host.send(messages)?;
+
     let snapshot = batch.write.install.as_ref().map(Point::of);
     if let Some(point) = &snapshot {
         host.wait_for_log()?;
         host.install(point)?;
     }
+
     host.write(number, std::mem::take(&mut batch.write))?;
     if snapshot.is_some() {
         host.wait_for_log()?;
     }
+
     let committed = host.node().end_unsynced(batch, snapshot);
     host.take_committed(committed)?;
     Ok(true)

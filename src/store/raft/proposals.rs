@@ -58,6 +58,7 @@ impl Proposals {
         if is_leader {
             return;
         }
+
         while let Some(first) = self.pending.first_entry()
             && first.get().since + FORWARD_TIMEOUT_TICKS < self.ticks
         {
@@ -123,10 +124,12 @@ impl ForwardedProposals {
         let (Ok(incarnation), Ok(number)) = (id.try_get_u64(), id.try_get_u64()) else {
             return false;
         };
+
         if self.term != term {
             self.term = term;
             self.next.clear();
         }
+
         let next = self.next.entry(incarnation).or_default();
         let is_new = number >= *next;
         *next = (*next).max(number.saturating_add(1));

@@ -41,8 +41,8 @@ impl MessageSender {
     /// Queues a message. Drops it and returns `false` if the queue is full.
     pub fn send(&self, message: Message) -> bool {
         let bytes = size_bytes(&message).min(self.bytes_max) as u32;
-        let room = self.capacity.clone().try_acquire_many_owned(bytes);
-        room.is_ok_and(|room| self.messages.try_send((message, room)).is_ok())
+        let permit = self.capacity.clone().try_acquire_many_owned(bytes);
+        permit.is_ok_and(|permit| self.messages.try_send((message, permit)).is_ok())
     }
 }
 

@@ -88,6 +88,7 @@ impl Reads {
         while self.rounds.front().is_some_and(is_over) {
             self.rounds.pop_front();
         }
+
         let is_due = match self.rounds.back() {
             Some(last) => {
                 let may_overlap =
@@ -99,18 +100,21 @@ impl Reads {
         if !is_due {
             return None;
         }
+
         let mut tokens = std::mem::take(&mut self.waiting);
         if self.rounds.len() >= ROUNDS_MAX
             && let Some(oldest) = self.rounds.pop_front()
         {
             tokens.extend(oldest.tokens);
         }
+
         self.next_attempt += 1;
         let mut name = BytesMut::with_capacity(24);
         name.put_u64(self.member);
         name.put_u64(self.incarnation);
         name.put_u64(self.next_attempt);
         let name = name.to_vec();
+
         self.rounds.push_back(Round {
             name: name.clone(),
             started: self.now,

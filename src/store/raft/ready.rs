@@ -28,11 +28,15 @@ impl Write {
             self.install = later.install;
             self.entries.clear();
         }
+
         if let Some(first) = later.entries.first() {
-            let kept = self.entries.partition_point(|it| it.index < first.index);
+            let kept = self
+                .entries
+                .partition_point(|entry| entry.index < first.index);
             self.entries.truncate(kept);
         }
         self.entries.extend(later.entries);
+
         self.hard_state = later.hard_state.or(self.hard_state.take());
         self.must_sync |= later.must_sync;
     }

@@ -28,9 +28,11 @@ const PROPOSAL_WAIT: Duration = Duration::from_secs(1);
 const PEER_WAIT: Duration = Duration::from_secs(2);
 /// A member that opens a view in less than this time is as quick to read as the own disk.
 const DISTANT: Duration = Duration::from_millis(5);
-/// For how many round trips to another member a large read waits for the own disk, up to [`PEER_WAIT`].
+/// A large read waits for this member's disk for this many round trips to another member, but at
+/// most for [`PEER_WAIT`].
 const LARGE_READ_ROUND_TRIPS: u32 = 10;
-/// The changes that wait to be reported to another member. It checks all keys if it misses one.
+/// The most changes that wait to be reported to another member. A member that misses a change
+/// checks all keys.
 const CHANGES_MAX: usize = 1024;
 
 /// The keys that waiters are notified of, or `None` if any key may have changed.
@@ -93,7 +95,7 @@ impl Remote {
     pub(super) fn report(&self, keys: Option<&[Bytes]>) {
         if self.changes.receiver_count() > 0 {
             // A slice would keep its whole log entry in memory.
-            let copy = |keys: &[Bytes]| keys.iter().map(|it| it.to_vec().into()).collect();
+            let copy = |keys: &[Bytes]| keys.iter().map(|key| key.to_vec().into()).collect();
             let _ = self.changes.send(keys.map(copy));
         }
     }
@@ -129,14 +131,15 @@ impl Raft {
     /// Returns whether this member's clients would have to wait for its disk.
     pub(crate) fn is_lagging(&self) -> bool {
         let since = *self.remote().busy_since.lock();
-        *self.remote().is_lagging.borrow() || since.is_some_and(|it| it.elapsed() >= BLOCKED_AFTER)
+        *self.remote().is_lagging.borrow()
+            || since.is_some_and(|since| since.elapsed() >= BLOCKED_AFTER)
     }
 
     /// Completes once the member [lags](Self::is_lagging).
     pub(crate) async fn wait_until_lagging(&self) {
         let mut is_lagging = self.remote().is_lagging.subscribe();
         while !self.is_lagging() {
-            // A driver that is blocked cannot report that.
+            // A blocked driver cannot report that it lags, so the wait ends early for another check.
             let _ = timeout(BLOCKED_AFTER / 2, is_lagging.changed()).await;
         }
     }
@@ -246,6 +249,7 @@ impl Raft {
                 _ = stores.changed() => {}
             }
         }
+
         let retrying = async {
             loop {
                 let store = stores.borrow_and_update().clone();
@@ -278,12 +282,14 @@ impl Raft {
             if self.can_serve_within(index, limit).await {
                 return self.own_view();
             }
+
             let view = self.remote().see((view, index));
             if self.replica == Replica::Lasting {
                 view.outlast_hung_reads();
             }
             return Ok(LocalView::of_remote(self.local.shared(), view, patience));
         }
+
         self.view(consistency).await
     }
 
@@ -304,6 +310,7 @@ impl Raft {
             self.limits().check(&batch)?;
             return self.remote().see(store.apply(encode(&batch)).await);
         }
+
         let overdue = async {
             loop {
                 let _ = stores.wait_for(Option::is_some).await;
@@ -325,6 +332,7 @@ impl Raft {
         if self.progress().applied >= index {
             return Ok(());
         }
+
         let applied = async {
             loop {
                 let progressed = self.remote().progressed.notified();
@@ -342,9 +350,10 @@ impl Raft {
         if view.remote().is_none() {
             return Ok(self.driver.members.borrow().clone());
         }
+
         let record = view.get(MEMBERS_KEY).await?;
         record
-            .and_then(|it| Members::decode(it).ok())
+            .and_then(|record| Members::decode(record).ok())
             .ok_or(StoreError::ViewExpired)
     }
 
@@ -367,7 +376,7 @@ impl Raft {
         let point = view
             .read_one(POINT_KEY)
             .await?
-            .and_then(|it| decode_point(&it));
+            .and_then(|record| decode_point(&record));
         Ok((view, point.ok_or(StoreError::ViewExpired)?.index))
     }
 

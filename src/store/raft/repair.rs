@@ -93,6 +93,7 @@ pub(super) fn replay<S: Base>(
     if from.index > until || from.fit(log)? != Fit::Whole {
         return Err(NotReplayed::Gap);
     }
+
     let mut point = from.clone();
     while point.index < until {
         let entries = log.entries(point.index + 1, until + 1, REPLAY_BYTES)?;
@@ -101,6 +102,7 @@ pub(super) fn replay<S: Base>(
             ApplyFailure::State(error) => NotReplayed::State(error),
             ApplyFailure::Entry(error) => NotReplayed::Entry(error),
         })?;
+
         write(state, outcome.changes).map_err(NotReplayed::State)?;
         point = outcome.point;
     }

@@ -1,7 +1,8 @@
 //! The stores of a server's earlier members, in `replaced`, `replaced-1` and so on.
 //!
 //! A store is inspected only after it has been moved, and is deleted only if a newer one contains it.
-//! The file `HISTORY` in each store saves opening it again, and is empty if the member had no state.
+//! The file `HISTORY` in each store holds its history, so that the store need not be opened again.
+//! The file is empty if the member had no state.
 
 use super::history::{History, Relation};
 use super::{Facts, Raft, Stopped};
@@ -28,18 +29,21 @@ fn finish_moving_out(path: &Path) -> Result<(), StoreError> {
     let Some(moved) = aside::move_out(path)? else {
         return Ok(());
     };
+
     if Raft::is_member(&moved)
         && let Ok(Facts { history, .. }) = Stopped::facts(&moved)
     {
         let record = history.as_ref().map(History::record).unwrap_or_default();
         // Without the file, the store counts as one that nothing contains.
         let _ = lsm_tree::file::rewrite_atomic(&moved.join(HISTORY), &record);
+
         for older in aside::kept(path) {
             if is_contained(&older, &history.clone().unwrap_or_default()) {
                 aside::delete(path, &older)?;
             }
         }
     }
+
     aside::keep(path, &moved)
 }
 

@@ -62,6 +62,7 @@ impl Raft {
         let Ok(mut slot) = self.driver.staged.clone().try_lock_owned() else {
             return Ok(None);
         };
+
         let point = Point::of(message.get_snapshot());
         let state = match slot.take() {
             Some(state) if state.is_at(&point) => state,
@@ -89,8 +90,10 @@ impl Raft {
             state: stage.state.take().ok_or_else(lost)?,
             taken,
         };
+
         let returned = call(&self.driver.snapshots, arrived, response).await;
         stage.state = returned.ok_or_else(lost)?;
+
         // A stale snapshot would only waste disk space. Anything left after an error is removed at
         // the next start.
         let _ = crate::task::spawn_blocking(move || stage.discard()).await;

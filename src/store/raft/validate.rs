@@ -49,11 +49,12 @@ pub(super) fn check(message: &Message, own: &LocalState) -> Result<(), Refusal> 
     if message.to != own.id || message.from == own.id || message.from == 0 {
         return Err(Refusal::Misdirected);
     }
+
     match message.get_msg_type() {
         MessageType::MsgAppend => {
-            let follow = message.entries.iter().zip(message.index.wrapping_add(1)..);
+            let indexed = message.entries.iter().zip(message.index.wrapping_add(1)..);
             let mut term = message.log_term;
-            for (entry, index) in follow {
+            for (entry, index) in indexed {
                 if entry.index != index || entry.term < term || entry.term > message.term {
                     return Err(Refusal::Senseless);
                 }
