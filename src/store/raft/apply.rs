@@ -39,11 +39,13 @@ pub(super) fn evaluate<B: Base>(
 ) -> Result<Outcome, ApplyFailure<B::Error>> {
     let mut state = Overlay::new(base, LIMITS.batch_bytes);
     let mut point = point.clone();
-    let (mut responses, mut guards) = (Vec::new(), Vec::new());
+    let mut responses = Vec::new();
+    let mut guards = Vec::new();
 
     for entry in committed {
         debug_assert_eq!(entry.index, point.index + 1);
-        (point.index, point.term) = (entry.index, entry.term);
+        point.index = entry.index;
+        point.term = entry.term;
 
         let response = match entry.payload {
             Payload::Nothing => Ok(()),
@@ -51,8 +53,10 @@ pub(super) fn evaluate<B: Base>(
                 let batch = entry::decode(data, LIMITS.batch_bytes).map_err(ApplyFailure::Entry)?;
                 let has_guard = batch.guard.is_some();
                 let result = state.add(batch).map_err(ApplyFailure::State)?;
-                let has_held = result != Err(ApplyError::Conflict);
-                guards.extend(has_guard.then_some((entry.index, has_held)));
+                if has_guard {
+                    let has_held = result != Err(ApplyError::Conflict);
+                    guards.push((entry.index, has_held));
+                }
                 result
             }
             Payload::Members(Some(roles), context) => {
@@ -72,7 +76,9 @@ pub(super) fn evaluate<B: Base>(
             Payload::Members(None, _) => Err(ApplyError::Conflict),
         };
 
-        responses.extend(entry.token.map(|token| (token, response)));
+        if let Some(token) = entry.token {
+            responses.push((token, response));
+        }
     }
 
     Ok(Outcome {

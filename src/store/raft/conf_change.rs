@@ -312,10 +312,10 @@ impl Members {
     fn check_urls(&self, id: u64, urls: &[String]) -> Result<(), Refused> {
         let mut others = self.members.values().filter(|member| member.id != id);
         let is_taken = |member: &Member| urls.iter().any(|url| member.peer_urls.contains(url));
-        match others.any(is_taken) {
-            true => Err(Refused::UrlTaken),
-            false => Ok(()),
+        if others.any(is_taken) {
+            return Err(Refused::UrlTaken);
         }
+        Ok(())
     }
 
     /// Returns the number of voters that have ever started and the total number of voters,
@@ -329,9 +329,10 @@ impl Members {
 }
 
 fn role(member: &Member) -> ConfChangeType {
-    match member.is_learner {
-        true => ConfChangeType::AddLearnerNode,
-        false => ConfChangeType::AddNode,
+    if member.is_learner {
+        ConfChangeType::AddLearnerNode
+    } else {
+        ConfChangeType::AddNode
     }
 }
 

@@ -53,7 +53,9 @@ pub fn encode(batch: &Batch) -> Bytes {
         Some(Guard { key, expected }) => {
             out.put_u8(expected.as_ref().map_or(GUARD_ABSENT, |_| GUARD_VALUE));
             put_bytes(&mut out, key);
-            expected.iter().for_each(|value| put_bytes(&mut out, value));
+            if let Some(value) = expected {
+                put_bytes(&mut out, value);
+            }
         }
     }
 
@@ -98,7 +100,11 @@ fn find_shared_suffix<'a>(
 ) -> Option<(usize, usize)> {
     let end = &value[value.len().checked_sub(SHARED_BYTES_MIN)?..];
     let earlier = *ends.entry(end).or_insert(number);
-    let Op::Set(_, other) = ops.get(earlier).filter(|_| earlier < number)? else {
+    if earlier >= number {
+        return None;
+    }
+
+    let Op::Set(_, other) = ops.get(earlier)? else {
         return None;
     };
     Some((earlier, common_suffix_len(value, other)))
@@ -111,7 +117,8 @@ fn common_suffix_len(one: &[u8], other: &[u8]) -> usize {
     let blocks = blocks.zip(other.rchunks_exact(COMPARED_BYTES));
     let same = COMPARED_BYTES * blocks.take_while(is_same).count();
 
-    let (one, other) = (&one[..one.len() - same], &other[..other.len() - same]);
+    let one = &one[..one.len() - same];
+    let other = &other[..other.len() - same];
     let pairs = one.iter().rev().zip(other.iter().rev());
     same + pairs.take_while(|(one, other)| one == other).count()
 }
@@ -181,8 +188,11 @@ fn take_op(
         CLEAR => Op::Clear(take_bytes(entry)?),
         CLEAR_RANGE => Op::ClearRange(take_bytes(entry)?, take_bytes(entry)?),
         SET_SHARED => {
-            let (key, head) = (take_bytes(entry)?, take_bytes(entry)?);
-            let (earlier, length) = (take_number(entry)?, take_number(entry)?);
+            let key = take_bytes(entry)?;
+            let head = take_bytes(entry)?;
+            let earlier = take_number(entry)?;
+            let length = take_number(entry)?;
+
             let Some(Op::Set(_, value)) = before.get(earlier) else {
                 return Err(Malformed);
             };

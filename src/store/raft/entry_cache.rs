@@ -23,9 +23,9 @@ impl EntryCache {
         };
 
         let kept = self.position(first.index).unwrap_or(0);
-        self.entries
-            .drain(kept..)
-            .for_each(|entry| self.bytes -= size(&entry));
+        for entry in self.entries.drain(kept..) {
+            self.bytes -= size(&entry);
+        }
 
         for entry in entries {
             self.bytes += size(entry);
@@ -57,7 +57,8 @@ impl EntryCache {
     /// Returns the entries in `[low, high)` like [`Log::entries`](super::Log::entries), if all are
     /// cached.
     pub(super) fn entries(&self, low: u64, high: u64, bytes_max: u64) -> Option<Vec<Entry>> {
-        let (start, end) = (self.position(low)?, self.position(high)?);
+        let start = self.position(low)?;
+        let end = self.position(high)?;
 
         // Stop at the limit to avoid copying entries that would be dropped.
         let mut bytes = 0;

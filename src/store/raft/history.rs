@@ -69,8 +69,8 @@ impl Abandoned {
 
     /// Returns whether this includes all that a member has committed.
     pub(crate) fn covers(&self, generation: u64, member: u64, committed: u64) -> bool {
-        self.generation == generation
-            && (self.index == Self::WHOLE || self.member == member && committed <= self.index)
+        let is_covered_entry = self.member == member && committed <= self.index;
+        self.generation == generation && (self.index == Self::WHOLE || is_covered_entry)
     }
 }
 
@@ -110,10 +110,13 @@ impl Generation {
     /// generation `owner` at the time `written_ms`. An ancestor that has outlived this generation's
     /// start is still in use, or has writes that this one lacks.
     pub(crate) fn may_continue(&self, owner: u64, written_ms: i64) -> bool {
+        if owner == self.id {
+            return true;
+        }
+
         let mut inherited = self.ancestors.iter().rev().take(self.inherited as usize);
-        owner == self.id
-            || inherited.any(|ancestor| *ancestor == owner)
-                && written_ms <= self.started_ms + CLOCK_ERROR_MS
+        let is_heir = inherited.any(|ancestor| *ancestor == owner);
+        is_heir && written_ms <= self.started_ms + CLOCK_ERROR_MS
     }
 }
 
@@ -199,11 +202,10 @@ impl History {
             Some(last) if last.mark == NO_BATCH && self.committed < index => last.mark = UNKNOWN,
             Some(_) => {}
             None => {
-                let (first, mark) = (index, UNKNOWN);
                 self.terms = vec![Term {
                     number,
-                    first,
-                    mark,
+                    first: index,
+                    mark: UNKNOWN,
                 }];
             }
         }
@@ -254,9 +256,10 @@ impl History {
             return Relation::Forked;
         }
 
-        let (longer, shorter, agreement) = match self.committed >= other.committed {
-            true => (self, other, Relation::Contains),
-            false => (other, self, Relation::Behind),
+        let (longer, shorter, agreement) = if self.committed >= other.committed {
+            (self, other, Relation::Contains)
+        } else {
+            (other, self, Relation::Behind)
         };
 
         let shared = (longer.terms.iter().rev()).skip_while(|term| term.first > shorter.committed);
@@ -266,9 +269,10 @@ impl History {
         }
 
         // The last term does not suffice: two forks can each begin that term at the same index.
-        match pairs.all(|(of_longer, of_shorter)| of_longer.begins_like(of_shorter)) {
-            true => agreement,
-            false => Relation::Forked,
+        if pairs.all(|(of_longer, of_shorter)| of_longer.begins_like(of_shorter)) {
+            agreement
+        } else {
+            Relation::Forked
         }
     }
 }

@@ -83,8 +83,8 @@ impl Liveness {
 
 /// Overwrites the file without a sync, so a power loss can leave an earlier time.
 pub(crate) fn save_served(directory: &Path, time_ms: i64) -> io::Result<()> {
-    let (path, mut options) = (directory.join(LOG).join(SERVED), File::options());
-    let mut file = options
+    let path = directory.join(LOG).join(SERVED);
+    let mut file = File::options()
         .write(true)
         .create(true)
         .truncate(false)

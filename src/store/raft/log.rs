@@ -74,10 +74,10 @@ pub(super) struct LogStorage<L> {
 
 fn failed(error: LogError) -> raft::Error {
     // raft-rs panics on any other error, even if it only wants to send an entry to a follower.
-    raft::Error::Store(match error.0.is::<Recorded>() {
-        true => StorageError::Compacted,
-        false => StorageError::Other(error.0),
-    })
+    if error.0.is::<Recorded>() {
+        return raft::Error::Store(StorageError::Compacted);
+    }
+    raft::Error::Store(StorageError::Other(error.0))
 }
 
 impl<L: Log> Storage for LogStorage<L> {
@@ -112,14 +112,16 @@ impl<L: Log> Storage for LogStorage<L> {
 
     fn term(&self, index: u64) -> raft::Result<u64> {
         let (cut, cut_term) = self.log.cut();
-        match index {
-            _ if index < cut => Err(raft::Error::Store(StorageError::Compacted)),
-            _ if index == cut => Ok(cut_term),
-            _ if index > self.log.last_index() => {
-                Err(raft::Error::Store(StorageError::Unavailable))
-            }
-            _ => self.log.term(index).map_err(failed),
+        if index < cut {
+            return Err(raft::Error::Store(StorageError::Compacted));
         }
+        if index == cut {
+            return Ok(cut_term);
+        }
+        if index > self.log.last_index() {
+            return Err(raft::Error::Store(StorageError::Unavailable));
+        }
+        self.log.term(index).map_err(failed)
     }
 
     fn first_index(&self) -> raft::Result<u64> {

@@ -76,7 +76,8 @@ impl Members {
 
     /// Returns whether the predicate holds for a quorum of voters.
     pub(super) fn have_quorum(&self, predicate: impl Fn(u64) -> bool) -> bool {
-        let (mut all, mut agreeing) = (0, 0);
+        let mut all = 0;
+        let mut agreeing = 0;
         for voter in self.voters() {
             all += 1;
             agreeing += usize::from(predicate(voter.id));
@@ -124,14 +125,12 @@ pub fn member_id(peer_urls: &[String], cluster_token: &str, added: Option<u64>) 
     let mut urls = peer_urls.to_vec();
     urls.sort_unstable();
     let added = added.map(|seconds| seconds.to_string());
-    hash(
-        format!(
-            "{}{cluster_token}{}",
-            urls.concat(),
-            added.unwrap_or_default()
-        )
-        .as_bytes(),
-    )
+    let text = format!(
+        "{}{cluster_token}{}",
+        urls.concat(),
+        added.unwrap_or_default()
+    );
+    hash(text.as_bytes())
 }
 
 /// Computes the cluster ID from the IDs of the initial members, as etcd does.

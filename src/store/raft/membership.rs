@@ -137,9 +137,12 @@ impl Raft {
         self.call_driver(DriverRequest::Transfer(to, reason, reply), response)
             .await?;
 
-        let is_leading = |now: &Leadership| match to == self.id {
-            true => now.is_leader,
-            false => now.leader == Some(to),
+        let is_leading = |now: &Leadership| {
+            if to == self.id {
+                now.is_leader
+            } else {
+                now.leader == Some(to)
+            }
         };
         // The wait outlasts the driver's attempt. Otherwise the leadership could still move after
         // this function has reported that the transfer failed.
@@ -152,8 +155,8 @@ impl Raft {
     pub(crate) async fn transfer_to_healthy(&self, preferred: u64) -> Result<bool, Arc<str>> {
         let (reply, response) = oneshot::channel();
         let request = DriverRequest::Successor(preferred, reply);
-        self.transfer_for(self.call_driver(request, response).await?, Reason::Leaving)
-            .await
+        let successor = self.call_driver(request, response).await?;
+        self.transfer_for(successor, Reason::Leaving).await
     }
 
     /// Records the last round trip to a member, or that it is unknown.

@@ -37,7 +37,8 @@ pub(super) trait Host {
 /// Acts on the writes that have become durable, and then on the next `Ready`. Returns whether there
 /// was one.
 pub(super) fn advance<H: Host>(host: &mut H) -> Result<bool, H::Error> {
-    let (durable, now) = (host.durable()?, host.now());
+    let durable = host.durable()?;
+    let now = host.now();
     let released = host.node().persisted(durable);
     host.send(released)?;
 

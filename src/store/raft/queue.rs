@@ -16,14 +16,12 @@ pub fn message_queue(messages_max: usize) -> (MessageSender, MessageReceiver) {
     let (messages, waiting) = mpsc::channel(messages_max);
     let bytes_max = (memory_limit_bytes() / 16).clamp(BYTES_MIN, BYTES_MAX);
     let capacity = Arc::new(Semaphore::new(bytes_max));
-    (
-        MessageSender {
-            messages,
-            capacity,
-            bytes_max,
-        },
-        MessageReceiver(waiting),
-    )
+    let sender = MessageSender {
+        messages,
+        capacity,
+        bytes_max,
+    };
+    (sender, MessageReceiver(waiting))
 }
 
 /// A queued message and the permit for its bytes.

@@ -93,7 +93,8 @@ impl Reads {
             Some(last) => {
                 let may_overlap =
                     self.now >= last.started + OVERLAP_AFTER && self.rounds.len() < ROUNDS_MAX;
-                last.ticks >= READ_RETRY_TICKS || may_overlap && !self.waiting.is_empty()
+                let is_overdue = last.ticks >= READ_RETRY_TICKS;
+                is_overdue || (may_overlap && !self.waiting.is_empty())
             }
             None => !self.waiting.is_empty(),
         };

@@ -189,11 +189,13 @@ impl Raft {
 
     /// Opens a view of what this member has applied.
     pub(super) fn own_view(&self) -> Result<LocalView, StoreError> {
-        Ok(self.local.view()?.waiting(match self.replica {
+        let view = self.local.view()?;
+        let waiting = match self.replica {
             _ if !self.has_other_members() => Waiting::Blocks,
             Replica::Own | Replica::Lasting => Waiting::Suspends,
             _ => Waiting::Expires,
-        }))
+        };
+        Ok(view.waiting(waiting))
     }
 
     pub(crate) fn uses_remote(&self) -> bool {
