@@ -91,6 +91,7 @@ impl CatchUpQueue {
         if is_sweep && self.waiting.range(self.sweep.clone()).next().is_none() {
             self.sweep = 0..last + 1;
         }
+
         let start = match is_sweep {
             true => self.sweep.start,
             false => last + 1 - page,
@@ -102,6 +103,7 @@ impl CatchUpQueue {
             self.sweep.start = from + 1;
             self.is_sweeping = true;
         }
+
         let end = from.saturating_add(page);
         let mut watchers = Vec::new();
         while watchers.len() < COHORT_WATCHERS
@@ -116,12 +118,14 @@ impl CatchUpQueue {
             }
             watchers.append(&mut here);
         }
+
         let (watchers, others): (Vec<_>, Vec<_>) = watchers
             .into_iter()
             .partition(|watcher| watcher.was_synced == was_synced);
         for watcher in others {
             self.push(watcher);
         }
+
         let further = self.waiting.range(end..).next();
         let span = Span {
             from,
@@ -196,15 +200,16 @@ impl Cohort {
             }
             Source::Store => {
                 let _permit = memory.page_permit().await;
-                let (count, watchers) = (self.watchers.len(), &mut self.watchers);
+                let (count_before, watchers) = (self.watchers.len(), &mut self.watchers);
                 let on_large = |keys: &[Bytes], next| passed(take_unaffected(watchers, keys, next));
                 let page = self.history.page(&self.span, &self.groups, on_large).await;
-                if self.watchers.len() < count {
+                if self.watchers.len() < count_before {
                     self = Self::new(self.watchers, self.history, self.span, self.is_sweep);
                 }
                 page
             }
         };
+
         match commits {
             Ok(Page::Commits {
                 commits,
@@ -294,6 +299,7 @@ impl Cohort {
                 batch.push((commit.revision, events));
             }
         }
+
         let mut refused = HashSet::new();
         for (group, batch) in batches {
             if let Some((_, members)) = self.groups.group(group) {
@@ -301,6 +307,7 @@ impl Cohort {
                 refused.extend(self.enqueue(members, |cursor| delivery(&batch, cursor, next)));
             }
         }
+
         self.outcomes(next, compacted, &refused)
     }
 
@@ -313,7 +320,11 @@ impl Cohort {
         let (mut compacted, mut refused) = (HashSet::new(), HashSet::new());
         let revision = oversized.revision();
         for (group, events) in events {
-            let members = self.groups.group(group).into_iter().flat_map(|(_, it)| it);
+            let members = self
+                .groups
+                .group(group)
+                .into_iter()
+                .flat_map(|(_, members)| members);
             let members = members.filter(|index| self.watchers[**index].cursor <= revision);
             if events.is_incomplete {
                 compacted.extend(members);
@@ -322,6 +333,7 @@ impl Cohort {
                 refused.extend(self.enqueue(members, |_| delivery.clone()));
             }
         }
+
         let oldest = (!compacted.is_empty()).then(|| oversized.compacted());
         (self.outcomes(revision + 1, &compacted, &refused), oldest)
     }
@@ -359,6 +371,7 @@ impl Cohort {
             let key = (unsynced.cursor, unsynced.stream);
             alike.entry(key).or_default().push(*index);
         }
+
         let mut refused = Vec::new();
         let mut shared = None::<(i64, Arc<Delivery>)>;
         for ((cursor, _), indices) in alike {
@@ -367,6 +380,7 @@ impl Cohort {
                 _ => delivery_from(cursor),
             };
             shared = Some((cursor, delivery.clone()));
+
             let watchers: Vec<_> = indices.iter().map(|index| &self.watchers[*index]).collect();
             let open = watchers
                 .iter()
@@ -392,6 +406,7 @@ fn take_unaffected(
         let first = keys.get(keys.partition_point(|key| key < range.start()));
         watcher.cursor >= next || !first.is_some_and(|key| range.contains(key))
     };
+
     let mut unaffected = Vec::from_iter(watchers.extract_if(.., is_unaffected));
     for watcher in &mut unaffected {
         watcher.cursor = watcher.cursor.max(next);

@@ -41,7 +41,7 @@ pub(super) struct Dispatcher {
     future: BTreeMap<i64, BTreeSet<(StreamId, i64)>>,
     /// Unsynced watchers whose outboxes have space.
     behind: CatchUpQueue,
-    /// Those of them that get whole pages, and go first, although memory is tight.
+    /// The unsynced watchers of fast clients while memory is tight. They still get whole pages.
     preferred: CatchUpQueue,
     catch_ups: usize,
     progress: progress::Progress,
@@ -161,8 +161,10 @@ impl Dispatcher {
                     }
                 }
             }
+
             self.catch_up();
             progress_due = self.send_progress();
+
             // Yield so that a busy writer cannot starve the stream tasks on this worker thread.
             if !inbox.is_empty() {
                 tokio::task::yield_now().await;
@@ -203,6 +205,7 @@ impl Dispatcher {
             state.batch.sequence > self.state.batch.sequence,
             "states must arrive in commit order"
         );
+
         if state.compacted.saturating_sub(self.state.revision) >= JUMP_MIN {
             self.cancel_before(state.compacted);
         }
@@ -220,10 +223,12 @@ impl Dispatcher {
         if revision <= self.state.revision {
             return;
         }
+
         let missed = self.state.revision + 1;
         self.state = *state;
         self.forget_recent();
-        let mut left = Vec::new();
+
+        let mut unsynced = Vec::new();
         for (stream, entry) in &self.streams {
             for (watch_id, watcher) in &entry.watchers {
                 let from = match watcher.phase {
@@ -231,12 +236,13 @@ impl Dispatcher {
                     Phase::Future if watcher.start_revision <= revision => watcher.start_revision,
                     _ => continue,
                 };
-                left.push((*stream, *watch_id, from));
+                unsynced.push((*stream, *watch_id, from));
             }
         }
+
         self.live = Groups::default();
         self.future = self.future.split_off(&(revision + 1));
-        for (stream, watch_id, from) in left {
+        for (stream, watch_id, from) in unsynced {
             // A standby can skip fewer revisions than `JUMP_MIN`. A watcher that was waiting for a
             // skipped revision has seen a history that was lost.
             let may_be_skipped = state.may_be_standby() && missed < from && from < state.compacted;
@@ -273,7 +279,9 @@ impl Dispatcher {
             self.state.revision + 1,
             "live watchers must get each revision once and in order"
         );
+
         self.start_future(revision);
+
         let mut refused = Vec::new();
         for (group, events) in self.live.pick(&commit) {
             let Some((selector, members)) = self.live.group(group) else {
@@ -287,8 +295,10 @@ impl Dispatcher {
                 }
             }
         }
+
         self.state.revision = revision;
         self.recent.push(commit);
+
         for (selector, stream) in refused {
             for watch_id in self.detach_all(&selector, stream).iter() {
                 self.fall_behind(stream, *watch_id, revision, true);
@@ -344,6 +354,7 @@ impl Dispatcher {
         let Some(entry) = self.streams.get(&stream) else {
             return;
         };
+
         match request {
             Request::Create {
                 watch_id,
@@ -387,6 +398,7 @@ impl Dispatcher {
         if watcher.selector.prev_kv && (1..=self.partial_until).contains(&start_revision) {
             self.forget_recent();
         }
+
         let revision = self.state.revision;
         let Some(entry) = self.streams.get_mut(&stream) else {
             return;
@@ -399,11 +411,13 @@ impl Dispatcher {
                 ..WatchResponse::default()
             },
         );
+
         debug_assert!(
             !entry.watchers.contains_key(&watch_id),
             "the stream must reject a duplicate watch ID"
         );
         entry.watchers.insert(watch_id, watcher);
+
         if start_revision == 0 || start_revision == revision + 1 {
             self.attach(stream, watch_id);
         } else if start_revision > revision {
@@ -421,6 +435,7 @@ impl Dispatcher {
         let Some(watcher) = entry.watchers.remove(&watch_id) else {
             return;
         };
+
         self.progress.watchers_changed(stream, &entry.requests);
         self.inbox.forget(&watcher.selector);
         let outbox = entry.outbox.clone();
@@ -430,6 +445,7 @@ impl Dispatcher {
             Phase::Behind(open) => open.store(false, Ordering::Release),
             Phase::Compacted => {}
         }
+
         outbox.push_control(
             self.state.revision,
             WatchResponse {
@@ -446,6 +462,7 @@ impl Dispatcher {
         };
         entry.outbox.end(Error::WatchCanceled);
         self.progress.forget(stream);
+
         for (watch_id, watcher) in entry.watchers {
             self.inbox.forget(&watcher.selector);
             match watcher.phase {
@@ -478,8 +495,10 @@ impl Dispatcher {
             matches!(watcher.phase, Phase::Future | Phase::Behind(_)),
             "a watcher that is live or canceled must not be attached"
         );
+
         watcher.phase = Phase::Live;
         self.progress.watchers_changed(stream, &entry.requests);
+
         let members = self.live.members_of(&watcher.selector);
         let member = members.entry(stream).or_insert_with(|| Member {
             outbox: entry.outbox.clone(),

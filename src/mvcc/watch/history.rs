@@ -143,6 +143,7 @@ fn first_changes(page: &[Found]) -> HashMap<(i64, &Bytes), &Found> {
     if !page.iter().any(is_again) {
         return HashMap::new();
     }
+
     // Iterate in reverse so that a key's first change overwrites its later ones.
     let changes = page.iter().rev();
     changes
@@ -185,6 +186,7 @@ impl History {
                 };
                 reader.page(groups, &mut on_large).await
             };
+
             match read.await {
                 Err(Error::Store(StoreError::ViewExpired)) => {}
                 // The view is older than the hub's published state, so retry with a current one.
@@ -226,13 +228,15 @@ impl Reader<'_> {
                 });
             }
         }
+
         let (found, mut next) = self.scan(groups).await?;
         let last = found.get(LARGE_CHANGES - 1);
-        if last.is_some_and(|it| it.revision.main == found[0].revision.main) {
-            let mut keys = Vec::from_iter(found.iter().map(|it| it.change.key.clone()));
+        if last.is_some_and(|one| one.revision.main == found[0].revision.main) {
+            let mut keys = Vec::from_iter(found.iter().map(|one| one.change.key.clone()));
             keys.sort_unstable();
             on_large(&keys, next);
         }
+
         let before = self.page_previous_versions(&found).await?;
         if let Some(beyond) = found.get(before.len()) {
             next = beyond.revision.main;
@@ -240,6 +244,7 @@ impl Reader<'_> {
                 return Ok(Page::Oversized(Oversized::new(self, next)));
             }
         }
+
         let (mut commits, mut incomplete) = (Vec::new(), Vec::new());
         let changes: Vec<_> = found.into_iter().zip(before).collect();
         let mut rest = &changes[..];
@@ -254,6 +259,7 @@ impl Reader<'_> {
                 add(&mut commits, found.revision.main, event);
             }
         }
+
         Ok(Page::Commits {
             commits,
             next,
@@ -277,6 +283,7 @@ impl Reader<'_> {
         let (mut read_bytes, mut revision_bytes, mut matched) = (0, 0u64, HashSet::new());
         let mut last_scanned = span.from;
         let begin = Instant::now();
+
         while start < end {
             let page = self.view.scan(&start, &end, SCAN_LIMIT, Direction::Forward);
             let page = match page.await {
@@ -289,35 +296,41 @@ impl Reader<'_> {
                 page => page?,
             };
             has_read = true;
+
             for (key, record) in &page.items {
                 let revision = layout.history_revision(key)?;
-                let full = revisions >= span.page_revisions
+                let is_full = revisions >= span.page_revisions
                     || bytes >= span.page_bytes as u64
                     || found.len() - revision_start >= LARGE_CHANGES
                     || records >= PAGE_RECORDS
                     || read_bytes >= PAGE_READ_BYTES;
-                if full && revision.main != last_scanned {
+                if is_full && revision.main != last_scanned {
                     return Ok((found, revision.main));
                 }
+
                 last_scanned = revision.main;
                 records += 1;
                 read_bytes += record.len();
+
                 let change = Change::decode(revision, record.clone())?;
                 if let Some(wanted) = groups.wanted(&change.key, change.put.is_some()) {
                     let put_bytes = change.put.as_ref().map_or(0, value_bytes);
                     bytes = bytes.saturating_add(put_bytes);
                     bytes = bytes.saturating_add(change.key.len() as u64);
+
                     let same = |found: &Found| found.revision.main == revision.main;
                     if !found.last().is_some_and(same) {
                         (revisions, revision_start, revision_bytes) =
                             (revisions + 1, found.len(), 0);
                     }
+
                     if found.len() - revision_start >= LARGE_CHANGES
                         && revision_bytes > span.revision_bytes as u64
                         && !groups.add_matching(&change.key, &mut matched)
                     {
                         continue;
                     }
+
                     let change = change.detached();
                     let one = Found {
                         revision,
@@ -326,12 +339,14 @@ impl Reader<'_> {
                     };
                     revision_bytes = revision_bytes.saturating_add(one.memory_bytes());
                     found.push(one);
+
                     if revision_start > 0 && found.len() - revision_start >= LARGE_CHANGES {
                         found.truncate(revision_start);
                         return Ok((found, revision.main));
                     }
                 }
             }
+
             match page.items.last() {
                 Some((key, _)) if page.more => start = successor(key),
                 _ => break,
@@ -362,6 +377,7 @@ impl Reader<'_> {
             let alike = rest.iter().take(REVISION_LOADS_AT_ONCE);
             let alike = alike.take_while(|one| one.revision.main == main).count();
             let batch = &rest[..alike.max(LOADS_AT_ONCE).min(rest.len())];
+
             let before = self.previous_versions(Some(&first_changes), batch).await?;
             for (one, before) in batch.iter().zip(before) {
                 let revision = one.revision.main;
@@ -371,11 +387,13 @@ impl Reader<'_> {
                 if std::mem::replace(&mut last, revision) != revision {
                     (revision_start, revision_bytes) = (all.len(), 0);
                 }
+
                 let before_bytes = before.0.as_ref().map_or(0, value_bytes);
                 bytes = bytes.saturating_add(before_bytes);
                 revision_bytes = revision_bytes
                     .saturating_add(one.memory_bytes())
                     .saturating_add(before_bytes);
+
                 // A single event cannot be divided.
                 if revision_bytes > span.revision_bytes as u64 && all.len() > revision_start {
                     all.truncate(revision_start);
@@ -383,6 +401,7 @@ impl Reader<'_> {
                 }
                 all.push(before);
             }
+
             if batch.iter().any(|one| one.wanted.prev_kv) {
                 // Give priority to other tasks on this thread.
                 tokio::task::yield_now().await;
@@ -412,6 +431,7 @@ impl Reader<'_> {
             let replaced = change.replaced.filter(|_| is_wanted);
             chains.extend(replaced.map(|version| (index, version.revision)));
         }
+
         while !chains.is_empty() {
             let keys = chains.iter().map(|(_, at)| layout.history(*at));
             let keys: Vec<_> = keys.collect();
@@ -422,6 +442,7 @@ impl Reader<'_> {
                 }
                 records => records?,
             };
+
             let mut further = Vec::new();
             for ((index, at), record) in chains.into_iter().zip(records) {
                 let (main, key) = (batch[index].revision.main, &batch[index].change.key);
@@ -429,11 +450,13 @@ impl Reader<'_> {
                     before[index] = (None, main <= state.compacted);
                     continue;
                 };
+
                 let change = Change::decode(at, record)?;
                 if at.main != main || change.put.is_none() {
                     before[index] = (change.detached().put, false);
                     continue;
                 }
+
                 // The transaction replaced its own write, so step back further. If it deleted the
                 // key earlier, the version is the one that this deletion replaced.
                 let replaced = match (change.replaced, first_changes) {
@@ -441,8 +464,8 @@ impl Reader<'_> {
                     (None, Some(first_changes)) => {
                         let first = first_changes.get(&(main, key));
                         first
-                            .filter(|it| it.revision < at)
-                            .and_then(|it| it.change.replaced)
+                            .filter(|first| first.revision < at)
+                            .and_then(|first| first.change.replaced)
                     }
                     (None, None) => self.first_replaced(key, main).await?,
                 };
@@ -464,6 +487,7 @@ impl Reader<'_> {
         {
             return Err(StoreError::ViewExpired.into());
         }
+
         (self.view, self.is_renewed) = (view, true);
         Ok(())
     }
@@ -485,12 +509,14 @@ impl Reader<'_> {
             bytes += found.change.key.len() as u64;
             count += 1;
         }
+
         let layout = &self.history.layout;
         let mut read = blob::read_all(&self.view, layout, &mut values).await;
         if matches!(read, Err(Error::Store(StoreError::ViewExpired))) {
             self.renew_view().await?;
             read = blob::read_all(&self.view, layout, &mut values).await;
         }
+
         let may_be_deleted = self.is_renewed && self.span.from <= self.state.compacted;
         let mut values = match read {
             // Restart the page to find the watchers that need a blob that compaction has deleted.
@@ -499,6 +525,7 @@ impl Reader<'_> {
             }
             values => values?.into_iter(),
         };
+
         let event = |(found, (before, _)): &(Found, Previous)| {
             let key = &found.change.key;
             let mut key_value = |version: &Current| {

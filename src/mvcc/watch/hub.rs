@@ -74,7 +74,8 @@ pub(super) struct Limits {
     pub attach_events: usize,
     pub page_revisions: usize,
     pub page_bytes: usize,
-    /// The memory limit lowers this.
+    /// A revision whose events take more memory than this is read in pieces. The server's memory
+    /// limit can lower it.
     pub revision_bytes: usize,
 }
 
@@ -139,6 +140,7 @@ impl Hub {
             memory: resources.memory.clone(),
         });
         crate::task::spawn(Dispatcher::new(inbox.clone(), state, limits, resources.clone()).run());
+
         Self {
             inbox,
             published: watch::Sender::new(state),
@@ -170,6 +172,7 @@ impl Hub {
             if state.batch.sequence <= last.batch.sequence {
                 return false;
             }
+
             let is_complete =
                 self.is_watched() && is_contiguous(last.revision, &commits, state.revision);
             match &self.history {
@@ -182,11 +185,13 @@ impl Hub {
                 }
                 _ => self.inbox.push_published(state, Vec::new()),
             }
+
             // Check again, because a stream may have been opened and registered since the first
             // check.
             if self.is_watched() {
                 self.inbox.ready.notify_one();
             }
+
             self.newest.store(Arc::new(state));
             self.compacted.send_if_modified(|last| {
                 std::mem::replace(last, state.compacted) != state.compacted
@@ -235,6 +240,7 @@ impl Hub {
             self.limits.outbox_bytes,
             &self.resources.memory,
         ));
+
         self.streams.fetch_add(1, Ordering::AcqRel);
         self.inbox.push(Message::Open {
             stream,
@@ -364,8 +370,8 @@ pub(super) enum Message {
         permit: OwnedSemaphorePermit,
     },
     Drained(StreamId),
-    /// Watchers that return apart from their catch-up read, because they needed nothing from it or
-    /// have waited for memory.
+    /// Watchers that return separately from the rest of their cohort, because they needed nothing
+    /// from its read or have waited for memory.
     Passed(Vec<UnsyncedWatcher>),
     Stepped {
         watchers: Vec<(UnsyncedWatcher, Outcome)>,
@@ -393,7 +399,7 @@ struct Queue {
     messages: VecDeque<Message>,
     commits: usize,
     bytes: usize,
-    /// It includes each watcher from the moment at which its creation is queued.
+    /// The watchers that want previous versions. Each counts from when its creation is queued.
     demand: Demand,
     /// The error that closed the inbox.
     closed: Option<Error>,
@@ -414,11 +420,13 @@ impl Inbox {
             }
             return;
         }
+
         if let Message::Request { request, .. } = &message
             && let Request::Create { selector, .. } = request
         {
             queue.demand.add(selector);
         }
+
         queue.messages.push_back(message);
         drop(queue);
         self.ready.notify_one();
@@ -436,8 +444,9 @@ impl Inbox {
         if queue.closed.is_some() {
             return;
         }
-        let full = queue.is_full(&self.memory);
-        if full {
+
+        let is_full = queue.is_full(&self.memory);
+        if is_full {
             commits.clear();
         }
         match queue.messages.back_mut() {
@@ -447,7 +456,7 @@ impl Inbox {
                 commits: none,
             }) if none.is_empty() && commits.is_empty() => *last = state,
             _ => {
-                if !full {
+                if !is_full {
                     queue.commits += commits.len();
                     queue.bytes += bytes;
                 }
@@ -472,10 +481,16 @@ impl Inbox {
             drop(queue);
             return self.push_published(state, Vec::new());
         }
+
         queue.commits += commits.len();
         let unwanted = missing.extract_if(.., |(key, _)| !queue.demand.covers(key));
         let is_partial = unwanted.count() > 0;
-        queue.bytes += bytes + missing.iter().map(|(_, it)| it.bytes()).sum::<usize>();
+        queue.bytes += bytes
+            + missing
+                .iter()
+                .map(|(_, previous)| previous.bytes())
+                .sum::<usize>();
+
         let commits = complete(commits, missing);
         queue.messages.push_back(Message::Completing {
             state,

@@ -206,6 +206,7 @@ fn stab<T>(tree: &Tree<T>, key: &[u8], visit: &mut impl FnMut(&T)) {
     if !node.furthest.is_after(key) {
         return;
     }
+
     stab(&node.left, key, visit);
     if node.start.as_ref() <= key {
         if node.end.is_after(key) {

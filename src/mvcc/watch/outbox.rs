@@ -198,6 +198,7 @@ impl Outbox {
             inner.refused = true;
             return false;
         }
+
         let watch_ids = watch_ids();
         if !watch_ids.is_empty() && inner.end.is_none() {
             let bytes = inner.bytes + delivery.bytes;
@@ -236,6 +237,7 @@ impl Outbox {
         if watch_ids.is_empty() {
             return;
         }
+
         let item = Item::Events {
             watch_ids: Arc::new(watch_ids),
             delivery: Arc::new(Delivery::new(revision, Vec::new())),
@@ -287,7 +289,9 @@ impl Outbox {
     pub fn has_stored(&self, revision: i64) -> bool {
         let inner = self.inner.lock();
         let queued = inner.items.iter().filter_map(Item::stored_revision);
-        queued.chain(inner.sending_stored).any(|it| it <= revision)
+        queued
+            .chain(inner.sending_stored)
+            .any(|stored| stored <= revision)
     }
 
     /// Reads a piece of an oversized revision. The time for that does not count against the client.
@@ -323,6 +327,7 @@ impl Outbox {
         if let Some(error) = &inner.end {
             return Some(Popped::End(error.clone()));
         }
+
         inner.speed.returned();
         inner.sending_stored = inner.items.front().and_then(Item::stored_revision);
         let item = inner.items.pop_front()?;
@@ -336,10 +341,12 @@ impl Outbox {
             let events = inner.events - watch_ids.len() * delivery.events.len();
             inner.set_sizes(bytes, events);
         }
+
         debug_assert!(
             !inner.items.is_empty() || (inner.bytes == 0 && inner.events == 0),
             "an empty outbox must count no events, or its watchers could stay parked"
         );
+
         let drained = inner.refused && self.is_low(&inner);
         if drained {
             inner.refused = false;

@@ -46,6 +46,7 @@ impl Previous {
             },
             Self::Stored(revision, _) => revision.main,
         };
+
         missing.push((key.clone(), self));
         KeyValue {
             key: key.clone(),
@@ -102,18 +103,19 @@ pub(super) fn complete(
     if missing.iter().all(|(_, it)| is_held(it)) {
         return fill(None, layout, commits, missing, bytes_max).boxed();
     }
+
     let store = history.store.clone();
     let opening = async move { store.view(Consistency::Serializable).await };
     let mut view = Box::pin(maybe_done(opening));
-    // A local store opens the view at once, before a compaction can delete the values. Servers that
-    // share a store delay such deletions.
+    // Poll once, so that a local store opens the view now, before a compaction can delete the
+    // values. Servers that share a store delay such deletions instead.
     let _ = view.as_mut().now_or_never();
     let read = async move {
         view.as_mut().await;
         let view = view.as_mut().take_output().ok_or(Error::Stopped)??;
         fill(Some(view), layout, commits, missing, bytes_max).await
     };
-    // A task that blocks in a read cannot time itself out.
+    // A task that blocks in a read cannot time itself out, so the timeout is outside of that task.
     let read = timeout(READ_TIMEOUT, resources.disk.run(read));
     async { read.await.unwrap_or(Err(Error::Timeout)) }.boxed()
 }
@@ -133,6 +135,7 @@ async fn fill(
             Previous::Stored(revision, _) => stored.push((key, revision)),
         }
     }
+
     if let Some(view) = view.as_ref().filter(|_| !stored.is_empty()) {
         let keys = Vec::from_iter(stored.iter().map(|(_, at)| layout.history(*at)));
         for ((key, at), record) in stored.into_iter().zip(view.get_many(&keys).await?) {
@@ -140,10 +143,12 @@ async fn fill(
             versions.push((key, change.put.ok_or_else(lookup::missing_change)?));
         }
     }
-    let mut values = Vec::from_iter(versions.iter().map(|(_, it)| it.value.clone()));
+
+    let mut values = Vec::from_iter(versions.iter().map(|(_, version)| version.value.clone()));
     if values.iter().map(Value::len_bytes).sum::<u64>() > bytes_max as u64 {
         return Err(Error::MemoryLimit);
     }
+
     let values = match &view {
         Some(view) => blob::read_all(view, &layout, &mut values).await?,
         None => values
@@ -151,11 +156,13 @@ async fn fill(
             .filter_map(Value::expanded)
             .collect::<Result<_>>()?,
     };
+
     let mut complete = HashMap::default();
     for ((key, version), value) in versions.into_iter().zip(values) {
         let whole = version.to_key_value(key.clone(), value);
         complete.insert((key, version.mod_revision), whole);
     }
+
     let events = commits.iter_mut().flat_map(|commit| &mut commit.events);
     for previous in events.filter_map(|event| event.prev_kv.as_mut()) {
         if let Some(whole) = complete.get(&(previous.key.clone(), previous.mod_revision)) {

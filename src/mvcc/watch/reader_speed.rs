@@ -9,7 +9,8 @@ const STALL: Duration = Duration::from_secs(1);
 const STOP: Duration = Duration::from_secs(3);
 /// How long a client counts as slow after a stall, unless it proves to be fast.
 const SLOW_FOR: Duration = Duration::from_secs(60);
-/// A client is fast after this much without a stall. Buffers can take less for a slow client.
+/// A client is fast once it has taken this many responses and bytes without a stall. Less proves
+/// nothing, because buffers can absorb it on behalf of a slow client.
 const FAST_RESPONSES: usize = 8;
 const FAST_BYTES: usize = 1 << 20;
 

@@ -136,6 +136,7 @@ impl<M: Default> Groups<M> {
                 .get(id)
                 .is_some_and(|group| group.selector == *selector)
         });
+
         let id = known.unwrap_or_else(|| {
             self.next_id += 1;
             here.push(self.next_id);
@@ -155,6 +156,7 @@ impl<M> Groups<M> {
         let Some(here) = self.index.get_mut(&selector.range) else {
             return;
         };
+
         let groups = &mut self.groups;
         here.retain(|id| match groups.get(id) {
             Some(group) if group.selector != *selector => true,

@@ -47,6 +47,7 @@ pub(crate) fn serve_within(
     let Some(memory) = context.reserve(STREAM_BYTES) else {
         return stream::iter([Err(Error::TooManyRequests)]).left_stream();
     };
+
     let mut session = Session::new(context, Box::pin(requests), memory);
     session.account = account;
     let outputs = stream::unfold(session, |mut session| async move {
@@ -129,6 +130,7 @@ impl Session {
             if self.ended {
                 return None;
             }
+
             if let Some(fragment) = self.fragments.pop_front() {
                 return Some(Ok(WatchPiece::Whole(WatchOutput::Own(fragment))));
             }
@@ -144,9 +146,10 @@ impl Session {
                     None => continue,
                 }
             }
+
             // Stop reading requests from a client that is not reading responses, or they would pile
             // up.
-            let listen = self.outbox.has_capacity();
+            let accepts_requests = self.outbox.has_capacity();
             tokio::select! {
                 popped = self.outbox.pop() => match popped {
                     Popped::Item { item, drained } => {
@@ -162,7 +165,7 @@ impl Session {
                         return Some(Err(error));
                     }
                 },
-                request = next_request(&mut self.requests), if listen => self.handle(request).await,
+                request = next_request(&mut self.requests), if accepts_requests => self.handle(request).await,
                 _ = self.ticks.tick() => self.tick().await,
             }
         }
@@ -202,11 +205,13 @@ impl Session {
             StoreError::Unavailable(cause.into())
         })?;
         self.context.stats.events.add(events.len() as u64);
+
         let (is_last, head) = (oversized.pieces.left_bytes == 0, oversized.fragment.clone());
         self.oversized = Some(oversized).filter(|_| !is_last);
         let Some(head) = head else {
             return Ok(Some(WatchPiece::Events { events, is_last }));
         };
+
         self.fragments = fragments(
             WatchResponse { events, ..head },
             self.context.max_response_bytes,
@@ -235,11 +240,14 @@ impl Session {
                 break (watch_id, watcher.fragment);
             }
         };
+
         let delivery = delivery.clone();
-        // A slow client may not ask for the next message for a long time.
+        // Release the delivery after its last recipient, because a slow client may not ask for the
+        // next message for a long time.
         if *index == watch_ids.len() {
             self.sending = None;
         }
+
         let events = delivery.events.len() as u64;
         self.context.stats.events.add(events);
         if !accepts_fragments && delivery.stored.is_none() {
@@ -249,6 +257,7 @@ impl Session {
                 response,
             }));
         }
+
         let response = WatchResponse {
             header: Some(self.context.header(delivery.revision)),
             watch_id,
@@ -259,6 +268,7 @@ impl Session {
             self.fragments = fragments(response, self.context.max_response_bytes);
             return None;
         };
+
         let has_fragments = accepts_fragments
             && response.encoded_len() + stored.bytes >= self.context.max_response_bytes;
         self.oversized = Some(Box::new(Oversized {
@@ -273,6 +283,7 @@ impl Session {
             self.requests = None;
             return;
         };
+
         let request = match request.request_union {
             Some(RequestUnion::CreateRequest(create)) => self.create(create, permitted),
             Some(RequestUnion::CancelRequest(cancel)) => {
@@ -295,6 +306,7 @@ impl Session {
         if create.start_revision < 0 {
             return reject(&Error::Compacted.to_string());
         }
+
         let bytes = WATCHER_BYTES + create.key.len() + create.range_end.len();
         let memory = permitted.and_then(|()| self.reserve(bytes));
         let memory = match memory {
@@ -305,6 +317,7 @@ impl Session {
                 return reject(&format!("rpc error: code = {code:?} desc = {error}"));
             }
         };
+
         let Some(selector) = Selector::new(&create) else {
             return reject("mvcc: watcher range is empty");
         };
@@ -315,6 +328,7 @@ impl Session {
             }
             chosen => chosen,
         };
+
         let watcher = Watcher {
             fragment: create.fragment,
             progress_notify: create.progress_notify,
@@ -359,6 +373,7 @@ impl Session {
                 quiet.push(*watch_id);
             }
         }
+
         if !quiet.is_empty() {
             let request = Request::ProgressOf(quiet);
             self.context.hub.request(self.stream, request).await;
@@ -392,11 +407,13 @@ fn fragments(mut response: WatchResponse, max_bytes: usize) -> VecDeque<WatchRes
     if response.events.len() < 2 || response.encoded_len() < max_bytes {
         return VecDeque::from([response]);
     }
+
     let events = std::mem::take(&mut response.events);
     response.fragment = true;
     let empty_bytes = response.encoded_len();
     let mut fragments = VecDeque::from([response.clone()]);
     let mut bytes = empty_bytes;
+
     for event in events {
         let event_bytes = event.encoded_len();
         let field_bytes = 1 + prost::length_delimiter_len(event_bytes) + event_bytes;
@@ -409,6 +426,7 @@ fn fragments(mut response: WatchResponse, max_bytes: usize) -> VecDeque<WatchRes
             fragment.events.push(event);
         }
     }
+
     if let Some(last) = fragments.back_mut() {
         last.fragment = false;
     }

@@ -60,12 +60,14 @@ impl Dispatcher {
         if !self.streams.contains_key(&stream) {
             return;
         }
+
         let (until, revision) = (Instant::now() + PERIOD, self.state.revision);
         if !self.resources.extra_progress_interval.is_zero() {
             self.progress
                 .periods
                 .insert(stream, Period { until, revision });
         }
+
         self.progress.to_check.remove(&stream);
         self.respond_to_progress(stream);
     }
@@ -79,7 +81,8 @@ impl Dispatcher {
         let (revision, watchers) = (self.state.revision, &entry.watchers);
         let is_behind = |watcher: &Watcher| matches!(watcher.phase, Phase::Behind(_));
         entry.requests.is_pending = watchers.values().any(is_behind);
-        if !watchers.is_empty() && watchers.values().all(|it| it.is_at(revision)) {
+
+        if !watchers.is_empty() && watchers.values().all(|watcher| watcher.is_at(revision)) {
             let response = WatchResponse {
                 watch_id: NO_WATCHER,
                 ..WatchResponse::default()
@@ -94,29 +97,40 @@ impl Dispatcher {
         for stream in std::mem::take(&mut self.progress.to_check) {
             self.respond_to_progress(stream);
         }
+
         let (revision, progress) = (self.state.revision, &mut self.progress);
-        if progress.periods.values().all(|it| it.revision == revision) {
+        if progress
+            .periods
+            .values()
+            .all(|period| period.revision == revision)
+        {
             return None;
         }
+
         let now = Instant::now();
         if progress.next_round > Some(now) {
             return progress.next_round;
         }
         progress.next_round = Some(now + self.resources.extra_progress_interval);
         progress.periods.retain(|_, period| now <= period.until);
+
         // An event of the newest revision has already shown that revision to its watcher.
         let newest = self.recent.last(1).and_then(Iterator::last);
         let newest = newest.map_or(&[][..], |commit| &commit.events);
-        let is_owed = |it: &Watcher| {
-            let has_event = || newest.iter().any(|event| it.selector.matches(event));
-            it.progress_notify && it.is_at(revision) && !has_event()
+        let is_owed = |watcher: &Watcher| {
+            let has_event = || newest.iter().any(|event| watcher.selector.matches(event));
+            watcher.progress_notify && watcher.is_at(revision) && !has_event()
         };
+
         for (stream, period) in &mut progress.periods {
             if std::mem::replace(&mut period.revision, revision) != revision
                 && let Some(entry) = self.streams.get(stream)
                 && entry.watchers.len() <= WATCHERS_MAX
             {
-                let owed = entry.watchers.iter().filter(|(_, it)| is_owed(it));
+                let owed = entry
+                    .watchers
+                    .iter()
+                    .filter(|(_, watcher)| is_owed(watcher));
                 let watch_ids = owed.map(|(id, _)| *id).collect();
                 entry.outbox.push_progress(revision, watch_ids);
             }

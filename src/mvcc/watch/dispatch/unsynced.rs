@@ -40,6 +40,7 @@ impl Dispatcher {
             cursor <= self.state.revision,
             "a watcher that falls behind must have missed a published revision"
         );
+
         let open = Arc::new(AtomicBool::new(true));
         watcher.phase = Phase::Behind(open.clone());
         watcher.owed_from = was_synced.then_some(cursor);
@@ -58,11 +59,17 @@ impl Dispatcher {
 
     /// See [`Hub::owes`](crate::mvcc::watch::Hub::owes).
     pub(super) fn owes(&self, revision: i64) -> bool {
-        let is_owed = |it: &Watcher| {
-            matches!(it.phase, Phase::Behind(_)) && it.owed_from.is_some_and(|it| it <= revision)
+        let is_owed = |watcher: &Watcher| {
+            matches!(watcher.phase, Phase::Behind(_))
+                && watcher.owed_from.is_some_and(|cursor| cursor <= revision)
         };
-        let mut reading = self.streams.values().filter(|it| it.outbox.is_being_read());
-        reading.any(|it| it.outbox.has_stored(revision) || it.watchers.values().any(is_owed))
+        let mut reading = self
+            .streams
+            .values()
+            .filter(|stream| stream.outbox.is_being_read());
+        reading.any(|stream| {
+            stream.outbox.has_stored(revision) || stream.watchers.values().any(is_owed)
+        })
     }
 
     /// Parks an unsynced watcher until its outbox has space, or schedules it if there is space now.
@@ -96,6 +103,7 @@ impl Dispatcher {
         self.catch_ups -= 1;
         // The store may report a compaction before it is published to the hub.
         self.state.compacted = self.state.compacted.max(compacted.unwrap_or(i64::MIN));
+
         for (unsynced, outcome) in watchers {
             match outcome {
                 Outcome::Ready => self.schedule(unsynced),
@@ -126,11 +134,13 @@ impl Dispatcher {
         if unsynced.cursor < self.state.compacted && !unsynced.was_synced {
             return self.cancel_as_compacted(&unsynced, self.state.compacted, "");
         }
+
         if let Some(entry) = self.streams.get_mut(&unsynced.stream)
             && let Some(watcher) = entry.watchers.get_mut(&unsynced.watch_id)
         {
             watcher.owed_from = unsynced.was_synced.then_some(unsynced.cursor);
         }
+
         let is_preferred = unsynced.outbox.is_preferred();
         let Some(events) = self.inline_catch_up(&unsynced, self.page_bytes(is_preferred)) else {
             return self.queue(is_preferred).push(unsynced);
@@ -159,6 +169,7 @@ impl Dispatcher {
         {
             return None;
         }
+
         let events: Vec<_> = missed
             .flat_map(|commit| unsynced.selector.pick(&commit.events))
             .collect();
@@ -199,7 +210,9 @@ impl Dispatcher {
             let (newest, page_revisions) = (self.state.revision, self.limits.page_revisions);
             let part_bytes = self.resources.memory.buffer_bytes() / CATCH_UPS_AT_ONCE;
             let revision_bytes = self.limits.revision_bytes.min(part_bytes);
-            // The other watchers keep their sweep, so that they do not starve.
+
+            // The preferred watchers go first only while the others have a sweep in progress, so
+            // that the others do not starve.
             let order = [self.behind.is_sweeping, !self.behind.is_sweeping];
             let next = order.into_iter().find_map(|is_preferred| {
                 let page_bytes = self.page_bytes(is_preferred);
@@ -214,6 +227,7 @@ impl Dispatcher {
             let Some((cohort, page_bytes, is_preferred)) = next else {
                 return;
             };
+
             let source = match self.recent_since(cohort.span.from) {
                 Some(commits) => {
                     let mut bytes = 0;
@@ -226,6 +240,7 @@ impl Dispatcher {
                 }
                 None => Source::Store,
             };
+
             let inbox = self.inbox.clone();
             self.catch_ups += 1;
             let threads = match source {
@@ -238,6 +253,7 @@ impl Dispatcher {
                 let is_sweep = cohort.is_sweep;
                 let passed = |watchers| inbox.push(Message::Passed(watchers));
                 let (mut watchers, compacted) = cohort.advance(source, &memory, passed).await;
+
                 // A watcher that an empty outbox refused would read the same events again at once,
                 // and would hold back the watchers that share that read.
                 let starved = watchers.extract_if(.., |(watcher, outcome)| {
@@ -247,6 +263,7 @@ impl Dispatcher {
                         && watcher.outbox.events() == 0
                 });
                 let starved: Vec<_> = starved.map(|(watcher, _)| watcher).collect();
+
                 inbox.push(Message::Stepped {
                     watchers,
                     compacted,

@@ -40,7 +40,7 @@ const VIEW_AGE_MAX: Duration = Duration::from_secs(60);
 /// A revision that stays in the store.
 pub(in super::super) struct Oversized {
     history: History,
-    /// It starts at the revision.
+    /// The span, which starts at the oversized revision.
     span: Span,
     /// The state that decides which previous versions the events have.
     state: State,
@@ -87,6 +87,7 @@ impl Oversized {
             state: reader.state,
             view: Mutex::new(Some(reader.view).filter(|_| !reader.is_renewed)),
         });
+
         let held = Arc::downgrade(&oversized);
         crate::task::spawn(async move {
             tokio::time::sleep(VIEW_AGE_MAX).await;
@@ -119,6 +120,7 @@ impl Oversized {
         while let Some(position) = next {
             let _permit = page_permit(memory, false).await?;
             let piece = self.piece(position, groups, memory).await?;
+
             for (group, events) in groups.pick(&piece.commit) {
                 if let Some((selector, _)) = groups.group(group) {
                     let new = || StoredEvents {
@@ -130,13 +132,15 @@ impl Oversized {
                     };
                     let stored = all.entry(group).or_insert_with(new);
                     stored.bytes += events_len(&events);
-                    stored.has_large_events |=
-                        events.iter().any(|it| event_bytes(it) > SMALL_EVENT_BYTES);
+                    stored.has_large_events |= events
+                        .iter()
+                        .any(|event| event_bytes(event) > SMALL_EVENT_BYTES);
                 }
             }
+
             for (group, _) in groups.pick(&piece.incomplete) {
                 all.entry(group)
-                    .and_modify(|it| it.is_incomplete = it.selector.prev_kv);
+                    .and_modify(|stored| stored.is_incomplete = stored.selector.prev_kv);
             }
             next = piece.next;
         }
@@ -154,6 +158,7 @@ impl Oversized {
         } else {
             PIECE_BYTES
         };
+
         for _ in 0..VIEW_ATTEMPTS {
             let read = async { self.reader().await?.piece(position, groups, bytes).await };
             match read.await {
@@ -182,6 +187,7 @@ impl Oversized {
                 view
             }
         };
+
         let (history, span, state) = (&self.history, &self.span, self.state);
         Ok(Reader {
             history,
@@ -222,6 +228,7 @@ impl Reader<'_> {
             .view
             .scan(&from, &end, limit, Direction::Forward)
             .await?;
+
         let (mut found, mut next) = (Vec::new(), None);
         for (key, record) in page.items {
             let (revision, change) = changes::decode(layout, &key, record)?;
@@ -233,12 +240,14 @@ impl Reader<'_> {
                 wanted,
             }));
         }
+
         let before = self.previous_versions(None, &found).await?;
         let changes = Vec::from_iter(found.into_iter().zip(before));
         let events = self.events(&changes, bytes as u64).await?;
+
         let next = changes
             .get(events.len())
-            .map(|(it, _)| it.revision)
+            .map(|(found, _)| found.revision)
             .or(next);
         let lacking = events
             .iter()
@@ -247,7 +256,7 @@ impl Reader<'_> {
         Ok(Piece {
             incomplete: Commit {
                 revision,
-                events: lacking.map(|(it, _)| it.clone()).collect(),
+                events: lacking.map(|(event, _)| event.clone()).collect(),
             },
             commit: Commit { revision, events },
             next: next
@@ -265,7 +274,7 @@ impl Reader<'_> {
         let mut next = Some(layout.history(Revision::first_of(revision)));
         while let Some(start) = next {
             let page = changes::page(&self.view, layout, &start, revision).await?;
-            if let Some((_, change)) = page.0.iter().find(|(_, it)| it.key == key) {
+            if let Some((_, change)) = page.0.iter().find(|(_, change)| change.key == key) {
                 return Ok(change.replaced);
             }
             next = page.1;
@@ -304,6 +313,7 @@ impl Pieces {
             let position = self.next.ok_or(Error::Compacted)?;
             let _permit = page_permit(memory, self.has_large_events).await?;
             let piece = self.source.piece(position, &self.groups, memory).await?;
+
             self.next = piece.next;
             if let Some((_, events)) = self.groups.pick(&piece.commit).pop() {
                 let left = self.left_bytes.checked_sub(events_len(&events));
