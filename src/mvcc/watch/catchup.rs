@@ -92,13 +92,15 @@ impl CatchUpQueue {
             self.sweep = 0..last + 1;
         }
 
-        let start = match is_sweep {
-            true => self.sweep.start,
-            false => last + 1 - page,
+        let start = if is_sweep {
+            self.sweep.start
+        } else {
+            last + 1 - page
         };
-        let (from, here) = self.waiting.range(start..).next()?;
-        let (from, first) = (*from, here.first()?);
-        let (was_synced, history) = (first.was_synced, first.history.clone());
+        let (&from, here) = self.waiting.range(start..).next()?;
+        let first = here.first()?;
+        let was_synced = first.was_synced;
+        let history = first.history.clone();
         if is_sweep {
             self.sweep.start = from + 1;
             self.is_sweeping = true;
@@ -190,7 +192,7 @@ impl Cohort {
         memory: &Memory,
         passed: impl Fn(Vec<UnsyncedWatcher>) + Sync,
     ) -> (Vec<(UnsyncedWatcher, Outcome)>, Option<i64>) {
-        let commits = match source {
+        let page = match source {
             Source::Memory(commits) => {
                 let commits: Vec<_> = commits.iter().map(AsRef::as_ref).collect();
                 let last = commits
@@ -200,7 +202,8 @@ impl Cohort {
             }
             Source::Store => {
                 let _permit = memory.page_permit().await;
-                let (count_before, watchers) = (self.watchers.len(), &mut self.watchers);
+                let count_before = self.watchers.len();
+                let watchers = &mut self.watchers;
                 let on_large = |keys: &[Bytes], next| passed(take_unaffected(watchers, keys, next));
                 let page = self.history.page(&self.span, &self.groups, on_large).await;
                 if self.watchers.len() < count_before {
@@ -210,7 +213,7 @@ impl Cohort {
             }
         };
 
-        match commits {
+        match page {
             Ok(Page::Commits {
                 commits,
                 next,
@@ -232,11 +235,11 @@ impl Cohort {
             }) => {
                 let step = |watcher: UnsyncedWatcher| {
                     let is_whole = complete_from <= Revision::first_of(watcher.cursor);
-                    match watcher.was_synced && !is_whole {
-                        true => (watcher, Outcome::Compacted),
-                        // The dispatcher checks the others against the compacted revision.
-                        false => (watcher, Outcome::Ready),
+                    if watcher.was_synced && !is_whole {
+                        return (watcher, Outcome::Compacted);
                     }
+                    // The dispatcher checks the others against the compacted revision.
+                    (watcher, Outcome::Ready)
                 };
                 let watchers = self.watchers.into_iter();
                 (watchers.map(step).collect(), Some(oldest))
@@ -258,11 +261,13 @@ impl Cohort {
             _ => {
                 let from = self.span.from;
                 tracing::warn!(%error, from, "watch history is unreadable; canceling the affected watchers as compacted");
-                let step = |watcher: UnsyncedWatcher| match watcher.cursor == from {
-                    true => (watcher, Outcome::Corrupt),
+                let step = |watcher: UnsyncedWatcher| {
+                    if watcher.cursor == from {
+                        return (watcher, Outcome::Corrupt);
+                    }
                     // The corrupt record may precede the other watchers' cursors, so they retry
                     // without the first.
-                    false => (watcher, Outcome::Ready),
+                    (watcher, Outcome::Ready)
                 };
                 self.watchers.into_iter().map(step).collect()
             }
@@ -317,7 +322,8 @@ impl Cohort {
         oversized: &Oversized,
         events: HashMap<GroupId, StoredEvents>,
     ) -> (Vec<(UnsyncedWatcher, Outcome)>, Option<i64>) {
-        let (mut compacted, mut refused) = (HashSet::new(), HashSet::new());
+        let mut compacted = HashSet::new();
+        let mut refused = HashSet::new();
         let revision = oversized.revision();
         for (group, events) in events {
             let members = self

@@ -142,7 +142,9 @@ impl Dispatcher {
                     }
                     Message::Drained(stream) => self.drained(stream),
                     Message::Passed(watchers) => {
-                        watchers.into_iter().for_each(|it| self.schedule(it));
+                        for watcher in watchers {
+                            self.schedule(watcher);
+                        }
                     }
                     Message::Stepped {
                         watchers,
@@ -150,7 +152,9 @@ impl Dispatcher {
                         is_sweep,
                         is_preferred,
                     } => {
-                        self.queue(is_preferred).is_sweeping &= !is_sweep;
+                        if is_sweep {
+                            self.queue(is_preferred).is_sweeping = false;
+                        }
                         self.stepped(watchers, compacted);
                     }
                     Message::StreamClosed(stream) => self.close_stream(stream),
@@ -328,10 +332,8 @@ impl Dispatcher {
 
     fn start_future(&mut self, revision: i64) {
         let later = self.future.split_off(&(revision + 1));
-        for (stream, watch_id) in std::mem::replace(&mut self.future, later)
-            .into_values()
-            .flatten()
-        {
+        let starting = std::mem::replace(&mut self.future, later);
+        for (stream, watch_id) in starting.into_values().flatten() {
             self.attach(stream, watch_id);
         }
     }

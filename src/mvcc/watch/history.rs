@@ -215,7 +215,8 @@ impl Reader<'_> {
         groups: &Groups<M>,
         on_large: &mut impl FnMut(&[Bytes], i64),
     ) -> Result<Page> {
-        let (span, state) = (self.span, self.state);
+        let span = self.span;
+        let state = self.state;
         if span.from < state.compacted {
             // Compaction keeps the changes at the compacted revision itself.
             let complete_from = retention::next(&self.view, &self.history.layout).await?;
@@ -245,7 +246,8 @@ impl Reader<'_> {
             }
         }
 
-        let (mut commits, mut incomplete) = (Vec::new(), Vec::new());
+        let mut commits = Vec::new();
+        let mut incomplete = Vec::new();
         let changes: Vec<_> = found.into_iter().zip(before).collect();
         let mut rest = &changes[..];
         while !rest.is_empty() {
@@ -271,7 +273,9 @@ impl Reader<'_> {
     /// Returns the watched changes in the span, in whole revisions, and the next revision to read. Of
     /// an oversized revision, it returns only enough to show that, and a change for each group.
     async fn scan<M>(&mut self, groups: &Groups<M>) -> Result<(Vec<Found>, i64)> {
-        let (span, state, layout) = (self.span, self.state, &self.history.layout);
+        let span = self.span;
+        let state = self.state;
+        let layout = &self.history.layout;
         let mut has_read = false;
         let mut newest = span.newest.min(state.revision);
         let mut end = changes::after(layout, newest);
@@ -279,8 +283,15 @@ impl Reader<'_> {
         // The index in `found` of the first change in the last revision.
         let mut revision_start = 0;
         let mut found = Vec::<Found>::new();
-        let (mut revisions, mut records, mut bytes) = (0, 0, 0u64);
-        let (mut read_bytes, mut revision_bytes, mut matched) = (0, 0u64, HashSet::new());
+
+        // These totals decide when the page is full.
+        let mut revisions = 0;
+        let mut records = 0;
+        let mut bytes = 0u64;
+        let mut read_bytes = 0;
+
+        let mut revision_bytes = 0u64;
+        let mut matched = HashSet::new();
         let mut last_scanned = span.from;
         let begin = Instant::now();
 
@@ -320,8 +331,9 @@ impl Reader<'_> {
 
                     let same = |found: &Found| found.revision.main == revision.main;
                     if !found.last().is_some_and(same) {
-                        (revisions, revision_start, revision_bytes) =
-                            (revisions + 1, found.len(), 0);
+                        revisions += 1;
+                        revision_start = found.len();
+                        revision_bytes = 0;
                     }
 
                     if found.len() - revision_start >= LARGE_CHANGES
@@ -369,8 +381,11 @@ impl Reader<'_> {
         let span = self.span;
         let first_changes = first_changes(found);
         let mut all = Vec::with_capacity(found.len());
-        let (mut last, mut bytes) = (span.from, 0u64);
-        let (mut revision_start, mut revision_bytes) = (0, 0u64);
+        let mut last = span.from;
+        let mut bytes = 0u64;
+        let mut revision_start = 0;
+        let mut revision_bytes = 0u64;
+
         while all.len() < found.len() {
             let rest = &found[all.len()..];
             let main = rest[0].revision.main;
@@ -384,8 +399,10 @@ impl Reader<'_> {
                 if bytes >= span.page_bytes as u64 && revision != last {
                     return Ok(all);
                 }
-                if std::mem::replace(&mut last, revision) != revision {
-                    (revision_start, revision_bytes) = (all.len(), 0);
+                if revision != last {
+                    last = revision;
+                    revision_start = all.len();
+                    revision_bytes = 0;
                 }
 
                 let before_bytes = before.0.as_ref().map_or(0, value_bytes);
@@ -418,18 +435,23 @@ impl Reader<'_> {
         first_changes: Option<&HashMap<(i64, &Bytes), &Found>>,
         batch: &[Found],
     ) -> Result<Vec<Previous>> {
-        let (span, state, layout) = (self.span, self.state, &self.history.layout);
+        let span = self.span;
+        let state = self.state;
+        let layout = &self.history.layout;
+
         let mut before = vec![(None, false); batch.len()];
         let mut chains = Vec::<(usize, Revision)>::new();
         for (index, found) in batch.iter().enumerate() {
-            let (main, change) = (found.revision.main, &found.change);
+            let main = found.revision.main;
+            let change = &found.change;
             let creates = |put: &Current| put.create_revision == put.mod_revision;
             let is_created = change.put.as_ref().is_some_and(creates);
             // `prev_kv` is a read at the preceding revision, which must not be compacted.
             let is_shown = span.was_synced || main > state.compacted;
             let is_wanted = found.wanted.prev_kv && is_shown && !is_created;
-            let replaced = change.replaced.filter(|_| is_wanted);
-            chains.extend(replaced.map(|version| (index, version.revision)));
+            if is_wanted && let Some(replaced) = change.replaced {
+                chains.push((index, replaced.revision));
+            }
         }
 
         while !chains.is_empty() {
@@ -445,7 +467,8 @@ impl Reader<'_> {
 
             let mut further = Vec::new();
             for ((index, at), record) in chains.into_iter().zip(records) {
-                let (main, key) = (batch[index].revision.main, &batch[index].change.key);
+                let main = batch[index].revision.main;
+                let key = &batch[index].change.key;
                 let Some(record) = record else {
                     before[index] = (None, main <= state.compacted);
                     continue;
@@ -488,7 +511,8 @@ impl Reader<'_> {
             return Err(StoreError::ViewExpired.into());
         }
 
-        (self.view, self.is_renewed) = (view, true);
+        self.view = view;
+        self.is_renewed = true;
         Ok(())
     }
 
@@ -498,7 +522,9 @@ impl Reader<'_> {
         changes: &[(Found, Previous)],
         bytes_max: u64,
     ) -> Result<Vec<Event>> {
-        let (mut values, mut count, mut bytes) = (Vec::new(), 0, 0);
+        let mut values = Vec::new();
+        let mut count = 0;
+        let mut bytes = 0;
         while bytes < bytes_max
             && let Some((found, (before, _))) = changes.get(count)
         {

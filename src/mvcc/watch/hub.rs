@@ -123,9 +123,11 @@ impl Hub {
 
     /// Like [`Hub::new`], for an instance in `store` on a server with `resources`.
     pub(crate) fn of(state: State, store: &Store, layout: &Layout, resources: &Resources) -> Self {
-        let (store, layout) = (store.clone(), layout.clone());
         let mut hub = Self::start(state, Limits::default(), resources.clone());
-        hub.history = Some(History { store, layout });
+        hub.history = Some(History {
+            store: store.clone(),
+            layout: layout.clone(),
+        });
         hub
     }
 

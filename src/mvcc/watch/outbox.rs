@@ -136,7 +136,8 @@ struct Inner {
 
 impl Inner {
     fn set_sizes(&mut self, bytes: usize, events: usize) {
-        (self.bytes, self.events) = (bytes, events);
+        self.bytes = bytes;
+        self.events = events;
         self.memory.resize(bytes / STEP_BYTES * STEP_BYTES);
     }
 

@@ -55,6 +55,11 @@ impl Previous {
         }
     }
 
+    /// Returns whether the value is in memory, so that it needs no read from the store.
+    fn is_held(&self) -> bool {
+        matches!(self, Self::Known(version) if version.value.held().is_some())
+    }
+
     /// Returns the size of the expanded value.
     pub(super) fn bytes(&self) -> usize {
         match self {
@@ -98,9 +103,9 @@ pub(super) fn complete(
     commits: Vec<Commit>,
     missing: MissingValues,
 ) -> Completing {
-    let is_held = |it: &Previous| matches!(it, Previous::Known(it) if it.value.held().is_some());
-    let (layout, bytes_max) = (history.layout.clone(), resources.memory.buffer_bytes());
-    if missing.iter().all(|(_, it)| is_held(it)) {
+    let layout = history.layout.clone();
+    let bytes_max = resources.memory.buffer_bytes();
+    if missing.iter().all(|(_, previous)| previous.is_held()) {
         return fill(None, layout, commits, missing, bytes_max).boxed();
     }
 
@@ -128,7 +133,8 @@ async fn fill(
     missing: MissingValues,
     bytes_max: usize,
 ) -> Result<Vec<Commit>> {
-    let (mut versions, mut stored) = (Vec::new(), Vec::new());
+    let mut versions = Vec::new();
+    let mut stored = Vec::new();
     for (key, previous) in missing {
         match previous {
             Previous::Known(version) => versions.push((key, version)),
@@ -136,14 +142,19 @@ async fn fill(
         }
     }
 
-    if let Some(view) = view.as_ref().filter(|_| !stored.is_empty()) {
+    // Where only the position of a version is known, read its record from the history.
+    if let Some(view) = &view
+        && !stored.is_empty()
+    {
         let keys = Vec::from_iter(stored.iter().map(|(_, at)| layout.history(*at)));
-        for ((key, at), record) in stored.into_iter().zip(view.get_many(&keys).await?) {
+        let records = view.get_many(&keys).await?;
+        for ((key, at), record) in stored.into_iter().zip(records) {
             let change = Change::decode(at, record.ok_or(Error::Compacted)?)?.detached();
             versions.push((key, change.put.ok_or_else(lookup::missing_change)?));
         }
     }
 
+    // The values may be compressed or stored as blobs, so check their full size before loading them.
     let mut values = Vec::from_iter(versions.iter().map(|(_, version)| version.value.clone()));
     if values.iter().map(Value::len_bytes).sum::<u64>() > bytes_max as u64 {
         return Err(Error::MemoryLimit);
@@ -157,6 +168,17 @@ async fn fill(
             .collect::<Result<_>>()?,
     };
 
+    replace_placeholders(&mut commits, versions, values);
+    Ok(commits)
+}
+
+/// Replaces each `prev_kv` that [`Previous::into_prev_kv`] left incomplete, if its version is among
+/// `versions`. `values` has their expanded values, in the same order.
+fn replace_placeholders(
+    commits: &mut [Commit],
+    versions: Vec<(Bytes, Current)>,
+    values: Vec<Bytes>,
+) {
     let mut complete = HashMap::default();
     for ((key, version), value) in versions.into_iter().zip(values) {
         let whole = version.to_key_value(key.clone(), value);
@@ -169,5 +191,4 @@ async fn fill(
             previous.clone_from(whole);
         }
     }
-    Ok(commits)
 }

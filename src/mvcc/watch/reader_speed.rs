@@ -43,7 +43,9 @@ impl ReaderSpeed {
     /// Notes that the reader asks for the next response.
     pub(super) fn returned(&mut self) {
         if self.is_stalled() {
-            (self.stalled_at, self.responses, self.bytes) = (Some(Instant::now()), 0, 0);
+            self.stalled_at = Some(Instant::now());
+            self.responses = 0;
+            self.bytes = 0;
         }
         self.busy_since = None;
     }
@@ -58,9 +60,14 @@ impl ReaderSpeed {
     }
 
     pub(super) fn get(&self) -> Speed {
+        if self.is_stalled() {
+            return Speed::Slow;
+        }
+        if self.responses >= FAST_RESPONSES && self.bytes >= FAST_BYTES {
+            return Speed::Fast;
+        }
+
         match self.stalled_at {
-            _ if self.is_stalled() => Speed::Slow,
-            _ if self.responses >= FAST_RESPONSES && self.bytes >= FAST_BYTES => Speed::Fast,
             Some(at) if at.elapsed() < SLOW_FOR => Speed::Slow,
             _ => Speed::Unknown,
         }

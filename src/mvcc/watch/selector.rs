@@ -34,13 +34,18 @@ impl Selector {
     /// Builds the selector for a request. Returns `None` if its range is empty.
     pub fn new(request: &WatchCreateRequest) -> Option<Self> {
         // As in etcd, an empty key means the smallest possible key.
-        let key = match request.key.is_empty() {
-            true => Bytes::from_static(&[0]),
-            false => bound(&request.key),
+        let key = if request.key.is_empty() {
+            Bytes::from_static(&[0])
+        } else {
+            bound(&request.key)
         };
         let range = KeyRange::new(key, bound(&request.range_end));
+        if range.is_empty() {
+            return None;
+        }
+
         let filtered = |filter: FilterType| request.filters.contains(&(filter as i32));
-        (!range.is_empty()).then(|| Self {
+        Some(Self {
             range: range.detached(),
             puts: !filtered(FilterType::Noput),
             deletes: !filtered(FilterType::Nodelete),
@@ -70,9 +75,10 @@ impl Selector {
         Event {
             r#type: event.r#type,
             kv: event.kv.clone(),
-            prev_kv: match self.prev_kv && !is_create(event) {
-                true => event.prev_kv.clone(),
-                false => None,
+            prev_kv: if self.prev_kv && !is_create(event) {
+                event.prev_kv.clone()
+            } else {
+                None
             },
         }
     }

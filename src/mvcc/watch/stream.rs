@@ -136,7 +136,10 @@ impl Session {
             }
             if let Some(oversized) = self.oversized.take() {
                 match Box::pin(self.read_piece(oversized)).await.transpose() {
-                    Some(piece) => return Some(piece.inspect_err(|_| self.ended = true)),
+                    Some(piece) => {
+                        self.ended |= piece.is_err();
+                        return Some(piece);
+                    }
                     None => continue,
                 }
             }
@@ -206,8 +209,9 @@ impl Session {
         })?;
         self.context.stats.events.add(events.len() as u64);
 
-        let (is_last, head) = (oversized.pieces.left_bytes == 0, oversized.fragment.clone());
-        self.oversized = Some(oversized).filter(|_| !is_last);
+        let is_last = oversized.pieces.left_bytes == 0;
+        let head = oversized.fragment.clone();
+        self.oversized = if is_last { None } else { Some(oversized) };
         let Some(head) = head else {
             return Ok(Some(WatchPiece::Events { events, is_last }));
         };
@@ -216,9 +220,11 @@ impl Session {
             WatchResponse { events, ..head },
             self.context.max_response_bytes,
         );
-        self.fragments
-            .iter_mut()
-            .for_each(|it| it.fragment |= !is_last);
+        if !is_last {
+            for response in &mut self.fragments {
+                response.fragment = true;
+            }
+        }
         Ok(None)
     }
 
@@ -275,7 +281,10 @@ impl Session {
             pieces: Pieces::new(stored),
             fragment: has_fragments.then(|| response.clone()),
         }));
-        (!has_fragments).then_some(WatchPiece::Head(response, stored.bytes))
+        if has_fragments {
+            return None;
+        }
+        Some(WatchPiece::Head(response, stored.bytes))
     }
 
     async fn handle(&mut self, request: Option<(WatchRequest, Permitted)>) {

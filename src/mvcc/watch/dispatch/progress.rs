@@ -61,7 +61,8 @@ impl Dispatcher {
             return;
         }
 
-        let (until, revision) = (Instant::now() + PERIOD, self.state.revision);
+        let until = Instant::now() + PERIOD;
+        let revision = self.state.revision;
         if !self.resources.extra_progress_interval.is_zero() {
             self.progress
                 .periods
@@ -78,7 +79,8 @@ impl Dispatcher {
         let Some(entry) = self.streams.get_mut(&stream) else {
             return;
         };
-        let (revision, watchers) = (self.state.revision, &entry.watchers);
+        let revision = self.state.revision;
+        let watchers = &entry.watchers;
         let is_behind = |watcher: &Watcher| matches!(watcher.phase, Phase::Behind(_));
         entry.requests.is_pending = watchers.values().any(is_behind);
 
@@ -98,7 +100,8 @@ impl Dispatcher {
             self.respond_to_progress(stream);
         }
 
-        let (revision, progress) = (self.state.revision, &mut self.progress);
+        let revision = self.state.revision;
+        let progress = &mut self.progress;
         if progress
             .periods
             .values()

@@ -38,10 +38,14 @@ impl Recent {
     /// The instances of a server share one budget. Each may always have its equal part, so together
     /// they hold up to about twice the budget.
     fn is_too_large(&self) -> bool {
-        let (all, budget) = (&self.resources.recent, self.resources.memory.buffer_bytes());
-        self.commits.len() > self.limits.recent_commits
-            || self.bytes > self.limits.recent_bytes
-            || all.bytes.load(Relaxed) > budget && self.bytes > budget / all.hubs.load(Relaxed)
+        if self.commits.len() > self.limits.recent_commits || self.bytes > self.limits.recent_bytes
+        {
+            return true;
+        }
+
+        let all = &self.resources.recent;
+        let budget = self.resources.memory.buffer_bytes();
+        all.bytes.load(Relaxed) > budget && self.bytes > budget / all.hubs.load(Relaxed)
     }
 
     /// Returns the last `count` commits, if all of them are in memory.

@@ -150,10 +150,12 @@ impl Dispatcher {
             let delivery = Arc::new(Delivery::new(self.state.revision, events));
             if !unsynced.outbox.push_events(watch_ids, delivery) {
                 // An empty outbox refuses events if the server has no memory for them.
-                return match unsynced.outbox.has_drained() {
-                    true => self.queue(is_preferred).push(unsynced),
-                    false => self.park_until_drained(unsynced),
-                };
+                if unsynced.outbox.has_drained() {
+                    self.queue(is_preferred).push(unsynced);
+                } else {
+                    self.park_until_drained(unsynced);
+                }
+                return;
             }
         }
         self.attach(unsynced.stream, unsynced.watch_id);
@@ -179,16 +181,18 @@ impl Dispatcher {
 
     /// Returns the size of the events that an unsynced watcher receives at a time.
     fn page_bytes(&self, is_preferred: bool) -> usize {
-        match self.resources.memory.is_tight() && !is_preferred {
-            true => TIGHT_PAGE_BYTES.min(self.limits.page_bytes),
-            false => self.limits.page_bytes,
+        if self.resources.memory.is_tight() && !is_preferred {
+            TIGHT_PAGE_BYTES.min(self.limits.page_bytes)
+        } else {
+            self.limits.page_bytes
         }
     }
 
     pub(super) fn queue(&mut self, is_preferred: bool) -> &mut CatchUpQueue {
-        match is_preferred {
-            true => &mut self.preferred,
-            false => &mut self.behind,
+        if is_preferred {
+            &mut self.preferred
+        } else {
+            &mut self.behind
         }
     }
 
@@ -207,7 +211,8 @@ impl Dispatcher {
     /// Starts catch-up reads for queued watchers.
     pub(super) fn catch_up(&mut self) {
         while self.catch_ups < CATCH_UPS_AT_ONCE {
-            let (newest, page_revisions) = (self.state.revision, self.limits.page_revisions);
+            let newest = self.state.revision;
+            let page_revisions = self.limits.page_revisions;
             let part_bytes = self.resources.memory.buffer_bytes() / CATCH_UPS_AT_ONCE;
             let revision_bytes = self.limits.revision_bytes.min(part_bytes);
 

@@ -67,7 +67,10 @@ pub(in super::super) struct StoredEvents {
 
 /// Where a piece starts, and how many records are worth scanning for it.
 #[derive(Clone, Copy)]
-struct Position(Revision, usize);
+struct Position {
+    start: Revision,
+    records: usize,
+}
 
 struct Piece {
     commit: Commit,
@@ -85,7 +88,7 @@ impl Oversized {
                 ..*reader.span
             },
             state: reader.state,
-            view: Mutex::new(Some(reader.view).filter(|_| !reader.is_renewed)),
+            view: Mutex::new((!reader.is_renewed).then_some(reader.view)),
         });
 
         let held = Arc::downgrade(&oversized);
@@ -107,7 +110,10 @@ impl Oversized {
     }
 
     fn start(&self) -> Position {
-        Position(Revision::first_of(self.revision()), FIRST_RECORDS)
+        Position {
+            start: Revision::first_of(self.revision()),
+            records: FIRST_RECORDS,
+        }
     }
 
     /// Returns the events of each group that has any.
@@ -116,7 +122,8 @@ impl Oversized {
         groups: &Groups<M>,
         memory: &Memory,
     ) -> Result<HashMap<GroupId, StoredEvents>> {
-        let (mut all, mut next) = (HashMap::new(), Some(self.start()));
+        let mut all = HashMap::new();
+        let mut next = Some(self.start());
         while let Some(position) = next {
             let _permit = page_permit(memory, false).await?;
             let piece = self.piece(position, groups, memory).await?;
@@ -178,9 +185,10 @@ impl Oversized {
             Some(view) => view,
             None => {
                 let (view, state) = self.history.open_view(Consistency::Linearizable).await?;
-                let (revision, layout) = (self.revision(), &self.history.layout);
+                let revision = self.revision();
+                let layout = &self.history.layout;
                 let is_compacted = state.compacted > revision
-                    || state.compacted == revision && state.compacted != self.compacted();
+                    || (state.compacted == revision && state.compacted != self.compacted());
                 if is_compacted && retention::may_have_reached(&view, layout, revision).await? {
                     return Err(StoreError::ViewExpired.into());
                 }
@@ -188,11 +196,10 @@ impl Oversized {
             }
         };
 
-        let (history, span, state) = (&self.history, &self.span, self.state);
         Ok(Reader {
-            history,
-            span,
-            state,
+            history: &self.history,
+            span: &self.span,
+            state: self.state,
             view,
             is_renewed,
         })
@@ -217,38 +224,49 @@ async fn page_permit(memory: &Memory, is_large: bool) -> Result<Option<OwnedSema
 impl Reader<'_> {
     async fn piece<M>(
         mut self,
-        Position(start, items): Position,
+        Position { start, records }: Position,
         groups: &Groups<M>,
         bytes: usize,
     ) -> Result<Piece> {
-        let (layout, revision) = (&self.history.layout, start.main);
-        let (from, end) = (layout.history(start), changes::after(layout, revision));
-        let limit = PageLimit { items, bytes };
+        let layout = &self.history.layout;
+        let revision = start.main;
+        let from = layout.history(start);
+        let end = changes::after(layout, revision);
+        let limit = PageLimit {
+            items: records,
+            bytes,
+        };
         let page = self
             .view
             .scan(&from, &end, limit, Direction::Forward)
             .await?;
 
-        let (mut found, mut next) = (Vec::new(), None);
+        let mut found = Vec::new();
+        let mut next = None;
         for (key, record) in page.items {
             let (revision, change) = changes::decode(layout, &key, record)?;
-            next = Some(revision.next()).filter(|_| page.more);
-            let wanted = groups.wanted(&change.key, change.put.is_some());
-            found.extend(wanted.map(|wanted| Found {
-                revision,
-                change,
-                wanted,
-            }));
+            next = page.more.then_some(revision.next());
+            if let Some(wanted) = groups.wanted(&change.key, change.put.is_some()) {
+                found.push(Found {
+                    revision,
+                    change,
+                    wanted,
+                });
+            }
         }
 
         let before = self.previous_versions(None, &found).await?;
         let changes = Vec::from_iter(found.into_iter().zip(before));
         let events = self.events(&changes, bytes as u64).await?;
 
-        let next = changes
-            .get(events.len())
-            .map(|(found, _)| found.revision)
-            .or(next);
+        // The next piece starts at the first change that did not fit. Its scan covers twice as many
+        // records as this piece has used.
+        let first_left = changes.get(events.len()).map(|(found, _)| found.revision);
+        let next = first_left.or(next).map(|next| Position {
+            start: next,
+            records: SCAN_LIMIT.items.min(2 * (next.sub - start.sub) as usize),
+        });
+
         let lacking = events
             .iter()
             .zip(&changes)
@@ -259,8 +277,7 @@ impl Reader<'_> {
                 events: lacking.map(|(event, _)| event.clone()).collect(),
             },
             commit: Commit { revision, events },
-            next: next
-                .map(|it| Position(it, SCAN_LIMIT.items.min(2 * (it.sub - start.sub) as usize))),
+            next,
         })
     }
 
@@ -273,11 +290,11 @@ impl Reader<'_> {
         let layout = &self.history.layout;
         let mut next = Some(layout.history(Revision::first_of(revision)));
         while let Some(start) = next {
-            let page = changes::page(&self.view, layout, &start, revision).await?;
-            if let Some((_, change)) = page.0.iter().find(|(_, change)| change.key == key) {
+            let (page, following) = changes::page(&self.view, layout, &start, revision).await?;
+            if let Some((_, change)) = page.iter().find(|(_, change)| change.key == key) {
                 return Ok(change.replaced);
             }
-            next = page.1;
+            next = following;
         }
         Ok(None)
     }
