@@ -12,7 +12,8 @@ use prost_reflect::MessageDescriptor;
 use std::sync::Arc;
 use tonic::Status;
 
-/// How many times their encoded size events take as JSON, if their keys and values are very short.
+/// The JSON of events is at most this many times their encoded size. Very short keys and values
+/// grow the most.
 const GROWTH_MAX: usize = 6;
 
 /// Returns the chunks for `messages`. They end after the first error.
@@ -53,8 +54,10 @@ impl Part {
             Some(SplitMessages::LAST_EVENTS) => (1, (EVENTS, ""), ("", "}\n")),
             _ => (0, ("", ""), (RESULT, "}\n")),
         };
+
         message.advance(mark_bytes);
         let rest_bytes = (mark == Some(SplitMessages::HEAD)).then(|| message.get_u64() as usize);
+
         let text = json::translated(kind, message).await?;
         let text = &text[removed.0.len()..text.len() - removed.1.len()];
         let text = [added.0.as_bytes(), text, added.1.as_bytes()].concat();
@@ -86,9 +89,11 @@ async fn join(
     // Base64 alone adds a third.
     let is_reserved = rest_bytes + rest_bytes / 3 <= memory.pool_bytes()
         && reserved.wait_for(most_bytes).await.is_ok();
+
     // Growing the buffer would copy it, whereas unused capacity takes no memory.
     let capacity = most_bytes.min(2 * memory.pool_bytes());
     let mut fits = is_reserved && text.try_reserve_exact(capacity).is_ok();
+
     while !text.ends_with(b"\n") {
         if !fits {
             tracing::warn!(
@@ -99,12 +104,14 @@ async fn join(
             );
             break;
         }
+
         let Some(part) = parts.try_next().await? else {
             break;
         };
         fits = reserved.add(part.text.len()).is_ok();
         text.extend_from_slice(&part.text);
     }
+
     reserved.trim();
     Ok(Bytes::from_owner(Joined {
         text,

@@ -94,6 +94,7 @@ fn authority<B>(request: &Request<B>) -> &str {
 pub(super) fn is_own_page(request: &Request<Body>) -> bool {
     let host = host(request);
     let is_address = host == "localhost" || host.parse::<IpAddr>().is_ok();
+
     let origin = request.headers().get(header::ORIGIN);
     let origin = origin.and_then(|origin| origin.to_str().ok());
     let from = origin.and_then(|origin| {

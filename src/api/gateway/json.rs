@@ -53,11 +53,13 @@ async fn run_limited<T: Send + 'static>(
     if bytes <= SHORT_BYTES_MAX {
         return translate();
     }
+
     let permits = match bytes <= MEDIUM_BYTES_MAX {
         true => &MEDIUM,
         false => &LONG,
     };
     let permit = permits.acquire().await.map_err(internal)?;
+
     let translating = spawn_blocking(move || {
         let translated = translate();
         // Hold the permit until the conversion ends, even if the caller has cancelled.
@@ -93,6 +95,7 @@ fn join_lines(json: &mut Value, kind: &MessageDescriptor) {
     let Value::Object(members) = json else {
         return;
     };
+
     // Iterate over the JSON members, not the fields. Most fields have identical proto and JSON
     // names and would be visited twice.
     for (name, value) in members {
@@ -101,7 +104,7 @@ fn join_lines(json: &mut Value, kind: &MessageDescriptor) {
             continue;
         };
         match (value, field.kind()) {
-            (Value::String(text), Kind::Bytes) => text.retain(|it| !"\r\n".contains(it)),
+            (Value::String(text), Kind::Bytes) => text.retain(|letter| !"\r\n".contains(letter)),
             (Value::Array(items), Kind::Message(kind)) => {
                 items.iter_mut().for_each(|item| join_lines(item, &kind));
             }
@@ -134,6 +137,7 @@ pub(crate) fn messages(
                 if let Some(value) = value {
                     break value;
                 }
+
                 if values.held.len() > bytes_max {
                     let limit = (bytes_max / JSON_FACTOR).saturating_sub(REQUEST_OVERHEAD_BYTES);
                     log_oversized_request(values.held.len(), limit);
@@ -141,6 +145,7 @@ pub(crate) fn messages(
                         "JSON message is larger than max ({bytes_max} bytes)"
                     )));
                 }
+
                 match body.next().await {
                     Some(Ok(bytes)) => values.feed(&bytes),
                     Some(Err(error)) => return Err(body_error(error)),
@@ -150,6 +155,7 @@ pub(crate) fn messages(
                     },
                 }
             };
+
             let bytes = value.len();
             let encode = |message: DynamicMessage| Bytes::from(message.encode_to_vec());
             let translate = move || message(&kind, &value).map(encode);
@@ -202,6 +208,7 @@ impl JsonSplitter {
                 return Some(self.held.split());
             }
         }
+
         while let Some(byte) = self.held.get(self.seen) {
             self.seen += 1;
             self.parts += usize::from(!self.in_text && b"{,".contains(byte));
@@ -214,6 +221,7 @@ impl JsonSplitter {
                 b'}' | b']' => self.depth -= 1,
                 _ => {}
             }
+
             if self.depth == 0 {
                 let value = self.held.split_to(self.seen);
                 self.seen = 0;

@@ -24,12 +24,15 @@ const SMALL_BYTES: usize = 64 << 10;
 pub(super) fn counted_request(body: Body, account: &Arc<Account>, bytes_max: usize) -> Body {
     let (account, mut left) = (account.clone(), bytes_max);
     let mut reserved = account.reserve(Share::Requests, 0).ok();
+
     let chunks = axum::body::Body::new(body).into_data_stream();
     let chunks = chunks.map_err(|error| Status::from_error(error.into_inner()));
     let chunks = chunks.and_then(move |chunk| {
         let bytes = chunk.len().min(left);
         left -= bytes;
-        let has_grown = reserved.as_mut().is_some_and(|it| it.grow(bytes).is_ok());
+        let has_grown = reserved
+            .as_mut()
+            .is_some_and(|reserved| reserved.grow(bytes).is_ok());
         std::future::ready(match has_grown {
             true => Ok(chunk),
             false => Err(account.memory().reject(Share::Requests).into()),
@@ -64,6 +67,7 @@ impl ResponseMemory {
                 &self.0
             }
         }
+
         let owner = Owner(text, self);
         (owner.1.0.lock()).resize(owner.0.capacity());
         Bytes::from_owner(owner)
@@ -79,6 +83,7 @@ impl ResponseMemory {
         if bytes > SMALL_BYTES && !memory.can_queue(bytes) {
             return Err(memory.reject(Share::Queues));
         }
+
         queued.resize(bytes);
         Ok(())
     }

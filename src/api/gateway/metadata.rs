@@ -18,6 +18,7 @@ pub(super) fn of(headers: &HeaderMap) -> MetadataMap {
         };
         Some((name, value.clone()))
     });
+
     let mut metadata = HeaderMap::new();
     forwarded.for_each(|(name, value): (HeaderName, _)| {
         metadata.append(name, value);

@@ -107,10 +107,11 @@ impl Service<Request<Body>> for Gateway {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let origin = request.extensions().get::<Arc<Origin>>();
-        let is_refused = origin.is_some_and(|it| it.select(request.headers()).is_err());
+        let is_refused = origin.is_some_and(|origin| origin.select(request.headers()).is_err());
         if is_refused || is_grpc(request.headers()) || request.uri().path() == forward::PATH {
             return Either::Left(self.rest.call(request));
         }
+
         let (shared, rest) = (self.shared.clone(), self.rest.clone());
         Either::Right(async move { shared.serve(request, rest).await }.boxed())
     }
@@ -139,19 +140,21 @@ impl Shared {
         mut rest: Middleware,
     ) -> Result<Response<CountedResponseBody>, Infallible> {
         move_old_path(&mut request);
-        let is_gateways = self.web.gateway && request.uri().path().starts_with(ROOT);
+        let is_for_gateway = self.web.gateway && request.uri().path().starts_with(ROOT);
         let origin = request.extensions().get().cloned();
         let origin: Arc<Origin> = origin.unwrap_or_default();
+
         if !origin.encrypted && !self.web.access.knows_host(&request) {
             return Ok(uncounted(response::unknown_host(cors::host(&request))));
         }
-        if is_gateways && self.is_user_by_certificate(&origin).await {
+        if is_for_gateway && self.is_user_by_certificate(&origin).await {
             return Ok(uncounted(response::name_is_ignored()));
         }
+
         let allowed = self.web.access.allowed_origin(request.headers());
         let mut reply = if request.method() == http::Method::OPTIONS {
             uncounted(Response::default())
-        } else if is_gateways
+        } else if is_for_gateway
             && allowed.is_none()
             && let Some(origin) = request.headers().get(header::ORIGIN)
             && !cors::is_own_page(&request)
@@ -159,17 +162,18 @@ impl Shared {
             // A browser hides the response from a disallowed origin but still sends the request, so
             // reject it here.
             uncounted(response::unknown_origin(origin))
-        } else if is_gateways && websocket::is_asked(request.headers()) {
+        } else if is_for_gateway && websocket::is_asked(request.headers()) {
             let bytes_max = self.json_bytes_max;
             let never = Deadline::default();
             let translate =
                 move |request| async move { self.translate(request, origin, never).await };
             uncounted(websocket::open(request, bytes_max, translate).await)
-        } else if is_gateways {
+        } else if is_for_gateway {
             uncounted(self.translate_until_deadline(request, origin).await)
         } else {
             rest.call(request).await?
         };
+
         if let Some(origin) = allowed {
             cors::allow(reply.headers_mut(), origin);
         }
@@ -201,12 +205,14 @@ impl Shared {
                 return response::error(&Status::invalid_argument(message));
             }
         };
+
         let method = routes::method(request.uri().path());
         let refuse = match method.is_some_and(|method| method.streams_responses) {
             true => response::stream_error,
             false => response::error,
         };
-        // A WebSocket lacks this, because it needs each line as a whole.
+
+        // Only plain HTTP requests accept split messages. A WebSocket needs each line as a whole.
         request.extensions_mut().insert(SplitMessages);
         // Box the future, or `limit` would reserve space for it twice.
         let translating = Box::pin(self.translate(request, origin, deadline));
@@ -227,6 +233,7 @@ impl Shared {
         if request.method() != http::Method::POST {
             return response::error(&Status::unimplemented("Method Not Allowed"));
         }
+
         let (parts, mut body) = request.into_parts();
         // The transport attaches an account to every request.
         let account = parts.extensions.get::<Arc<Account>>().cloned();
@@ -234,6 +241,7 @@ impl Shared {
         if parts.version != http::Version::HTTP_2 {
             body = memory::counted_request(body, &account, self.json_bytes_max);
         }
+
         let call = Call {
             method,
             parts,
@@ -247,6 +255,7 @@ impl Shared {
         if method.streams_requests {
             return call.stream(requests).await;
         }
+
         // Data after the first message is ignored, and an empty body is an empty message.
         let first = pin!(requests).next().await.transpose();
         match first.map(Option::unwrap_or_default) {
@@ -307,6 +316,7 @@ impl Call {
         if self.parts.extensions.get::<SplitMessages>().is_some() {
             extensions.insert(SplitMessages);
         }
+
         let mut metadata = metadata::of(&self.parts.headers);
         metadata.insert(FROM_GATEWAY, 1_u16.into());
         tonic::Request::from_parts(metadata, extensions, message)
@@ -332,6 +342,7 @@ impl Call {
         self,
         messages: impl Stream<Item = Result<Bytes, Status>> + Send + 'static,
     ) -> Response<Body> {
+        // An invalid request ends the stream of requests, and its error aborts the call below.
         let (refuse, refused) = oneshot::channel();
         let messages = messages.scan(Some(refuse), |refuse, message| {
             ready(
@@ -340,12 +351,14 @@ impl Call {
                     .ok(),
             )
         });
+
         let request = self.request(messages);
         let path = self.method.path.clone();
         let replies = match self.client().streaming(request, path, Encoded).await {
             Ok(replies) => replies.into_inner(),
             Err(status) => return response::stream_error(&status),
         };
+
         let deadline = self.deadline;
         let aborted = async move {
             tokio::select! {
@@ -355,11 +368,13 @@ impl Call {
             }
         };
         let aborted = aborted.boxed().shared();
+
         let last = aborted.clone();
         // The service may end its stream before the request error is polled, so check once more.
         let last = async { last.now_or_never().map(Err) };
         let last = stream::once(last).filter_map(ready);
         let mut replies = Box::pin(replies.take_until(aborted).chain(last));
+
         // The first response determines the HTTP status.
         match replies.next().await {
             None => Response::default(),
@@ -379,6 +394,7 @@ fn move_old_path(request: &mut Request<Body>) {
     let Some(rest) = target.and_then(|target| target.as_str().strip_prefix(OLD_ROOT)) else {
         return;
     };
+
     let mut parts = request.uri().clone().into_parts();
     // A suffix of a valid path is valid, so parsing cannot fail.
     parts.path_and_query = format!("{ROOT}{rest}").parse().ok();

@@ -29,8 +29,9 @@ impl Piecewise {
             let (number, wire_type) = decode_key(&mut rest)?;
             let mut value = rest.clone();
             skip_field(wire_type, number, &mut rest, DecodeContext::default())?;
-            let known = self.0.get_field(number).filter(|it| !it.is_map());
-            if let Some(Kind::Message(kind)) = known.map(|it| it.kind()) {
+
+            let known = self.0.get_field(number).filter(|field| !field.is_map());
+            if let Some(Kind::Message(kind)) = known.map(|field| field.kind()) {
                 decode_varint(&mut value)?;
                 value.truncate(value.len() - rest.len());
                 nested.entry(number).or_default().push(Self(kind, value));
@@ -51,9 +52,11 @@ impl Serialize for Piecewise {
                 .map_err(Error::custom)?
                 .serialize_with_options(serializer, &WRITTEN);
         }
+
         let (nested, others) = self.split().map_err(Error::custom)?;
         let others = others.serialize_with_options(serde_json::value::Serializer, &WRITTEN);
         let others = others.map_err(Error::custom)?;
+
         let mut object = serializer.serialize_map(None)?;
         for field in self.0.fields() {
             match (nested.get(&field.number()), others.get(field.name())) {

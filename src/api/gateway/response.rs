@@ -37,6 +37,7 @@ pub(super) fn lines(
             Err(status) => error_line(&status).into(),
         })
         .map(Ok::<Bytes, Infallible>);
+
     let lines = axum::body::Body::from_stream(lines);
     let mut response = with_type(StatusCode::OK, JSON, lines);
     response.headers_mut().insert(CALLED, GRPC);

@@ -54,6 +54,7 @@ where
         Ok(upgrade) => upgrade,
         Err(refusal) => return refusal.into_response().map(Body::new),
     };
+
     parts.method = Method::POST;
     parts.headers = authorization(&parts.headers);
     let opening = upgrade
@@ -70,10 +71,12 @@ fn authorization(headers: &HeaderMap) -> HeaderMap {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let offered = text(header::SEC_WEBSOCKET_PROTOCOL);
     let offered = offered.and_then(|offered| offered.split_once(&format!("{BEARER},")));
+
     let mut cookies = text(header::COOKIE)
         .into_iter()
         .flat_map(|all| all.split(';'));
     let kept = cookies.find_map(|cookie| cookie.trim().strip_prefix(COOKIE));
+
     let token = kept.or(offered.map(|(_, token)| token.trim()));
     let token = token.and_then(|token| HeaderValue::try_from(format!("{BEARER} {token}")).ok());
     token
@@ -103,6 +106,7 @@ where
             let _ = sender.send(Ok::<_, Infallible>(line)).await;
         }
     };
+
     let responding = async move {
         let body = axum::body::Body::from_stream(ReceiverStream::new(taken));
         let response = handler(Request::from_parts(head, Body::new(body))).await;
@@ -121,6 +125,7 @@ where
         // Closing fails if the client has already disconnected.
         let _ = lines.close().await;
     };
+
     let mut reading = pin!(reading);
     tokio::select! {
         () = &mut reading => return,

@@ -18,34 +18,36 @@ impl Rules {
         match change {
             Change::Enable(_) => return self.enable(),
             Change::Disable(_) => return Ok(std::mem::replace(&mut self.state.enabled, false)),
-            Change::UserAdd(it) => self.add_user(it)?,
-            Change::UserDelete(it) => {
-                self.protect_root(it.name == ROOT)?;
-                self.users.remove(&it.name).ok_or(Error::UserNotFound)?;
+            Change::UserAdd(request) => self.add_user(request)?,
+            Change::UserDelete(request) => {
+                self.protect_root(request.name == ROOT)?;
+                self.users
+                    .remove(&request.name)
+                    .ok_or(Error::UserNotFound)?;
             }
-            Change::UserChangePassword(it) => {
-                let user = self.user(&it.name)?;
+            Change::UserChangePassword(request) => {
+                let user = self.user(&request.name)?;
                 if !has_no_password(user) {
-                    user.password = password::hash_of(&it.hashed_password)?;
+                    user.password = password::hash_of(&request.hashed_password)?;
                 }
             }
-            Change::UserGrantRole(it) => return self.grant_role(it),
-            Change::UserRevokeRole(it) => {
-                self.protect_root(it.name == ROOT && it.role == ROOT)?;
-                let user = self.user(&it.name)?;
-                if !has_role(user, &it.role) {
+            Change::UserGrantRole(request) => return self.grant_role(request),
+            Change::UserRevokeRole(request) => {
+                self.protect_root(request.name == ROOT && request.role == ROOT)?;
+                let user = self.user(&request.name)?;
+                if !has_role(user, &request.role) {
                     return Err(Error::RoleNotGranted);
                 }
-                user.roles.retain(|role| *role != it.role);
+                user.roles.retain(|role| *role != request.role);
             }
-            Change::RoleAdd(it) => self.add_role(it)?,
-            Change::RoleDelete(it) => self.delete_role(it)?,
-            Change::RoleGrantPermission(it) => self.grant_permission(it)?,
-            Change::RoleRevokePermission(it) => {
-                let role = self.role(&it.role)?;
+            Change::RoleAdd(request) => self.add_role(request)?,
+            Change::RoleDelete(request) => self.delete_role(request)?,
+            Change::RoleGrantPermission(request) => self.grant_permission(request)?,
+            Change::RoleRevokePermission(request) => {
+                let role = self.role(&request.role)?;
                 let before = role.key_permission.len();
                 let is_other = |existing: &Permission| {
-                    existing.key != it.key || existing.range_end != it.range_end
+                    existing.key != request.key || existing.range_end != request.range_end
                 };
                 role.key_permission.retain(is_other);
                 if role.key_permission.len() == before {
@@ -62,37 +64,48 @@ impl Rules {
         let users = previous
             .users
             .keys()
-            .filter(|it| !self.users.contains_key(*it));
+            .filter(|name| !self.users.contains_key(*name));
         let roles = previous
             .roles
             .keys()
-            .filter(|it| !self.roles.contains_key(*it));
-        // Deleting and adding a user or a role revokes much at once, so revocations count once.
+            .filter(|name| !self.roles.contains_key(*name));
+
+        // Deleting a user or a role and adding it again revokes much in few changes. All revocations
+        // together therefore count as one change.
         let (mut changes, mut has_revoked) = (users.count() + roles.count(), false);
+
         for (name, user) in &self.users {
             let before = previous.users.get(name);
-            let had = before.map_or(&[][..], |it| &it.roles);
-            changes += usize::from(before.is_none_or(|it| it.password != user.password));
-            changes += user.roles.iter().filter(|it| !had.contains(it)).count();
-            let mut revoked = had.iter().filter(|it| !user.roles.contains(it));
+            let had = before.map_or(&[][..], |before| &before.roles);
+            changes += usize::from(before.is_none_or(|before| before.password != user.password));
+            changes += user.roles.iter().filter(|role| !had.contains(role)).count();
+            let mut revoked = had.iter().filter(|role| !user.roles.contains(role));
             has_revoked |= revoked.any(|role| self.roles.contains_key(role));
         }
+
         for (name, role) in &self.roles {
             let before = previous.roles.get(name);
             let (had, has) = (
-                before.map_or(&[][..], |it| &it.key_permission),
+                before.map_or(&[][..], |before| &before.key_permission),
                 &role.key_permission,
             );
-            let range = |it: &Permission| (it.key.clone(), it.range_end.clone());
+            let range =
+                |permission: &Permission| (permission.key.clone(), permission.range_end.clone());
             let ranges: HashSet<_> = has.iter().map(range).collect();
-            let kept: HashSet<_> = had.iter().map(|it| (range(it), it.perm_type)).collect();
+            let kept: HashSet<_> = had
+                .iter()
+                .map(|permission| (range(permission), permission.perm_type))
+                .collect();
             changes += usize::from(before.is_none());
             changes += (has
                 .iter()
-                .filter(|it| !kept.contains(&(range(it), it.perm_type))))
+                .filter(|permission| !kept.contains(&(range(permission), permission.perm_type))))
             .count();
-            has_revoked |= had.iter().any(|it| !ranges.contains(&range(it)));
+            has_revoked |= had
+                .iter()
+                .any(|permission| !ranges.contains(&range(permission)));
         }
+
         (changes + usize::from(has_revoked)) as u64
     }
 
@@ -100,10 +113,12 @@ impl Rules {
         if self.state.enabled {
             return Ok(false);
         }
+
         let root = self.users.get(ROOT).ok_or(Error::RootUserNotExist)?;
         if !has_role(root, ROOT) {
             return Err(Error::RootRoleNotExist);
         }
+
         self.secret = new_secret();
         self.state.enabled = true;
         Ok(true)
@@ -134,6 +149,7 @@ impl Rules {
         if self.users.contains_key(&add.name) {
             return Err(Error::UserExists);
         }
+
         let mut user = User {
             name: add.name.clone().into(),
             options: Some(add.options.unwrap_or(UserAddOptions { no_password: false })),
@@ -168,6 +184,7 @@ impl Rules {
         if self.roles.contains_key(&add.name) {
             return Err(Error::RoleExists);
         }
+
         let role = Role {
             name: add.name.clone().into(),
             ..Role::default()
@@ -180,6 +197,7 @@ impl Rules {
         self.protect_root(delete.role == ROOT)?;
         let gone = self.roles.remove(&delete.role);
         gone.ok_or(Error::RoleNotFound)?;
+
         for user in self.users.values_mut() {
             if has_role(user, &delete.role) {
                 Arc::make_mut(user)
@@ -197,6 +215,7 @@ impl Rules {
         if key.is_empty() || !is_range {
             return Err(Error::InvalidAuthMgmt);
         }
+
         let permissions = &mut self.role(&grant.name)?.key_permission;
         // As in etcd, only the first of several permissions with the same key is updated in place.
         let index = permissions.partition_point(|existing| existing.key < *key);

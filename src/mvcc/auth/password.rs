@@ -41,7 +41,7 @@ impl Passwords {
     /// Creates a hasher with the given bcrypt cost factor.
     pub fn new(cost: u32) -> Self {
         let cpus = std::thread::available_parallelism();
-        let new_semaphore = || Arc::new(Semaphore::new(cpus.as_ref().map_or(1, |it| it.get())));
+        let new_semaphore = || Arc::new(Semaphore::new(cpus.as_ref().map_or(1, |cpus| cpus.get())));
         Self {
             cost,
             workers: new_semaphore(),
@@ -109,10 +109,12 @@ impl Passwords {
         if Arc::strong_count(queue) > QUEUED_MAX {
             return Err(Error::TooManyRequests);
         }
+
         let queue_permit = queue.clone().acquire_owned().await;
         let queue_permit = queue_permit.map_err(|_| Error::Stopped)?;
         let worker_permit = self.workers.clone().acquire_owned().await;
         let worker_permit = worker_permit.map_err(|_| Error::Stopped)?;
+
         let working = crate::task::spawn_blocking(move || {
             let done = work();
             // Hold the permits until the hash finishes, even if the request was cancelled.

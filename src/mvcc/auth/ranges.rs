@@ -23,6 +23,7 @@ impl FromIterator<Range> for Ranges {
     fn from_iter<I: IntoIterator<Item = Range>>(ranges: I) -> Self {
         let mut sorted: Vec<_> = ranges.into_iter().collect();
         sorted.sort();
+
         let mut merged: Vec<Range> = Vec::with_capacity(sorted.len());
         for (start, end) in sorted {
             match merged.last_mut() {

@@ -133,6 +133,7 @@ impl Rules {
                 _ => break,
             }
         }
+
         rules.rebuild_access();
         Ok(rules)
     }
@@ -145,6 +146,7 @@ impl Rules {
         };
         let (kind, name) = key.split_first().ok_or_else(corrupt)?;
         let name = String::from_utf8(name.to_vec()).map_err(|_| corrupt())?;
+
         match kind {
             b'u' => {
                 let user = User::decode(record.clone()).map_err(|_| corrupt())?;
@@ -178,8 +180,10 @@ impl Rules {
             let permissions = role.key_permission.iter();
             // An unknown type grants nothing.
             let granting = [wanted.into(), Type::Readwrite.into()];
-            let granted = permissions.filter(|it| granting.contains(&it.perm_type));
-            granted.map(|it| range(&it.key, &it.range_end)).collect()
+            let granted = permissions.filter(|permission| granting.contains(&permission.perm_type));
+            granted
+                .map(|permission| range(&permission.key, &permission.range_end))
+                .collect()
         };
         let granted = |role: &Role| Granted {
             read: ranges(role, Type::Read),
@@ -188,6 +192,7 @@ impl Rules {
         let roles = self.roles.iter();
         let roles = roles.map(|(name, role)| (name, Arc::new(granted(role))));
         let roles: HashMap<_, _> = roles.collect();
+
         let access = |user: &User| {
             let roles = user.roles.iter().filter_map(|role| roles.get(role));
             Access {
@@ -363,9 +368,12 @@ impl RulesCache {
             if let Some(rules) = self.get(state) {
                 return Ok(rules);
             }
+
             let (loading, is_own) = self.loading(state, view, layout);
             let loaded = loading.clone().await;
-            self.loading.lock().take_if(|(_, it)| it.ptr_eq(&loading));
+            self.loading
+                .lock()
+                .take_if(|(_, current)| current.ptr_eq(&loading));
             match loaded {
                 Ok(rules) => {
                     self.put(&rules);
@@ -386,6 +394,7 @@ impl RulesCache {
         {
             return (loading.clone(), false);
         }
+
         let (view, layout) = (view.clone(), layout.clone());
         let load = async move { Rules::load(&view, &layout, state).await.map(Arc::new) };
         let loading = load.boxed().shared();

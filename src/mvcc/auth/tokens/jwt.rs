@@ -151,6 +151,7 @@ impl Jwt {
             instance: self.instance.clone(),
             keyspace: self.tenant.clone(),
         };
+
         let claims = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&claims).ok()?);
         let signed = format!("{}.{claims}", self.header);
         let signature = URL_SAFE_NO_PAD.encode(self.key.sign(signed.as_bytes())?);
@@ -165,6 +166,7 @@ impl Jwt {
         if !self.key.verifies(signed.as_bytes(), &signature) {
             return None;
         }
+
         let claims: Claims = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).ok()?).ok()?;
         let now = now_ms() as f64 / 1000.0;
         let is_now =
@@ -230,6 +232,7 @@ fn key(method: &str, private: Option<&[u8]>, public: Option<&[u8]>) -> Result<Ke
         };
         pair(verify, private, public, read)
     };
+
     match method {
         "HS256" => hmac(hmac::HMAC_SHA256),
         "HS384" => hmac(hmac::HMAC_SHA384),
@@ -296,6 +299,7 @@ fn pair(
             private: None,
         });
     };
+
     let key = pem::private_key(private).map_err(|_| TokenError::PrivateKey)?;
     let private = read(&key).ok_or(TokenError::PrivateKey)?;
     let own = match &private {
@@ -307,6 +311,7 @@ fn pair(
         public: public.or(own.ok()).ok_or(TokenError::PrivateKey)?,
         private: Some(private),
     };
+
     // A public key has several encodings, so test it instead of comparing it.
     match pair.sign(b"test") {
         Some(signature) if pair.verifies(b"test", &signature) => Ok(pair),

@@ -82,10 +82,12 @@ impl Simple {
                 }
             }
         }
+
         let (user, issued_ms) = read(token, rules, &rules.secret)?;
         if now_ms.saturating_sub(issued_ms.max(last_ms)) >= self.ttl_ms {
             return None;
         }
+
         let user = Name::from(user);
         self.remember(token, rules.state, &user, now_ms);
         Some(user)
