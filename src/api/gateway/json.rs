@@ -54,9 +54,10 @@ async fn run_limited<T: Send + 'static>(
         return translate();
     }
 
-    let permits = match bytes <= MEDIUM_BYTES_MAX {
-        true => &MEDIUM,
-        false => &LONG,
+    let permits = if bytes <= MEDIUM_BYTES_MAX {
+        &MEDIUM
+    } else {
+        &LONG
     };
     let permit = permits.acquire().await.map_err(internal)?;
 
@@ -106,7 +107,9 @@ fn join_lines(json: &mut Value, kind: &MessageDescriptor) {
         match (value, field.kind()) {
             (Value::String(text), Kind::Bytes) => text.retain(|letter| !"\r\n".contains(letter)),
             (Value::Array(items), Kind::Message(kind)) => {
-                items.iter_mut().for_each(|item| join_lines(item, &kind));
+                for item in items {
+                    join_lines(item, &kind);
+                }
             }
             (item, Kind::Message(kind)) => join_lines(item, &kind),
             _ => {}

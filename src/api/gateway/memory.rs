@@ -22,7 +22,8 @@ const SMALL_BYTES: usize = 64 << 10;
 /// Counts an HTTP/1.1 request against `account` as it arrives, up to `bytes_max`. The HTTP/2
 /// transport counts its requests itself.
 pub(super) fn counted_request(body: Body, account: &Arc<Account>, bytes_max: usize) -> Body {
-    let (account, mut left) = (account.clone(), bytes_max);
+    let account = account.clone();
+    let mut left = bytes_max;
     let mut reserved = account.reserve(Share::Requests, 0).ok();
 
     let chunks = axum::body::Body::new(body).into_data_stream();
@@ -33,9 +34,10 @@ pub(super) fn counted_request(body: Body, account: &Arc<Account>, bytes_max: usi
         let has_grown = reserved
             .as_mut()
             .is_some_and(|reserved| reserved.grow(bytes).is_ok());
-        std::future::ready(match has_grown {
-            true => Ok(chunk),
-            false => Err(account.memory().reject(Share::Requests).into()),
+        std::future::ready(if has_grown {
+            Ok(chunk)
+        } else {
+            Err(account.memory().reject(Share::Requests).into())
         })
     });
     Body::new(axum::body::Body::from_stream(chunks))
@@ -61,22 +63,28 @@ impl ResponseMemory {
 
     /// Returns `text`, which keeps the memory counted until it has been sent.
     pub(super) fn attach(self, text: Vec<u8>) -> Bytes {
-        struct Owner(Vec<u8>, ResponseMemory);
+        struct Owner {
+            text: Vec<u8>,
+            memory: ResponseMemory,
+        }
         impl AsRef<[u8]> for Owner {
             fn as_ref(&self) -> &[u8] {
-                &self.0
+                &self.text
             }
         }
 
-        let owner = Owner(text, self);
-        (owner.1.0.lock()).resize(owner.0.capacity());
+        let owner = Owner { text, memory: self };
+        owner.memory.0.lock().resize(owner.text.capacity());
         Bytes::from_owner(owner)
     }
 
     fn reserve(&self, message_bytes: usize) -> Result<(), Error> {
-        let (mut queued, bytes) = (self.0.lock(), message_bytes.saturating_mul(RESPONSE_COPIES));
+        let bytes = message_bytes.saturating_mul(RESPONSE_COPIES);
+        let mut queued = self.0.lock();
         queued.resize(0);
-        let (memory, max) = (queued.memory(), queued.memory().pool_bytes());
+
+        let memory = queued.memory();
+        let max = memory.pool_bytes();
         if bytes > max {
             return Err(Error::ReadTooLarge { max });
         }

@@ -10,7 +10,7 @@ const PREFIX: &str = "grpc-metadata-";
 /// dropped.
 pub(super) fn of(headers: &HeaderMap) -> MetadataMap {
     let forwarded = headers.iter().filter_map(|(name, value)| {
-        let name = match name.as_str().strip_prefix(PREFIX) {
+        let name: HeaderName = match name.as_str().strip_prefix(PREFIX) {
             // Like grpc-gateway, drop invalid names.
             Some(name) if is_text(value) => name.parse().ok()?,
             None if name == header::AUTHORIZATION => name.clone(),
@@ -20,9 +20,9 @@ pub(super) fn of(headers: &HeaderMap) -> MetadataMap {
     });
 
     let mut metadata = HeaderMap::new();
-    forwarded.for_each(|(name, value): (HeaderName, _)| {
+    for (name, value) in forwarded {
         metadata.append(name, value);
-    });
+    }
     MetadataMap::from_headers(metadata)
 }
 

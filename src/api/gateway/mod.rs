@@ -112,7 +112,8 @@ impl Service<Request<Body>> for Gateway {
             return Either::Left(self.rest.call(request));
         }
 
-        let (shared, rest) = (self.shared.clone(), self.rest.clone());
+        let shared = self.shared.clone();
+        let rest = self.rest.clone();
         Either::Right(async move { shared.serve(request, rest).await }.boxed())
     }
 }
@@ -207,9 +208,10 @@ impl Shared {
         };
 
         let method = routes::method(request.uri().path());
-        let refuse = match method.is_some_and(|method| method.streams_responses) {
-            true => response::stream_error,
-            false => response::error,
+        let refuse = if method.is_some_and(|method| method.streams_responses) {
+            response::stream_error
+        } else {
+            response::error
         };
 
         // Only plain HTTP requests accept split messages. A WebSocket needs each line as a whole.
@@ -293,7 +295,8 @@ impl Service<Request<Body>> for Counted {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let (responding, memory) = (self.0.call(request), self.1.clone());
+        let responding = self.0.call(request);
+        let memory = self.1.clone();
         Box::pin(async move { Ok(responding.await?.map(|body| memory.count(body))) })
     }
 }
@@ -344,12 +347,14 @@ impl Call {
     ) -> Response<Body> {
         // An invalid request ends the stream of requests, and its error aborts the call below.
         let (refuse, refused) = oneshot::channel();
-        let messages = messages.scan(Some(refuse), |refuse, message| {
-            ready(
-                message
-                    .map_err(|status| refuse.take().map(|refuse| refuse.send(status)))
-                    .ok(),
-            )
+        let messages = messages.scan(Some(refuse), |refuse, message| match message {
+            Ok(message) => ready(Some(message)),
+            Err(status) => {
+                if let Some(refuse) = refuse.take() {
+                    let _ = refuse.send(status);
+                }
+                ready(None)
+            }
         });
 
         let request = self.request(messages);

@@ -23,7 +23,9 @@ type Nested = BTreeMap<u32, Vec<Piecewise>>;
 impl Piecewise {
     /// Returns the nested messages, and a message with the other fields.
     fn split(&self) -> Result<(Nested, DynamicMessage), DecodeError> {
-        let (mut nested, mut others, mut rest) = (Nested::new(), Vec::new(), self.1.clone());
+        let mut nested = Nested::new();
+        let mut others = Vec::new();
+        let mut rest = self.1.clone();
         while rest.has_remaining() {
             let mut field = rest.clone();
             let (number, wire_type) = decode_key(&mut rest)?;

@@ -72,7 +72,8 @@ impl Rules {
 
         // Deleting a user or a role and adding it again revokes much in few changes. All revocations
         // together therefore count as one change.
-        let (mut changes, mut has_revoked) = (users.count() + roles.count(), false);
+        let mut changes = users.count() + roles.count();
+        let mut has_revoked = false;
 
         for (name, user) in &self.users {
             let before = previous.users.get(name);
@@ -85,10 +86,8 @@ impl Rules {
 
         for (name, role) in &self.roles {
             let before = previous.roles.get(name);
-            let (had, has) = (
-                before.map_or(&[][..], |before| &before.key_permission),
-                &role.key_permission,
-            );
+            let had = before.map_or(&[][..], |before| &before.key_permission);
+            let has = &role.key_permission;
             let range =
                 |permission: &Permission| (permission.key.clone(), permission.range_end.clone());
             let ranges: HashSet<_> = has.iter().map(range).collect();
@@ -126,10 +125,10 @@ impl Rules {
 
     /// Rejects the removal of the root user or role while authentication is enabled.
     fn protect_root(&self, concerns_root: bool) -> Result<()> {
-        match self.state.enabled && concerns_root {
-            true => Err(Error::InvalidAuthMgmt),
-            false => Ok(()),
+        if self.state.enabled && concerns_root {
+            return Err(Error::InvalidAuthMgmt);
         }
+        Ok(())
     }
 
     fn user(&mut self, name: &str) -> Result<&mut User> {

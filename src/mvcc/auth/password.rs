@@ -56,10 +56,10 @@ impl Passwords {
     ///
     /// Returns `PasswordTooLong` if it is longer than 72 bytes.
     pub fn check(&self, password: &str) -> Result<()> {
-        match password.len() > PASSWORD_BYTES_MAX {
-            true => Err(Error::PasswordTooLong),
-            false => Ok(()),
+        if password.len() > PASSWORD_BYTES_MAX {
+            return Err(Error::PasswordTooLong);
         }
+        Ok(())
     }
 
     /// Returns the hash of a user's password, base64-encoded as in auth requests.

@@ -61,7 +61,8 @@ impl Ranges {
     /// across the ranges between them.
     pub fn gaps(&self, count_max: usize) -> Vec<Range> {
         let step = (self.0.len() + 1).div_ceil(count_max);
-        let (mut gaps, mut from) = (Vec::new(), Some(Bytes::new()));
+        let mut gaps = Vec::new();
+        let mut from = Some(Bytes::new());
         for (start, end) in self.0.iter().skip(step - 1).step_by(step) {
             let gap = std::mem::replace(&mut from, end.clone()).filter(|from| from < start);
             gaps.extend(gap.map(|from| (from, Some(start.clone()))));

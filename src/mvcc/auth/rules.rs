@@ -395,7 +395,8 @@ impl RulesCache {
             return (loading.clone(), false);
         }
 
-        let (view, layout) = (view.clone(), layout.clone());
+        let view = view.clone();
+        let layout = layout.clone();
         let load = async move { Rules::load(&view, &layout, state).await.map(Arc::new) };
         let loading = load.boxed().shared();
         *slot = Some((state, loading.clone()));

@@ -180,7 +180,11 @@ impl Jwt {
                     && (claims.keyspace.is_none() || claims.keyspace == self.tenant)
             }
         };
-        (is_now && is_ours).then(|| Caller::User {
+        if !is_now || !is_ours {
+            return None;
+        }
+
+        Some(Caller::User {
             name: claims.username.into(),
             revision: claims.revision as u64,
         })
