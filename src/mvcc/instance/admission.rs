@@ -76,12 +76,14 @@ impl Instance {
             Request::LeaseKeepAlive(_) | Request::Auth(_) => {}
             _ => self.check_rate(if cost > 0 { call.size_bytes as u64 } else { 0 })?,
         }
+
         match &call.request {
             Request::Put(put) => txn::check_put(put, &self.request_limits()),
             Request::Delete(delete) => txn::check_delete(delete),
             Request::Txn(txn) => txn::check_txn(txn, &self.request_limits()),
             _ => Ok(()),
         }?;
+
         let size = call.size_bytes + LOG_ENVELOPE_BYTES;
         if size > self.inner.options.max_request_bytes {
             log_oversized_request(size, self.inner.options.max_request_bytes);
@@ -141,6 +143,7 @@ impl Instance {
         if self.caller == Caller::Server || self.is_counted {
             return Ok(());
         }
+
         let stats = &self.inner.stats;
         stats.asked.add(1);
         if !self.inner.rates.admit(&self.allowance(), write_bytes) {
@@ -209,6 +212,7 @@ impl Instance {
         if self.fits(cost, limit) {
             return Ok(());
         }
+
         match publisher
             .size
             .measured(store, layout, self.deleted_revision())
@@ -248,14 +252,17 @@ impl Instance {
                 }
                 usage => usage?,
             };
+
             if quota.admit_after(usage.live_bytes, cost) {
                 return Ok(());
             }
             if is_exact {
                 return self.reject_no_space(&exceeded(usage.live_bytes)).await;
             }
+
             if store.has_other_members() && !self.state().no_space {
-                // A member that catches up passes through sizes that the cluster has left behind.
+                // A member that catches up passes through sizes that the cluster no longer has, so
+                // it must be current before it measures.
                 store.view(Consistency::Linearizable).await?;
             }
             if !self.leaves_quota_to_peers() {
@@ -268,7 +275,8 @@ impl Instance {
     }
 
     /// Returns whether the store's usage is that of a copy which lags behind the cluster. A tenant has
-    /// to use even that, because no other member may have it open, and its alarm ends by itself.
+    /// to use even that usage, because it may be open on no other member. A false alarm does little
+    /// harm there, because a tenant's alarm ends by itself.
     fn leaves_quota_to_peers(&self) -> bool {
         let store = &self.inner.store;
         !self.is_tenant()
@@ -295,6 +303,7 @@ impl Instance {
                 sleep(QUOTA_CHECK_INTERVAL).await;
             }
         };
+
         let mut closing = self.inner.closing.subscribe();
         tokio::select! {
             () = watching => {}
@@ -314,11 +323,12 @@ impl Instance {
                 }
                 // The pause keeps a busy tenant from waking this task with each write.
                 sleep(timers::DISARM_INTERVAL.get()).await;
-                if states.wait_for(|it| it.no_space).await.is_err() {
+                if states.wait_for(|state| state.no_space).await.is_err() {
                     return;
                 }
             }
         };
+
         tokio::select! {
             () = disarming => {}
             () = self.closing() => {}
@@ -335,6 +345,7 @@ impl Instance {
             options,
             ..
         } = &*self.inner;
+
         let has_room = |used: u64, limit: u64| used <= limit - limit / 10;
         if let Some(limit) = self.allowance().size_bytes {
             let used = publisher
@@ -344,11 +355,13 @@ impl Instance {
                 return Ok(());
             }
         }
+
         if let Some(limit) = options.quota_bytes
             && !has_room(store.usage(layout.prefix()).await?.live_bytes, limit)
         {
             return Ok(());
         }
+
         let mut request = AlarmRequest {
             alarm: AlarmType::Nospace.into(),
             ..AlarmRequest::default()

@@ -85,11 +85,13 @@ impl Instance {
     fn entry(&self, fields: impl FnOnce() -> Option<Value>) -> Option<Box<Entry>> {
         let log = self.inner.resources.audit_log.as_ref()?;
         let mut line = fields()?;
+
         let remote = self.remote.as_deref();
-        line["remote"] = json!(remote.and_then(|it| it.address));
-        line["certificate"] = json!(remote.and_then(|it| it.certificate.as_ref()));
+        line["remote"] = json!(remote.and_then(|remote| remote.address));
+        line["certificate"] = json!(remote.and_then(|remote| remote.certificate.as_ref()));
         line["user"] = json!(Some(self.caller.name()).filter(|name| !name.is_empty()));
         line["instance"] = json!(self.name());
+
         Some(Box::new(Entry {
             log: log.clone(),
             line: Some(line),
@@ -117,12 +119,14 @@ impl Entry {
     /// Records the outcome of a write.
     pub(super) fn finish(&mut self, result: &Result<Response>) {
         self.error = result.as_ref().err().map(ToString::to_string);
-        let of = |header: &Option<ResponseHeader>| header.as_ref().map(|it| it.revision);
+
+        let revision_of =
+            |header: &Option<ResponseHeader>| header.as_ref().map(|header| header.revision);
         let revision = match result {
-            Ok(Response::Put(put)) => of(&put.header),
+            Ok(Response::Put(put)) => revision_of(&put.header),
             Ok(Response::Delete(delete)) => {
                 self.set("deleted", delete.deleted);
-                of(&delete.header)
+                revision_of(&delete.header)
             }
             Ok(Response::Txn(response)) => {
                 let mut ops = Vec::new();
@@ -131,11 +135,11 @@ impl Entry {
                 }
                 self.line.take_if(|_| ops.is_empty());
                 self.set("ops", ops);
-                of(&response.header)
+                revision_of(&response.header)
             }
             Ok(Response::LeaseGrant(grant)) => {
                 self.set("lease", lease(grant.id));
-                of(&grant.header)
+                revision_of(&grant.header)
             }
             Ok(
                 Response::Compact(revision)
@@ -144,6 +148,7 @@ impl Entry {
             ) => Some(*revision),
             Ok(_) | Err(_) => None,
         };
+
         self.set("revision", revision);
     }
 }
@@ -158,6 +163,7 @@ impl Drop for Entry {
         if let Some(error) = self.error.take() {
             self.set("error", error);
         }
+
         self.set("time", now());
         if let Some(line) = &self.line {
             self.log.append(line.to_string().as_bytes());
@@ -210,26 +216,30 @@ fn describe_change(change: &Change) -> Value {
         let names = [("role", role.as_bytes()), ("key", key), ("range_end", end)];
         with_names(action, names)
     };
+
     match change {
         Change::Enable(_) => of("auth_enable", "", ""),
         Change::Disable(_) => of("auth_disable", "", ""),
-        Change::UserAdd(it) => of("user_add", &it.name, ""),
-        Change::UserDelete(it) => of("user_delete", &it.name, ""),
-        Change::UserChangePassword(it) => of("user_change_password", &it.name, ""),
-        Change::UserGrantRole(it) => of("user_grant_role", &it.user, &it.role),
-        Change::UserRevokeRole(it) => of("user_revoke_role", &it.name, &it.role),
-        Change::RoleAdd(it) => of("role_add", "", &it.name),
-        Change::RoleDelete(it) => of("role_delete", "", &it.role),
-        Change::RoleGrantPermission(it) => {
-            let given = it.perm.clone().unwrap_or_default();
+        Change::UserAdd(request) => of("user_add", &request.name, ""),
+        Change::UserDelete(request) => of("user_delete", &request.name, ""),
+        Change::UserChangePassword(request) => of("user_change_password", &request.name, ""),
+        Change::UserGrantRole(request) => of("user_grant_role", &request.user, &request.role),
+        Change::UserRevokeRole(request) => of("user_revoke_role", &request.name, &request.role),
+        Change::RoleAdd(request) => of("role_add", "", &request.name),
+        Change::RoleDelete(request) => of("role_delete", "", &request.role),
+        Change::RoleGrantPermission(request) => {
+            let given = request.perm.clone().unwrap_or_default();
             let action = "role_grant_permission";
-            let mut fields = of_range(action, &it.name, &given.key, &given.range_end);
+            let mut fields = of_range(action, &request.name, &given.key, &given.range_end);
             fields["permission"] = given.perm_type().as_str_name().into();
             fields
         }
-        Change::RoleRevokePermission(it) => {
-            of_range("role_revoke_permission", &it.role, &it.key, &it.range_end)
-        }
+        Change::RoleRevokePermission(request) => of_range(
+            "role_revoke_permission",
+            &request.role,
+            &request.key,
+            &request.range_end,
+        ),
     }
 }
 
@@ -285,7 +295,9 @@ fn possible(txn: &TxnRequest, ops: &mut Vec<Value>) {
         match request {
             _ if ops.len() >= OPS_MAX => return,
             Some(request_op::Request::RequestPut(put)) => ops.push(describe_put(put)),
-            Some(request_op::Request::RequestDeleteRange(it)) => ops.push(describe_delete(it)),
+            Some(request_op::Request::RequestDeleteRange(delete)) => {
+                ops.push(describe_delete(delete))
+            }
             Some(request_op::Request::RequestTxn(txn)) => possible(txn, ops),
             _ => {}
         }

@@ -134,6 +134,7 @@ impl Instance {
             read_index,
             ..
         } = &*self.inner;
+
         let Some(token) = &credentials.token else {
             let user = |name: &Arc<str>| Caller::User {
                 name: name.clone(),
@@ -144,6 +145,7 @@ impl Instance {
         if let Some(caller) = tokens.caller(token, &rules, publisher.clock.now_ms()) {
             return Ok(caller);
         }
+
         // The token may be newer than the rules that this server knows.
         read_index.newest().await?;
         let rules = self.rules().await?;
@@ -240,9 +242,11 @@ impl Instance {
             return Ok(());
         };
         self.wait_to_watch().await;
+
         let first = Bytes::from_static(&[0]);
         let key = Some(&create.key).filter(|key| !key.is_empty());
         let key = key.unwrap_or(&first);
+
         let check = async || match self.identify_with_retry(credentials).await {
             (caller, Some(rules)) => rules.check(&caller, Need::Read, key, &create.range_end),
             (_, None) => Ok(()),
@@ -291,6 +295,7 @@ impl Instance {
     async fn submit_change(&self, mut change: Change) -> Result<ResponseHeader> {
         let added_bytes = added_bytes(&change);
         self.check_rate(added_bytes)?;
+
         if self.standby().is_some() {
             // The source needs the password, not its hash.
             let call = Call::new(self.caller.clone(), Request::Auth(change.clone()));
@@ -298,6 +303,7 @@ impl Instance {
                 return Ok(self.header_at(revision));
             }
         }
+
         // As in etcd, users can be added to a full keyspace. Tenants are the exception, or they
         // could grow without limit.
         if self.inner.options.is_tenant && added_bytes > 0 {
@@ -307,6 +313,7 @@ impl Instance {
                 .reserve_backlog_bytes(added_bytes as usize)?;
             self.check_space(added_bytes).await?;
         }
+
         match &mut change {
             Change::UserAdd(add) => {
                 let password = std::mem::take(&mut add.password);
@@ -327,6 +334,7 @@ impl Instance {
             }
             _ => {}
         }
+
         match self.submit(Request::Auth(change)).await? {
             Response::Auth(revision) => {
                 // The leader may have applied the change, and it reports only key changes to this
@@ -343,6 +351,7 @@ impl Instance {
         let passwords = &self.inner.passwords;
         // As in etcd, an invalid password is reported even to unauthorized callers.
         passwords.check(&password)?;
+
         // The enclosing change has already passed the rate limit.
         self.check_token()?;
         let (_, rules) = self.newest_rules_unchecked().await?;
@@ -369,6 +378,7 @@ impl Instance {
     pub(crate) async fn require_root_password(&self, password: &str) -> Result<()> {
         let (name, password) = (ROOT.to_owned(), password.to_owned());
         let (_, rules) = self.newest_rules_unchecked().await?;
+
         let mut changes = Vec::new();
         match rules.users.get(ROOT) {
             None => changes.push(Change::UserAdd(AuthUserAddRequest {
@@ -376,13 +386,14 @@ impl Instance {
                 password,
                 ..AuthUserAddRequest::default()
             })),
-            Some(user) if user.options.is_some_and(|it| it.no_password) => {
+            Some(user) if user.options.is_some_and(|options| options.no_password) => {
                 return Err(Error::NoPasswordUser);
             }
             Some(user) => {
                 let (given, stored) =
                     (Passwords::truncate(password.clone()), user.password.clone());
-                // A change would end the sessions of all of root's clients.
+                // Change the password only if it differs, because a change ends the sessions of all
+                // of root's clients.
                 if !self.inner.passwords.verify(ROOT, given, stored).await? {
                     let request = AuthUserChangePasswordRequest {
                         name: name.clone(),
@@ -393,6 +404,7 @@ impl Instance {
                 }
             }
         }
+
         if !rules.state.enabled {
             changes.extend([
                 Change::RoleAdd(AuthRoleAddRequest { name: name.clone() }),
@@ -403,6 +415,7 @@ impl Instance {
                 Change::Enable(AuthEnableRequest {}),
             ]);
         }
+
         for change in changes {
             match self.change_auth(change).await {
                 Ok(_) | Err(Error::UserExists | Error::RoleExists) => {}
@@ -463,6 +476,7 @@ impl Instance {
         if !caller.is_some_and(|user| has_role(user, &request.role)) {
             rules.check_admin(&self.caller)?;
         }
+
         let role = rules.roles.get(&request.role).ok_or(Error::RoleNotFound)?;
         let everything = || Permission {
             perm_type: Type::Readwrite.into(),

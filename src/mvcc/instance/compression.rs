@@ -16,6 +16,7 @@ impl Instance {
         if self.inner.resources.host.is_some() {
             return Err(Error::TenantDenied);
         }
+
         let (view, state) = self.view(false).await?;
         if !state.compresses() {
             format::check_servers(&self.inner.registration.job, &view, COMPRESSED_FORMAT).await?;
@@ -36,8 +37,9 @@ impl Instance {
             let sizes = changes::last_value_sizes(&view, self.layout(), state.revision);
             (value_bytes, stored_bytes) = sizes.await?;
         }
+
         Ok(Compression {
-            is_enabled: state.compresses() || host.is_some_and(|it| it.compresses()),
+            is_enabled: state.compresses() || host.is_some_and(|host| host.compresses()),
             value_bytes,
             stored_bytes,
         })

@@ -97,6 +97,7 @@ pub async fn check_forever(instance: Instance, check: CorruptionCheck) {
     let Some(pause) = intervals.into_iter().flatten().min() else {
         return;
     };
+
     let mut last = (Instant::now(), instance.state().compacted);
     let mut attempts = 0;
     loop {
@@ -107,12 +108,14 @@ pub async fn check_forever(instance: Instance, check: CorruptionCheck) {
         if state.corrupt || !instance.leadership().borrow().leads() || !(is_time || was_compacted) {
             continue;
         }
+
         last.0 = Instant::now();
         attempts = if was_compacted { attempts + 1 } else { 0 };
         let compared = compare_and_raise(&instance, &*check.others).await;
         if let Err(error) = &compared {
             tracing::warn!(%error, "failed to run the corruption check");
         }
+
         // A member may be down or lagging, so the check after a compaction is retried.
         if matches!(compared, Ok(true)) || attempts >= ATTEMPTS_MAX {
             last.1 = state.compacted;
@@ -133,6 +136,7 @@ async fn compare_and_raise(instance: &Instance, others: &dyn PeerHashes) -> Resu
     if outliers.is_empty() {
         return Ok(first.is_complete);
     }
+
     tracing::warn!(hashes = ?first.hashes, "member hashes differ; checking again");
     // Real corruption persists, so confirm it with a second comparison.
     let second = instance.compare(others).await?.outliers();

@@ -94,8 +94,9 @@ impl Instance {
             Admitted::Cached(state) => self.cached_get(&request, state.as_ref()?.auth),
             Admitted::Stored | Admitted::Standby => None,
         });
+
         match known {
-            Some(result) => Either::Left(ready(result.map(|it| (it, None)))),
+            Some(result) => Either::Left(ready(result.map(|response| (response, None)))),
             // Box the slow path, or its state would enlarge the future of every read.
             None => Either::Right(Box::pin(async move {
                 let (cursor, newest) = self.admitted_cursor(admitted?, &request).await?;
@@ -103,10 +104,12 @@ impl Instance {
                 if is_cached || !self.inner.store.is_on_disk() {
                     return self.read_range(cursor, &request, newest).await;
                 }
+
                 if self.inner.store.has_other_members() {
                     let read = self.read_range(cursor, &request, newest);
                     return self.inner.resources.disk.reading(read).await;
                 }
+
                 // Disk reads block, and would stall the other requests of this thread.
                 let instance = self.clone();
                 let read = async move { instance.read_range(cursor, &request, newest).await };
@@ -122,9 +125,9 @@ impl Instance {
     ///
     /// Fails for the same reasons as [`range`](Self::range).
     pub async fn list(&self, request: RangeRequest) -> Result<RangeOutput> {
-        // The caller cannot wait for blobs, so only those on a local disk can be read later.
+        // The caller cannot wait for blobs, so only those on a local disk can be read later. A member
+        // of a larger cluster may have to read them from a peer.
         let store = &self.inner.store;
-        // A member may have to read them from a peer.
         let may_defer = store.is_on_disk() && !store.has_other_members();
         self.list_with(request, None, may_defer).await
     }
@@ -179,14 +182,17 @@ impl Instance {
             resources,
             ..
         } = &*self.inner;
+
         let (header, known) = (self.header_at(newest), cursor.cached_snapshot());
         if let Some(encoded) = known.and_then(|known| EncodedRange::new(request, header, known)) {
             memory.add_cached(encoded.held_bytes())?;
             let encoded = encoded.expanding_on(&resources.long, memory)?;
             return Ok(RangeOutput::Listing(encoded));
         }
+
         let mut selection = read::select(&mut cursor, request, newest, memory).await?;
         self.complete(&mut selection.response.header);
+
         let at_once_max = resources.memory.pool_bytes() / 24;
         let deferred = deferred::memory_if_worthwhile(&selection.items, at_once_max);
         if let Some(bytes) = deferred.filter(|_| may_defer) {
@@ -198,6 +204,7 @@ impl Instance {
             let encoded = EncodedRange::of(selection)?.deferring(Some(source), &resources.long);
             return Ok(RangeOutput::Listing(encoded));
         }
+
         let unread_bytes = deferred::unread_sizes(&selection.items).sum();
         if unread_bytes > deferred::AHEAD_BYTES {
             memory.add(unread_bytes)?;
@@ -205,6 +212,7 @@ impl Instance {
             let encoded = EncodedRange::of(selection)?.expanding_on(&resources.long, memory)?;
             return Ok(RangeOutput::Listing(encoded));
         }
+
         read::load_values(&cursor, &mut selection.items, memory).await?;
         match memory.is_large() {
             true => EncodedRange::of(selection).map(RangeOutput::Listing),
@@ -228,6 +236,7 @@ impl Instance {
             let again = self.admitted_cursor(self.source_of(request), request);
             (cursor, newest) = Box::pin(again).await?;
         };
+
         self.complete(&mut response.header);
         Ok(attempts.memory.hold(response))
     }
@@ -331,10 +340,12 @@ impl Instance {
             Ok(false) => return None,
             Err(error) => return Some(Err(error)),
         }
+
         let (revision, found) = publisher.cache.newest(&request.key)?;
         if !self.rules_apply_at(rules, revision) {
             return None;
         }
+
         let mut kvs = Vec::new();
         if let Some(current) = found {
             // The slow path reports a value that does not expand.
@@ -360,6 +371,7 @@ impl Instance {
         } = &*self.inner;
         let range = KeyRange::new(request.key.clone(), request.range_end.clone());
         let wanted = read::items_wanted(request);
+
         if let Some(rules) = rules {
             let snapshot = match request.revision {
                 ..=0 => publisher.cache.snapshot(&range, wanted),
@@ -370,13 +382,16 @@ impl Instance {
                 }
             };
             // Use the cache only if the caller was authorized under the rules of the same state.
-            if let Some(snapshot) = snapshot.filter(|it| self.rules_apply_at(rules, it.revision)) {
+            if let Some(snapshot) =
+                snapshot.filter(|snapshot| self.rules_apply_at(rules, snapshot.revision))
+            {
                 let revision = snapshot.revision;
                 let (store, fill) = (self.inner.store.clone(), publisher.cache.fill_counts());
                 let cursor = Cursor::cached(layout.clone(), snapshot, None, range);
                 return Ok((cursor.loading_from(store, fill), revision));
             }
         }
+
         // Box the slow path, or its state would enlarge the future of every read.
         Box::pin(self.stored_cursor(request, range, wanted)).await
     }
@@ -400,6 +415,7 @@ impl Instance {
             true => publisher.cache.snapshot(&range, wanted),
             false => None,
         };
+
         let (view, state) = if request.range_end.is_empty() {
             self.view(request.serializable).await?
         } else {
@@ -410,6 +426,7 @@ impl Instance {
             rules.check(&self.caller, Need::Read, &request.key, &request.range_end)?;
         }
         lookup::check_revision(request.revision, &state)?;
+
         let store = self.inner.store.clone();
         let cursor = Cursor::open(store, layout.clone(), view, &state, range, request.revision);
         let count_loader = self.inner.count_loader.clone();
@@ -452,10 +469,12 @@ impl Instance {
                 "RangeStream does not support revision filters",
             ));
         }
+
         let resources = &self.inner.resources;
         let mut memory = Reservation::new(&resources.memory, slots);
         self.wait_for_source(request.serializable).await?;
         memory.wait_for(STREAM_BYTES).await?;
+
         let admitted = self.source_of(&request);
         let (mut cursor, newest) = self.admitted_cursor(admitted, &request).await?;
         cursor.outlast_hung_reads();
@@ -555,6 +574,7 @@ impl Instance {
         txn::check_txn(&request, &self.request_limits())?;
         self.check_token()?;
         self.check_rate(0)?;
+
         let is_serializable = txn::is_serializable(&request);
         self.wait_for_source(is_serializable).await?;
         let has_revision = txn::max_read_revision(&request) > 0;
@@ -564,11 +584,13 @@ impl Instance {
         } else if is_cached {
             is_cached = self.newest().await?.is_some();
         }
+
         let mut attempts = self.attempts(slots);
         for _ in 0..CACHED_ATTEMPTS {
             if !is_cached {
                 break;
             }
+
             let state = publisher.state();
             let mut base = Base::cached(store.clone(), publisher.clone(), layout.clone(), state);
             if is_serializable {
@@ -583,6 +605,7 @@ impl Instance {
                 outcome => return Ok(attempts.memory.hold(outcome?)),
             }
         }
+
         loop {
             let (view, state) = self.view(is_serializable).await?;
             let base = Base::from_view(view, publisher.clone(), layout.clone(), state);
@@ -604,6 +627,7 @@ impl Instance {
         overlay.options.resume_from = Some(self.inner.store.clone());
         overlay.options.count_loader = Some(self.inner.count_loader.clone());
         authorize::check_reads(&mut overlay, &self.caller, request).await?;
+
         attempts.memory.restart();
         let memory = std::mem::replace(&mut attempts.memory, Reservation::up_to(0));
         overlay.memory = Some(memory);
@@ -611,6 +635,7 @@ impl Instance {
         if let Some(memory) = overlay.memory.take() {
             attempts.memory = memory;
         }
+
         let result = result.and_then(|response| overlay.check_response_size().map(|()| response));
         let may_be_repeated = matches!(
             result,
@@ -633,6 +658,7 @@ impl Instance {
             Response::Compact(newest) => newest,
             other => return unexpected_response(&other),
         };
+
         if request.physical {
             compaction::wait(self.inner.deletion.clone(), request.revision).await?;
             // The caller may ask for the size next. A tenant's size is measured in another way.

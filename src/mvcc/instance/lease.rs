@@ -49,7 +49,7 @@ impl Instance {
     /// Fails if the ID is in use, the TTL is too large, the request is not admitted or the commit
     /// fails.
     pub async fn lease_grant(&self, mut request: LeaseGrantRequest) -> Result<LeaseGrantResponse> {
-        // The largest number has another meaning between servers.
+        // Between servers, the TTL `i64::MAX` has another meaning, so a client's TTL stays below it.
         request.ttl = (request.ttl.max(self.inner.options.min_ttl_seconds)).min(i64::MAX - 1);
         match self.submit(Request::LeaseGrant(request)).await? {
             Response::LeaseGrant(mut response) => {
@@ -89,6 +89,7 @@ impl Instance {
         // etcd fills in the header before it renews the lease.
         let header = self.header();
         self.check_token()?;
+
         let renewer = &self.inner.renewer;
         let (begin, limit) = (Instant::now(), self.inner.options.request_timeout);
         // The timer ignores tokio's cooperative budget for the same reason as `renew` does.
@@ -108,6 +109,7 @@ impl Instance {
                 }
             }
         };
+
         response.header = Some(header);
         Ok(response)
     }
@@ -123,12 +125,14 @@ impl Instance {
         request: LeaseTimeToLiveRequest,
     ) -> Result<LeaseTimeToLiveResponse> {
         self.check_rate(0)?;
+
         // Only the source knows how much time is left.
         let mut of_source = None;
         if let Some(source) = self.proxy() {
             self.wait_for_source(false).await?;
             of_source = Some(source.lease(request.id).await);
         }
+
         let (view, state) = match request.keys {
             true => self.view_of_attachments().await?,
             false => self.view(false).await?,
@@ -138,6 +142,7 @@ impl Instance {
         if let Some(rules) = &rules {
             rules.check_known(&self.caller)?;
         }
+
         let mut response = LeaseTimeToLiveResponse {
             header: Some(self.header_at(state.revision)),
             id: request.id,
@@ -155,6 +160,7 @@ impl Instance {
                 false => i64::MAX,
             };
             response.granted_ttl = lease.ttl_seconds;
+
             if request.keys {
                 let mut memory = Reservation::new(&self.inner.resources.memory, None);
                 response.keys = loop {
@@ -167,6 +173,7 @@ impl Instance {
                     rules.check_keys(&self.caller, Need::Read, &response.keys)?;
                 }
             }
+
             if primary.is_some_and(|id| id != self.inner.publisher.renewals.id()) {
                 let asked = self
                     .inner
@@ -176,17 +183,20 @@ impl Instance {
                     left_ms = left.ttl;
                 }
             }
+
             if of_source.is_none()
                 && let Some(seconds) = self.left_at_source(request.id).await
             {
                 left_ms = seconds.saturating_mul(1000);
             }
+
             // An overdue lease can still be renewed while expiry is suspended. Only one that is
             // being revoked over several revisions, and so has the deadline 0, has ended for good.
             if !lease.is_started() || lease.deadline_ms != 0 {
                 response.ttl = (left_ms / 1000).min(lease.ttl_seconds).max(0);
             }
         }
+
         if let Some(lease) = self.unless_promoted(of_source).await? {
             (response.ttl, response.granted_ttl) = (lease.ttl, lease.granted_ttl);
         }
@@ -206,6 +216,7 @@ impl Instance {
             self.wait_for_source(false).await?;
             of_source = Some(source.leases().await);
         }
+
         let (view, state) = self.view(false).await?;
         let layout = &self.inner.layout;
         let primary = self.primary(&view).await?;
@@ -216,6 +227,7 @@ impl Instance {
                 Err(error) => memory.wait_after(error).await?,
             }
         };
+
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check_known(&self.caller)?;
             if rules.check_admin(&self.caller).is_err() {
@@ -226,9 +238,12 @@ impl Instance {
                 self.check_attached(&view, &rules).await?;
             }
         }
+
         let now = self.lease_times();
         // A follower knows only the bounds of the leases in memory, which show when each was written.
-        leases.sort_by_cached_key(|(id, it)| (self.left_at(now, primary, *id, it), it.deadline_ms));
+        leases.sort_by_cached_key(|(id, lease)| {
+            (self.left_at(now, primary, *id, lease), lease.deadline_ms)
+        });
         let own = || leases.iter().map(|&(id, _)| LeaseStatus { id }).collect();
         Ok(LeaseLeasesResponse {
             header: Some(self.header_at(state.revision)),
@@ -269,7 +284,11 @@ impl Instance {
             return stored_ms;
         };
         let known = self.inner.publisher.renewals.left_ms(primary, id, now.1);
-        stored_ms.min(known.map_or(lease.ttl_seconds.saturating_mul(1000), |it| it.max(0)))
+        stored_ms.min(
+            known.map_or(lease.ttl_seconds.saturating_mul(1000), |left_ms| {
+                left_ms.max(0)
+            }),
+        )
     }
 
     /// Responds to [`Call::ask_time_left`].

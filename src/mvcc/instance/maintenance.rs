@@ -80,6 +80,7 @@ impl Instance {
                 alarms: alarm::matching(alarms, &request),
             });
         }
+
         match self.submit(Request::Alarm(request)).await? {
             Response::Alarm(mut response) => {
                 response.header = Some(self.header());
@@ -182,11 +183,13 @@ impl Instance {
     pub async fn hash_kv(&self, request: HashKvRequest) -> Result<HashKvResponse> {
         self.check_rate(0)?;
         self.check_admin().await?;
+
         let (mut view, mut state) = self.view_of(Replica::Own).await?;
         if (state.revision + 1..=self.state().revision).contains(&request.revision) {
             // This member has served that revision from a peer, so it is no future one.
             (view, state) = self.newest_own_view().await?;
         }
+
         let remembered = &self.inner.hashes;
         let known = match request.revision <= state.compacted {
             true => remembered.lock().get(request.revision),
@@ -202,6 +205,7 @@ impl Instance {
                 digest
             }
         };
+
         Ok(HashKvResponse {
             header: Some(self.header_at(state.revision)),
             hash: digest.hash,
@@ -226,6 +230,7 @@ impl Instance {
         // The hash of another member's copy would hide a corruption of this one.
         let (store, layout) = (&self.inner.store.reading(Replica::Own), &self.inner.layout);
         debug_assert!(view.remote().is_none());
+
         let mut views = Views::begin(store, layout, view).await?;
         let mut in_progress = None;
         let mut memory = Reservation::new(&self.inner.resources.memory, None);
@@ -243,6 +248,7 @@ impl Instance {
                 }
                 Ok::<_, Error>(digest)
             };
+
             match hashing.await {
                 Err(Error::MemoryLimit) => {
                     in_progress = None;
@@ -261,6 +267,7 @@ impl Instance {
                 digest => break digest,
             }
         };
+
         views.end().await;
         digest
     }
@@ -318,6 +325,7 @@ impl Instance {
     pub async fn snapshot(&self, version: String) -> Result<SnapshotFile> {
         self.check_rate(0)?;
         self.check_admin().await?;
+
         let Inner {
             store,
             layout,
@@ -326,6 +334,7 @@ impl Instance {
         } = &*self.inner;
         let permits = timeout(options.request_timeout, self.acquire_snapshot_permits()).await;
         let permits = permits.unwrap_or(Err(Error::TooManySnapshots))?;
+
         let about = self.snapshot_meta(version);
         let (store, layout, scratch) = (store.clone(), layout.clone(), options.scratch.clone());
         let saving = async move { snapshot::save(&store, &layout, &about, &scratch).await };
@@ -347,6 +356,7 @@ impl Instance {
     )> {
         self.check_rate(0)?;
         self.check_admin().await?;
+
         let mut acquiring = std::pin::pin!(self.acquire_snapshot_permits());
         let permits = match timeout(SNAPSHOT_WAIT_WARNING, &mut acquiring).await {
             Ok(permits) => permits?,
@@ -357,9 +367,11 @@ impl Instance {
                 acquiring.await?
             }
         };
+
         let (store, layout) = (self.inner.store.clone(), self.inner.layout.clone());
         let about = self.snapshot_meta(version);
         let (view, warning) = snapshot::newest_view(&store).await?;
+
         let (parts, mut unsent) = mpsc::channel(snapshot::UNSENT_PARTS_MAX);
         let memory = Reservation::new(&self.inner.resources.memory, None);
         self.inner.resources.long.spawn(async move {
@@ -373,6 +385,7 @@ impl Instance {
                 let _ = parts.send(Err(error)).await;
             }
         });
+
         let first = unsent.recv().await.unwrap_or(Err(Error::Stopped))?;
         let parts = stream::iter([Ok(first)]).chain(ReceiverStream::new(unsent));
         Ok((parts, warning))
@@ -395,10 +408,11 @@ impl Instance {
             ..
         } = &*self.inner;
         let semaphores = match &resources.host {
-            // No tenant can hold up an operator, who may be its backup.
+            // Operators have permits of their own, so that no tenant can hold up a backup.
             Some(host) if self.caller == Caller::Server => vec![&host.snapshots],
             _ => vec![snapshots, &options.snapshots],
         };
+
         let mut permits = Vec::new();
         for semaphore in semaphores {
             permits.push(
@@ -431,9 +445,10 @@ impl Instance {
     pub(crate) async fn bump_revision(&self, revisions: i64) -> Result<i64> {
         self.check_operator().await?;
         let record = self.standby_status().await?.record;
-        if record.is_some_and(|it| !it.is_promoted()) {
+        if record.is_some_and(|record| !record.is_promoted()) {
             return Err(Error::Standby);
         }
+
         loop {
             let known = self.newest_state().await?.revision;
             let floor = revision_at_least(known, revisions, clock::now_ms());
@@ -451,8 +466,10 @@ impl Instance {
     /// source's, so it leaves this to its promotion.
     pub(super) async fn pass_revision_floor(&self, record: Option<Bytes>) -> Result<()> {
         let inner = &self.inner;
-        let is_copy = (self.standby_record()).is_some_and(|it| !it.borrow().is_promoted());
+        let is_copy =
+            (self.standby_record()).is_some_and(|standby| !standby.borrow().is_promoted());
         let floor = identity::floor(record.filter(|_| inner.store.is_shared() && !is_copy))?;
+
         if self.state().revision < floor {
             let revision = self.skip_revisions(0, floor).await?;
             tracing::warn!(
@@ -511,6 +528,7 @@ impl Instance {
     pub async fn status(&self) -> Result<InstanceStatus> {
         self.check_rate(0)?;
         self.check_known().await?;
+
         let (view, state) = self.view_of(Replica::Available).await?;
         let leadership = *self.inner.leadership.borrow();
         // Most stores report the size of all instances together, but a tenant sees only its own.
@@ -518,6 +536,7 @@ impl Instance {
             true => self.own_usage().await?,
             false => self.inner.store.usage(self.inner.layout.prefix()).await?,
         };
+
         Ok(InstanceStatus {
             header: self.header_at(state.revision),
             leadership,
@@ -537,6 +556,7 @@ async fn begin_hash(views: &Views<'_>, layout: &Layout, revision: i64) -> Result
         0 => state.revision,
         revision => revision,
     };
+
     if revision > 0 && revision < state.compacted {
         return Err(Error::Compacted);
     }

@@ -18,6 +18,7 @@ pub(super) async fn publish(store: Store, name: String, client_urls: Vec<String>
     let Some(raft) = store.member() else {
         return;
     };
+
     let attributes = raft::Member {
         id: raft.id(),
         name,
@@ -30,6 +31,7 @@ pub(super) async fn publish(store: Store, name: String, client_urls: Vec<String>
             own.name == attributes.name && own.client_urls == attributes.client_urls
         })
     };
+
     while !is_known(&raft.members().borrow()) {
         match raft.change(Change::Publish(attributes.clone())).await {
             Err(raft::NotChanged::Fatal(_)) => return,
@@ -70,12 +72,14 @@ impl Instance {
         if linearizable && self.is_leaderless() {
             return Err(self.leaderless_error());
         }
+
         // The local member list is not rate-limited, because responses to membership changes
         // include it.
         if linearizable || member.is_none() {
             self.check_rate(0)?;
         }
         self.check_known().await?;
+
         let Some(raft) = member else {
             return self.servers().await;
         };
@@ -99,11 +103,13 @@ impl Instance {
             let layout = host.map_or(&self.inner.layout, |host| &host.layout);
             peers = registry::all(&view, layout, clock::now_ms()).await?;
         }
+
         // Always include this server, even if its record is missing.
         let own = self.inner.member_id;
         if let Err(index) = peers.binary_search_by_key(&own, |(id, _)| *id) {
             peers.insert(index, (own, self.inner.registration.record.clone()));
         }
+
         let member = |(id, peer): (u64, crate::mvcc::keyspace::PeerRecord)| Member {
             id,
             name: peer.name,
@@ -137,6 +143,7 @@ impl Instance {
         self.check_operator().await?;
         let raft = self.raft()?;
         check_urls(&peer_urls)?;
+
         let own = raft.members().borrow().members.get(&raft.id()).cloned();
         let is_local_only = own.is_some_and(|own| are_local(&own.peer_urls));
         // An unreachable voter would count against the quorum, but a learner does not.
@@ -144,6 +151,7 @@ impl Instance {
         if self.inner.options.advertised.peer_urls.is_empty() || is_local_only && is_remote_voter {
             return Err(Error::OutOfReach);
         }
+
         let now_seconds = u64::try_from(clock::now_ms() / 1000).unwrap_or_default();
         let added = raft::Member {
             id: raft::member_id(&peer_urls, "", Some(now_seconds)),
@@ -170,6 +178,7 @@ impl Instance {
                     "this server is running or still leads; stop it, and it leaves the member list",
                 ));
             }
+
             let mut job = inner.registration.job.clone();
             if let Some(host) = &inner.resources.host {
                 job.layout = host.layout.clone();
@@ -219,6 +228,7 @@ impl Instance {
         if !self.inner.leadership.borrow().leads() {
             return Err(Error::NotLeader);
         }
+
         let is_voter = |member: &raft::Member| !member.is_learner;
         if !raft
             .members()
@@ -229,6 +239,7 @@ impl Instance {
         {
             return Err(Error::BadLeaderTransferee);
         }
+
         let moved = raft.transfer(to).await;
         match moved.map_err(|reason| Error::Store(crate::store::StoreError::Fatal(reason)))? {
             true => Ok(()),
@@ -262,7 +273,7 @@ fn are_local(urls: &[String]) -> bool {
             return true;
         };
         let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
-        host == "localhost" || address.is_ok_and(|it| it.is_loopback() || it.is_unspecified())
+        host == "localhost" || address.is_ok_and(|ip| ip.is_loopback() || ip.is_unspecified())
     })
 }
 

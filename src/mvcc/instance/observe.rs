@@ -73,10 +73,12 @@ impl Instance {
             stats,
             ..
         } = &*self.inner;
+
         let usage = tokio::time::timeout(STORE_TIMEOUT, store.usage(layout.prefix()));
         let watchers = tokio::time::timeout(2 * STORE_TIMEOUT, hub.watcher_counts());
         let (usage, watchers) = tokio::join!(usage, watchers);
         let usage = usage.ok().and_then(Result::ok);
+
         let waiting = sequencer.waiting();
         Observation {
             state: self.state(),

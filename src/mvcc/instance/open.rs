@@ -94,6 +94,7 @@ pub(super) async fn establish(
         );
         return Err(StoreError::Fatal(message.into()).into());
     }
+
     let layout = &found.layout.clone();
     if found.format.is_none() {
         let compresses = match &resources.host {
@@ -103,6 +104,7 @@ pub(super) async fn establish(
         create(store, name, layout, compresses).await?;
         found = Found::read(store, layout).await?;
     }
+
     for _ in 0..MAX_ATTEMPTS {
         match found.format()? {
             RESTORED => initialize_restored(store, layout).await?,
@@ -111,12 +113,14 @@ pub(super) async fn establish(
         }
         found = Found::read(store, layout).await?;
     }
+
     if found.format()? == UNFINISHED {
         let message = "a restore into this keyspace is in progress or was interrupted; wait for it to \
              finish or run it again";
         return Err(StoreError::Unreadable(message.into()).into());
     }
     check_format(found.format()?)?;
+
     if let Some(member) = store.member() {
         return Ok(Identity {
             cluster_id: member.cluster_id(),
@@ -154,6 +158,7 @@ pub(crate) async fn create(
         Some(compresses) => compresses,
         None => starts_compressed(store, name).await?,
     });
+
     let first = || {
         let mut records = first_records(store, layout, &state);
         records.push(retention::initial_progress(layout));
@@ -167,12 +172,13 @@ pub(crate) async fn is_stored(store: &Store, name: &str) -> Result<bool> {
     let Some(prefix) = store.find_instance(name).await? else {
         return Ok(false);
     };
+
     let key = Layout::new(prefix).meta(META_FORMAT);
     let (_, record) = store.view_and_get(&key, Consistency::Linearizable).await?;
     Ok(record
         .map(number)
         .transpose()?
-        .is_some_and(|it| it != UNFINISHED))
+        .is_some_and(|stored| stored != UNFINISHED))
 }
 
 /// Marks a keyspace from before the first release as having the format of a new one, because older
@@ -184,6 +190,7 @@ async fn upgrade(store: &Store, layout: &Layout, older: u32) -> Result<()> {
         let until = Bytes::copy_from_slice(&state.revision.to_be_bytes());
         ops.push(Op::Set(layout.meta(META_DENSE_UNTIL), until));
     }
+
     let batch = Batch {
         id: BatchId::NOBODY,
         guard: Some(format_guard(layout, older)),
