@@ -169,13 +169,21 @@ impl Instance {
 
     /// Returns whether the write is known to fit without measuring usage.
     fn has_space(&self, cost: u64) -> bool {
-        let is_allowed = || match self.allowance().size_bytes {
-            Some(limit) => self.fits(cost, limit),
-            None => true,
-        };
-        let Inner { store, quota, .. } = &*self.inner;
-        let is_within = |quota: &Quota| quota.admit(cost);
-        cost == 0 || !store.is_full() && is_allowed() && quota.as_ref().is_none_or(is_within)
+        if cost == 0 {
+            return true;
+        }
+        if self.inner.store.is_full() {
+            return false;
+        }
+        if let Some(limit) = self.allowance().size_bytes
+            && !self.fits(cost, limit)
+        {
+            return false;
+        }
+        self.inner
+            .quota
+            .as_ref()
+            .is_none_or(|quota| quota.admit(cost))
     }
 
     /// Returns whether the instance's estimated size plus `cost` is below its own limit.
@@ -384,9 +392,10 @@ impl Instance {
 
     /// Returns the statistics of the file system that holds the store, if it is local.
     fn disk(&self) -> Option<StatVfs> {
-        let is_on_disk = self.inner.store.is_on_disk();
-        let disk = is_on_disk.then(|| statvfs(&self.inner.options.scratch));
-        disk?.ok()
+        if !self.inner.store.is_on_disk() {
+            return None;
+        }
+        statvfs(&self.inner.options.scratch).ok()
     }
 
     /// Returns the maximum size of the keyspace, given its current size. Without a quota, the free

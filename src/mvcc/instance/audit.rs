@@ -133,7 +133,9 @@ impl Entry {
                 if let Some(txn) = self.txn.take() {
                     executed(&txn, response, &mut ops);
                 }
-                self.line.take_if(|_| ops.is_empty());
+                if ops.is_empty() {
+                    self.line = None;
+                }
                 self.set("ops", ops);
                 revision_of(&response.header)
             }
@@ -269,9 +271,10 @@ fn lease(id: i64) -> String {
 fn executed(txn: &TxnRequest, response: &TxnResponse, ops: &mut Vec<Value>) {
     use request_op::Request::{RequestDeleteRange, RequestPut, RequestTxn};
     use response_op::Response::{ResponseDeleteRange, ResponseTxn};
-    let branch = match response.succeeded {
-        true => &txn.success,
-        false => &txn.failure,
+    let branch = if response.succeeded {
+        &txn.success
+    } else {
+        &txn.failure
     };
     for (op, result) in branch.iter().zip(&response.responses) {
         match (&op.request, &result.response) {

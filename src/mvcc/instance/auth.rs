@@ -66,10 +66,12 @@ impl Instance {
     /// Returns a handle to this instance for an anonymous caller, who has access only while
     /// authentication is disabled.
     pub fn anonymous(&self) -> Self {
-        self.acting_as(match self.is_for_operators {
-            true => Caller::Server,
-            false => Caller::Nobody,
-        })
+        let caller = if self.is_for_operators {
+            Caller::Server
+        } else {
+            Caller::Nobody
+        };
+        self.acting_as(caller)
     }
 
     /// Returns a handle whose callers are exempt from the instance's roles and rate limits.
@@ -112,12 +114,15 @@ impl Instance {
     }
 
     async fn caller(&self, credentials: &Credentials) -> Result<Caller> {
-        match self.state().auth.enabled {
-            _ if self.is_for_operators => Ok(Caller::Server),
-            // Box the slow path, or its state would enlarge the future of every call.
-            true => Box::pin(self.identify_caller(credentials)).await,
-            false => Ok(Caller::Nobody),
+        if self.is_for_operators {
+            return Ok(Caller::Server);
         }
+        if !self.state().auth.enabled {
+            return Ok(Caller::Nobody);
+        }
+
+        // Box the slow path, or its state would enlarge the future of every call.
+        Box::pin(self.identify_caller(credentials)).await
     }
 
     /// Identifies the caller while authentication is enabled.
@@ -179,18 +184,18 @@ impl Instance {
 
     /// Rejects a caller that may not change server-wide state.
     pub(crate) async fn check_operator(&self) -> Result<()> {
-        match self.inner.options.is_tenant && self.caller != Caller::Server {
-            true => Err(Error::TenantDenied),
-            false => self.check_admin().await,
+        if self.inner.options.is_tenant && self.caller != Caller::Server {
+            return Err(Error::TenantDenied);
         }
+        self.check_admin().await
     }
 
     /// Returns the latest rules that this server knows, or `None` if the caller is unrestricted.
     async fn binding_rules(&self, caller: &Caller) -> Result<Option<Arc<Rules>>> {
-        match is_unrestricted(caller, self.inner.publisher.state().auth) {
-            true => Ok(None),
-            false => self.rules().await.map(Some),
+        if is_unrestricted(caller, self.inner.publisher.state().auth) {
+            return Ok(None);
         }
+        self.rules().await.map(Some)
     }
 
     /// Returns the latest rules that this server knows.
@@ -244,8 +249,11 @@ impl Instance {
         self.wait_to_watch().await;
 
         let first = Bytes::from_static(&[0]);
-        let key = Some(&create.key).filter(|key| !key.is_empty());
-        let key = key.unwrap_or(&first);
+        let key = if create.key.is_empty() {
+            &first
+        } else {
+            &create.key
+        };
 
         let check = async || match self.identify_with_retry(credentials).await {
             (caller, Some(rules)) => rules.check(&caller, Need::Read, key, &create.range_end),
@@ -376,7 +384,8 @@ impl Instance {
     /// Turns authentication on, and makes `password` that of the user root. Other servers may be doing
     /// the same.
     pub(crate) async fn require_root_password(&self, password: &str) -> Result<()> {
-        let (name, password) = (ROOT.to_owned(), password.to_owned());
+        let name = ROOT.to_owned();
+        let password = password.to_owned();
         let (_, rules) = self.newest_rules_unchecked().await?;
 
         let mut changes = Vec::new();
@@ -390,8 +399,8 @@ impl Instance {
                 return Err(Error::NoPasswordUser);
             }
             Some(user) => {
-                let (given, stored) =
-                    (Passwords::truncate(password.clone()), user.password.clone());
+                let given = Passwords::truncate(password.clone());
+                let stored = user.password.clone();
                 // Change the password only if it differs, because a change ends the sessions of all
                 // of root's clients.
                 if !self.inner.passwords.verify(ROOT, given, stored).await? {

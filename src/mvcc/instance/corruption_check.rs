@@ -98,18 +98,23 @@ pub async fn check_forever(instance: Instance, check: CorruptionCheck) {
         return;
     };
 
-    let mut last = (Instant::now(), instance.state().compacted);
+    let mut checked_at = Instant::now();
+    let mut checked_compaction = instance.state().compacted;
     let mut attempts = 0;
     loop {
         tokio::time::sleep(pause).await;
         let state = instance.state();
-        let is_time = check.every.is_some_and(|every| last.0.elapsed() >= every);
-        let was_compacted = check.after_compactions.is_some() && state.compacted != last.1;
-        if state.corrupt || !instance.leadership().borrow().leads() || !(is_time || was_compacted) {
+        let is_time = check
+            .every
+            .is_some_and(|every| checked_at.elapsed() >= every);
+        let was_compacted =
+            check.after_compactions.is_some() && state.compacted != checked_compaction;
+        let is_due = is_time || was_compacted;
+        if state.corrupt || !instance.leadership().borrow().leads() || !is_due {
             continue;
         }
 
-        last.0 = Instant::now();
+        checked_at = Instant::now();
         attempts = if was_compacted { attempts + 1 } else { 0 };
         let compared = compare_and_raise(&instance, &*check.others).await;
         if let Err(error) = &compared {
@@ -118,7 +123,7 @@ pub async fn check_forever(instance: Instance, check: CorruptionCheck) {
 
         // A member may be down or lagging, so the check after a compaction is retried.
         if matches!(compared, Ok(true)) || attempts >= ATTEMPTS_MAX {
-            last.1 = state.compacted;
+            checked_compaction = state.compacted;
             attempts = 0;
         }
     }

@@ -183,7 +183,8 @@ impl Instance {
             ..
         } = &*self.inner;
 
-        let (header, known) = (self.header_at(newest), cursor.cached_snapshot());
+        let header = self.header_at(newest);
+        let known = cursor.cached_snapshot();
         if let Some(encoded) = known.and_then(|known| EncodedRange::new(request, header, known)) {
             memory.add_cached(encoded.held_bytes())?;
             let encoded = encoded.expanding_on(&resources.long, memory)?;
@@ -195,9 +196,10 @@ impl Instance {
 
         let at_once_max = resources.memory.pool_bytes() / 24;
         let deferred = deferred::memory_if_worthwhile(&selection.items, at_once_max);
-        if let Some(bytes) = deferred.filter(|_| may_defer) {
+        if may_defer && let Some(bytes) = deferred {
             memory.add(bytes)?;
-            let (revision, view) = (cursor.revision(), cursor.view_of_blobs().await?);
+            let revision = cursor.revision();
+            let view = cursor.view_of_blobs().await?;
             let cache = self.inner.publisher.cache.fill_counts();
             let source =
                 deferred::Source::new(store.clone(), layout.clone(), revision, view, cache);
@@ -214,10 +216,10 @@ impl Instance {
         }
 
         read::load_values(&cursor, &mut selection.items, memory).await?;
-        match memory.is_large() {
-            true => EncodedRange::of(selection).map(RangeOutput::Listing),
-            false => Ok(RangeOutput::Whole(selection.into_response())),
+        if memory.is_large() {
+            return EncodedRange::of(selection).map(RangeOutput::Listing);
         }
+        Ok(RangeOutput::Whole(selection.into_response()))
     }
 
     /// Builds a range response from a cursor, or from further ones if the read must start again.
@@ -265,9 +267,10 @@ impl Instance {
         // Counts are kept even if the cache holds no items.
         let cache = &self.inner.publisher.cache;
         let is_cached = cache.is_enabled() || read::items_wanted(request) == 0;
-        match is_cached && self.is_newest(request) {
-            true => Admitted::Cached(self.known_state(request.serializable)),
-            false => Admitted::Stored,
+        if is_cached && self.is_newest(request) {
+            Admitted::Cached(self.known_state(request.serializable))
+        } else {
+            Admitted::Stored
         }
     }
 
@@ -386,7 +389,8 @@ impl Instance {
                 snapshot.filter(|snapshot| self.rules_apply_at(rules, snapshot.revision))
             {
                 let revision = snapshot.revision;
-                let (store, fill) = (self.inner.store.clone(), publisher.cache.fill_counts());
+                let store = self.inner.store.clone();
+                let fill = publisher.cache.fill_counts();
                 let cursor = Cursor::cached(layout.clone(), snapshot, None, range);
                 return Ok((cursor.loading_from(store, fill), revision));
             }
@@ -411,9 +415,10 @@ impl Instance {
             .then(|| publisher.cache.fill(&range));
         // The snapshot is taken first, because it must not be newer than the view.
         let is_older_list = fill.is_none() && !request.range_end.is_empty() && wanted > 0;
-        let later = match is_older_list && publisher.cache.is_enabled() {
-            true => publisher.cache.snapshot(&range, wanted),
-            false => None,
+        let later = if is_older_list && publisher.cache.is_enabled() {
+            publisher.cache.snapshot(&range, wanted)
+        } else {
+            None
         };
 
         let (view, state) = if request.range_end.is_empty() {
@@ -545,14 +550,14 @@ impl Instance {
         request: TxnRequest,
         slots: Option<ReadSlots>,
     ) -> impl Future<Output = Result<Held<TxnResponse>>> + Send + use<'_> {
-        let outcome = match Self::is_read_only(&request) {
-            true => Either::Left(Box::pin(self.read_txn(request, slots))),
-            false => Either::Right(self.submit(Request::Txn(request)).map(
-                |result| match result? {
-                    Response::Txn(response) => Ok((response, None)),
-                    other => unexpected_response(&other),
-                },
-            )),
+        let outcome = if Self::is_read_only(&request) {
+            Either::Left(Box::pin(self.read_txn(request, slots)))
+        } else {
+            let submitted = self.submit(Request::Txn(request));
+            Either::Right(submitted.map(|result| match result? {
+                Response::Txn(response) => Ok((response, None)),
+                other => unexpected_response(&other),
+            }))
         };
         outcome.map_ok(|(mut response, memory)| {
             self.complete(&mut response.header);

@@ -11,6 +11,7 @@ use crate::mvcc::write::request::{Call, Request, Response};
 use crate::mvcc::{lease, overlay};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Direction, PageLimit, View};
+use bytes::Bytes;
 use std::time::Duration;
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, timeout};
@@ -27,6 +28,15 @@ const PAGE: PageLimit = PageLimit {
 
 /// How long a standby that is no proxy waits for its source to report a lease.
 const SOURCE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The two readings of the lease clock at one moment.
+#[derive(Clone, Copy)]
+struct LeaseTimes {
+    /// The time for the stored deadlines.
+    stored_ms: i64,
+    /// The time for the leases in memory.
+    counted_ms: i64,
+}
 
 impl Instance {
     /// Returns the time on this server's lease clock.
@@ -91,7 +101,8 @@ impl Instance {
         self.check_token()?;
 
         let renewer = &self.inner.renewer;
-        let (begin, limit) = (Instant::now(), self.inner.options.request_timeout);
+        let begin = Instant::now();
+        let limit = self.inner.options.request_timeout;
         // The timer ignores tokio's cooperative budget for the same reason as `renew` does.
         let in_memory = unconstrained(timeout(limit, renewer.renew(&self.caller, request.id)));
         let mut response = match in_memory.await.map_err(|_| Error::Timeout)? {
@@ -133,9 +144,10 @@ impl Instance {
             of_source = Some(source.lease(request.id).await);
         }
 
-        let (view, state) = match request.keys {
-            true => self.view_of_attachments().await?,
-            false => self.view(false).await?,
+        let (view, state) = if request.keys {
+            self.view_of_attachments().await?
+        } else {
+            self.view(false).await?
         };
         let layout = &self.inner.layout;
         let rules = self.rules_at(&view, &state).await?;
@@ -151,27 +163,22 @@ impl Instance {
         };
         if let Some(record) = view.get(&layout.lease(request.id)).await? {
             let lease = LeaseRecord::decode(record)?;
-            let primary = match lease.is_in_memory() {
-                true => self.primary(&view).await?,
-                false => None,
+            let primary = if lease.is_in_memory() {
+                self.primary(&view).await?
+            } else {
+                None
             };
-            let mut left_ms = match lease.is_started() {
-                true => self.left_at(self.lease_times(), primary, request.id, &lease),
-                false => i64::MAX,
+            let mut left_ms = if lease.is_started() {
+                self.left_at(self.lease_times(), primary, request.id, &lease)
+            } else {
+                i64::MAX
             };
             response.granted_ttl = lease.ttl_seconds;
 
             if request.keys {
-                let mut memory = Reservation::new(&self.inner.resources.memory, None);
-                response.keys = loop {
-                    match overlay::attached_keys(&view, layout, request.id, &mut memory).await {
-                        Ok(keys) => break keys,
-                        Err(error) => memory.wait_after(error).await?,
-                    }
-                };
-                if let Some(rules) = &rules {
-                    rules.check_keys(&self.caller, Need::Read, &response.keys)?;
-                }
+                response.keys = self
+                    .readable_keys(&view, request.id, rules.as_deref())
+                    .await?;
             }
 
             if primary.is_some_and(|id| id != self.inner.publisher.renewals.id()) {
@@ -198,9 +205,31 @@ impl Instance {
         }
 
         if let Some(lease) = self.unless_promoted(of_source).await? {
-            (response.ttl, response.granted_ttl) = (lease.ttl, lease.granted_ttl);
+            response.ttl = lease.ttl;
+            response.granted_ttl = lease.granted_ttl;
         }
         Ok(response)
+    }
+
+    /// Returns the keys that are attached to a lease. Fails if the caller may not read all of them.
+    async fn readable_keys(
+        &self,
+        view: &View,
+        id: i64,
+        rules: Option<&Rules>,
+    ) -> Result<Vec<Bytes>> {
+        let mut memory = Reservation::new(&self.inner.resources.memory, None);
+        let keys = loop {
+            match overlay::attached_keys(view, &self.inner.layout, id, &mut memory).await {
+                Ok(keys) => break keys,
+                Err(error) => memory.wait_after(error).await?,
+            }
+        };
+
+        if let Some(rules) = rules {
+            rules.check_keys(&self.caller, Need::Read, &keys)?;
+        }
+        Ok(keys)
     }
 
     /// Lists all leases in order of expiry.
@@ -231,9 +260,10 @@ impl Instance {
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check_known(&self.caller)?;
             if rules.check_admin(&self.caller).is_err() {
-                let view = match state.is_partial() {
-                    true => self.view_of_attachments().await?.0,
-                    false => view,
+                let view = if state.is_partial() {
+                    self.view_of_attachments().await?.0
+                } else {
+                    view
                 };
                 self.check_attached(&view, &rules).await?;
             }
@@ -255,13 +285,8 @@ impl Instance {
     /// the whole TTL applies, which a promotion would start.
     async fn left_at_source(&self, id: i64) -> Option<i64> {
         let source = self.standby().and(self.source().ok())?;
-        Some(
-            timeout(SOURCE_TIMEOUT, source.lease(id))
-                .await
-                .ok()?
-                .ok()?
-                .ttl,
-        )
+        let response = timeout(SOURCE_TIMEOUT, source.lease(id)).await.ok()?;
+        Some(response.ok()?.ttl)
     }
 
     /// Returns the ID of the primary.
@@ -270,31 +295,37 @@ impl Instance {
         Ok(record.map(|record| Primary::decode(record).id))
     }
 
-    /// Returns the time of the stored deadlines, and that of the leases in memory.
-    fn lease_times(&self) -> (i64, i64) {
+    fn lease_times(&self) -> LeaseTimes {
         let clock = &self.inner.publisher.lease_clock;
-        (clock.now_ms(), clock.counted_ms())
+        LeaseTimes {
+            stored_ms: clock.now_ms(),
+            counted_ms: clock.counted_ms(),
+        }
     }
 
     /// Returns a lease's remaining milliseconds. If it is in another server's memory, this is its
     /// whole TTL.
-    fn left_at(&self, now: (i64, i64), primary: Option<u64>, id: i64, lease: &LeaseRecord) -> i64 {
-        let stored_ms = lease.deadline_ms.saturating_sub(now.0);
-        let Some(primary) = primary.filter(|_| lease.is_in_memory()) else {
+    fn left_at(&self, now: LeaseTimes, primary: Option<u64>, id: i64, lease: &LeaseRecord) -> i64 {
+        let stored_ms = lease.deadline_ms.saturating_sub(now.stored_ms);
+        let Some(primary) = primary else {
             return stored_ms;
         };
-        let known = self.inner.publisher.renewals.left_ms(primary, id, now.1);
-        stored_ms.min(
-            known.map_or(lease.ttl_seconds.saturating_mul(1000), |left_ms| {
-                left_ms.max(0)
-            }),
-        )
+        if !lease.is_in_memory() {
+            return stored_ms;
+        }
+
+        let renewals = &self.inner.publisher.renewals;
+        let in_memory_ms = match renewals.left_ms(primary, id, now.counted_ms) {
+            Some(left_ms) => left_ms.max(0),
+            None => lease.ttl_seconds.saturating_mul(1000),
+        };
+        stored_ms.min(in_memory_ms)
     }
 
     /// Responds to [`Call::ask_time_left`].
     pub(super) fn report_time_left(&self, id: i64) -> Result<Response> {
         let renewals = &self.inner.publisher.renewals;
-        let left_ms = renewals.left_ms(renewals.id(), id, self.lease_times().1);
+        let left_ms = renewals.left_ms(renewals.id(), id, self.lease_times().counted_ms);
         Ok(Response::LeaseGrant(LeaseGrantResponse {
             id,
             ttl: left_ms.ok_or(Error::LeaseNotFound)?.max(0),
@@ -304,8 +335,10 @@ impl Instance {
 
     /// Discards a response of a standby's source if the standby has been promoted meanwhile.
     async fn unless_promoted<T>(&self, response: Option<Result<T>>) -> Result<Option<T>> {
-        let is_stale = response.is_some() && self.read_standby_record().await?.is_promoted();
-        response.filter(|_| !is_stale).transpose()
+        if response.is_some() && self.read_standby_record().await?.is_promoted() {
+            return Ok(None);
+        }
+        response.transpose()
     }
 
     /// Opens a view in which no large transaction is being written. Attachments have no history, so

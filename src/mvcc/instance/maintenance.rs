@@ -191,9 +191,10 @@ impl Instance {
         }
 
         let remembered = &self.inner.hashes;
-        let known = match request.revision <= state.compacted {
-            true => remembered.lock().get(request.revision),
-            false => None,
+        let known = if request.revision <= state.compacted {
+            remembered.lock().get(request.revision)
+        } else {
+            None
         };
         let digest = match known {
             Some(digest) => digest,
@@ -228,7 +229,8 @@ impl Instance {
 
     async fn read_hash(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
         // The hash of another member's copy would hide a corruption of this one.
-        let (store, layout) = (&self.inner.store.reading(Replica::Own), &self.inner.layout);
+        let store = &self.inner.store.reading(Replica::Own);
+        let layout = &self.inner.layout;
         debug_assert!(view.remote().is_none());
 
         let mut views = Views::begin(store, layout, view).await?;
@@ -336,7 +338,9 @@ impl Instance {
         let permits = permits.unwrap_or(Err(Error::TooManySnapshots))?;
 
         let about = self.snapshot_meta(version);
-        let (store, layout, scratch) = (store.clone(), layout.clone(), options.scratch.clone());
+        let store = store.clone();
+        let layout = layout.clone();
+        let scratch = options.scratch.clone();
         let saving = async move { snapshot::save(&store, &layout, &about, &scratch).await };
         Ok(SnapshotFile {
             file: self.inner.resources.long.run(saving).await?,
@@ -368,7 +372,8 @@ impl Instance {
             }
         };
 
-        let (store, layout) = (self.inner.store.clone(), self.inner.layout.clone());
+        let store = self.inner.store.clone();
+        let layout = self.inner.layout.clone();
         let about = self.snapshot_meta(version);
         let (view, warning) = snapshot::newest_view(&store).await?;
 
@@ -415,13 +420,8 @@ impl Instance {
 
         let mut permits = Vec::new();
         for semaphore in semaphores {
-            permits.push(
-                semaphore
-                    .clone()
-                    .acquire_owned()
-                    .await
-                    .map_err(|_| Error::Stopped)?,
-            );
+            let permit = semaphore.clone().acquire_owned().await;
+            permits.push(permit.map_err(|_| Error::Stopped)?);
         }
         Ok(permits)
     }
@@ -468,7 +468,8 @@ impl Instance {
         let inner = &self.inner;
         let is_copy =
             (self.standby_record()).is_some_and(|standby| !standby.borrow().is_promoted());
-        let floor = identity::floor(record.filter(|_| inner.store.is_shared() && !is_copy))?;
+        let has_floor = inner.store.is_shared() && !is_copy;
+        let floor = identity::floor(if has_floor { record } else { None })?;
 
         if self.state().revision < floor {
             let revision = self.skip_revisions(0, floor).await?;
@@ -508,15 +509,19 @@ impl Instance {
     /// older or newer than what this server has already reported.
     fn progress_at(&self, batch: u64) -> Progress {
         let batches = batch.max(self.state().batch_number());
+
         // All tenants share the Raft log, so its indexes are not shown to them.
-        let log = self.inner.store.progress();
-        log.filter(|_| !self.inner.options.is_tenant)
-            .unwrap_or(Progress {
-                committed: batches,
-                applied: batches,
-                is_learner: self.is_learner(),
-                ..Progress::default()
-            })
+        if !self.inner.options.is_tenant
+            && let Some(log) = self.inner.store.progress()
+        {
+            return log;
+        }
+        Progress {
+            committed: batches,
+            applied: batches,
+            is_learner: self.is_learner(),
+            ..Progress::default()
+        }
     }
 
     /// Returns the data for status and health responses.
@@ -532,9 +537,10 @@ impl Instance {
         let (view, state) = self.view_of(Replica::Available).await?;
         let leadership = *self.inner.leadership.borrow();
         // Most stores report the size of all instances together, but a tenant sees only its own.
-        let usage = match self.inner.options.is_tenant {
-            true => self.own_usage().await?,
-            false => self.inner.store.usage(self.inner.layout.prefix()).await?,
+        let usage = if self.inner.options.is_tenant {
+            self.own_usage().await?
+        } else {
+            self.inner.store.usage(self.inner.layout.prefix()).await?
         };
 
         Ok(InstanceStatus {

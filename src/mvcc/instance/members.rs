@@ -83,12 +83,11 @@ impl Instance {
         let Some(raft) = member else {
             return self.servers().await;
         };
-        let raft::Members { members, .. } = match linearizable {
-            true => {
-                raft.members_at(&store.view(Consistency::Linearizable).await?)
-                    .await?
-            }
-            false => raft.members().borrow().clone(),
+        let raft::Members { members, .. } = if linearizable {
+            raft.members_at(&store.view(Consistency::Linearizable).await?)
+                .await?
+        } else {
+            raft.members().borrow().clone()
         };
         Ok(members.into_values().map(to_proto).collect())
     }
@@ -148,7 +147,8 @@ impl Instance {
         let is_local_only = own.is_some_and(|own| are_local(&own.peer_urls));
         // An unreachable voter would count against the quorum, but a learner does not.
         let is_remote_voter = !is_learner && !are_local(&peer_urls);
-        if self.inner.options.advertised.peer_urls.is_empty() || is_local_only && is_remote_voter {
+        let has_no_peer_urls = self.inner.options.advertised.peer_urls.is_empty();
+        if has_no_peer_urls || (is_local_only && is_remote_voter) {
             return Err(Error::OutOfReach);
         }
 
@@ -241,10 +241,12 @@ impl Instance {
         }
 
         let moved = raft.transfer(to).await;
-        match moved.map_err(|reason| Error::Store(crate::store::StoreError::Fatal(reason)))? {
-            true => Ok(()),
-            false => Err(Error::LeaderTransferTimeout),
+        let has_moved =
+            moved.map_err(|reason| Error::Store(crate::store::StoreError::Fatal(reason)))?;
+        if !has_moved {
+            return Err(Error::LeaderTransferTimeout);
         }
+        Ok(())
     }
 }
 
@@ -260,10 +262,10 @@ fn check_urls(urls: &[String]) -> Result<()> {
         };
         !host.is_empty() && !host.contains('/') && port.parse::<u16>().is_ok()
     };
-    match !urls.is_empty() && urls.iter().all(is_peer_url) {
-        true => Ok(()),
-        false => Err(Error::MemberBadUrls),
+    if urls.is_empty() || !urls.iter().all(is_peer_url) {
+        return Err(Error::MemberBadUrls);
     }
+    Ok(())
 }
 
 /// Returns whether these URLs are reachable only from the same machine.
@@ -281,5 +283,8 @@ fn are_local(urls: &[String]) -> bool {
 fn host_and_port(url: &str) -> Option<(&str, &str)> {
     let (scheme, address) = url.split_once("://")?;
     let is_http = scheme.eq_ignore_ascii_case("http") || scheme.eq_ignore_ascii_case("https");
-    address.rsplit_once(':').filter(|_| is_http)
+    if !is_http {
+        return None;
+    }
+    address.rsplit_once(':')
 }

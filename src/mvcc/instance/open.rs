@@ -99,7 +99,8 @@ pub(super) async fn establish(
     if found.format.is_none() {
         let compresses = match &resources.host {
             Some(host) => Some(host.compresses()),
-            None => (!resources.compresses).then_some(false),
+            None if resources.compresses => None,
+            None => Some(false),
         };
         create(store, name, layout, compresses).await?;
         found = Found::read(store, layout).await?;
@@ -175,10 +176,8 @@ pub(crate) async fn is_stored(store: &Store, name: &str) -> Result<bool> {
 
     let key = Layout::new(prefix).meta(META_FORMAT);
     let (_, record) = store.view_and_get(&key, Consistency::Linearizable).await?;
-    Ok(record
-        .map(number)
-        .transpose()?
-        .is_some_and(|stored| stored != UNFINISHED))
+    let stored_format = record.map(number).transpose()?;
+    Ok(stored_format.is_some_and(|stored| stored != UNFINISHED))
 }
 
 /// Marks a keyspace from before the first release as having the format of a new one, because older
