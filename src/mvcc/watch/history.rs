@@ -5,7 +5,7 @@ mod oversized;
 pub(super) use oversized::{Oversized, Pieces, StoredEvents};
 
 use super::Commit;
-use super::selector::{Groups, Wanted};
+use super::selector::{GroupId, Groups, Wanted};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{
     Change, Current, Layout, Revision, State, blob, changes, lookup, retention, successor,
@@ -130,6 +130,81 @@ impl Found {
     fn memory_bytes(&self) -> u64 {
         let value_bytes = self.change.put.as_ref().map_or(0, value_bytes);
         value_bytes.saturating_add(CHANGE_BYTES + self.change.key.len() as u64)
+    }
+}
+
+/// What the scan for one page has read so far.
+#[derive(Default)]
+struct Scanned {
+    /// The watched changes.
+    found: Vec<Found>,
+    /// The number of revisions in `found`.
+    revisions: usize,
+    /// The size of the watched keys and values.
+    watched_bytes: u64,
+    /// The number of records, watched or not.
+    records: usize,
+    /// The size of those records.
+    read_bytes: usize,
+    /// The index in `found` of the first change in the last revision.
+    revision_start: usize,
+    /// The memory of the changes from that index on.
+    revision_bytes: u64,
+    /// The groups for which a change was kept after its revision had become oversized.
+    matched: HashSet<GroupId>,
+}
+
+impl Scanned {
+    /// Returns whether the page must end with the revision that is being read.
+    fn is_full(&self, span: &Span) -> bool {
+        self.revisions >= span.page_revisions
+            || self.watched_bytes >= span.page_bytes as u64
+            || self.is_last_revision_large()
+            || self.records >= PAGE_RECORDS
+            || self.read_bytes >= PAGE_READ_BYTES
+    }
+
+    fn is_last_revision_large(&self) -> bool {
+        self.found.len() - self.revision_start >= LARGE_CHANGES
+    }
+
+    /// Adds the next watched change.
+    fn add<M>(
+        &mut self,
+        revision: Revision,
+        change: Change,
+        wanted: Wanted,
+        groups: &Groups<M>,
+        span: &Span,
+    ) {
+        let put_bytes = change.put.as_ref().map_or(0, value_bytes);
+        self.watched_bytes = self
+            .watched_bytes
+            .saturating_add(put_bytes)
+            .saturating_add(change.key.len() as u64);
+
+        let is_same_revision = |last: &Found| last.revision.main == revision.main;
+        if !self.found.last().is_some_and(is_same_revision) {
+            self.revisions += 1;
+            self.revision_start = self.found.len();
+            self.revision_bytes = 0;
+        }
+
+        // An oversized revision is read again in pieces. From here on, one change for each group is
+        // enough to show which watchers it affects.
+        let is_oversized =
+            self.is_last_revision_large() && self.revision_bytes > span.revision_bytes as u64;
+        if is_oversized && !groups.add_matching(&change.key, &mut self.matched) {
+            return;
+        }
+
+        let found = Found {
+            revision,
+            change: change.detached(),
+            wanted,
+        };
+        self.revision_bytes = self.revision_bytes.saturating_add(found.memory_bytes());
+        self.found.push(found);
     }
 }
 
@@ -280,18 +355,7 @@ impl Reader<'_> {
         let mut newest = span.newest.min(state.revision);
         let mut end = changes::after(layout, newest);
         let mut start = layout.history(Revision::first_of(span.from));
-        // The index in `found` of the first change in the last revision.
-        let mut revision_start = 0;
-        let mut found = Vec::<Found>::new();
-
-        // These totals decide when the page is full.
-        let mut revisions = 0;
-        let mut records = 0;
-        let mut bytes = 0u64;
-        let mut read_bytes = 0;
-
-        let mut revision_bytes = 0u64;
-        let mut matched = HashSet::new();
+        let mut scanned = Scanned::default();
         let mut last_scanned = span.from;
         let begin = Instant::now();
 
@@ -310,52 +374,24 @@ impl Reader<'_> {
 
             for (key, record) in &page.items {
                 let revision = layout.history_revision(key)?;
-                let is_full = revisions >= span.page_revisions
-                    || bytes >= span.page_bytes as u64
-                    || found.len() - revision_start >= LARGE_CHANGES
-                    || records >= PAGE_RECORDS
-                    || read_bytes >= PAGE_READ_BYTES;
-                if is_full && revision.main != last_scanned {
-                    return Ok((found, revision.main));
+                if scanned.is_full(span) && revision.main != last_scanned {
+                    return Ok((scanned.found, revision.main));
                 }
 
                 last_scanned = revision.main;
-                records += 1;
-                read_bytes += record.len();
+                scanned.records += 1;
+                scanned.read_bytes += record.len();
 
                 let change = Change::decode(revision, record.clone())?;
-                if let Some(wanted) = groups.wanted(&change.key, change.put.is_some()) {
-                    let put_bytes = change.put.as_ref().map_or(0, value_bytes);
-                    bytes = bytes.saturating_add(put_bytes);
-                    bytes = bytes.saturating_add(change.key.len() as u64);
+                let Some(wanted) = groups.wanted(&change.key, change.put.is_some()) else {
+                    continue;
+                };
+                scanned.add(revision, change, wanted, groups, span);
 
-                    let same = |found: &Found| found.revision.main == revision.main;
-                    if !found.last().is_some_and(same) {
-                        revisions += 1;
-                        revision_start = found.len();
-                        revision_bytes = 0;
-                    }
-
-                    if found.len() - revision_start >= LARGE_CHANGES
-                        && revision_bytes > span.revision_bytes as u64
-                        && !groups.add_matching(&change.key, &mut matched)
-                    {
-                        continue;
-                    }
-
-                    let change = change.detached();
-                    let one = Found {
-                        revision,
-                        change,
-                        wanted,
-                    };
-                    revision_bytes = revision_bytes.saturating_add(one.memory_bytes());
-                    found.push(one);
-
-                    if revision_start > 0 && found.len() - revision_start >= LARGE_CHANGES {
-                        found.truncate(revision_start);
-                        return Ok((found, revision.main));
-                    }
+                // A large revision gets a page of its own, so end this page before it.
+                if scanned.revision_start > 0 && scanned.is_last_revision_large() {
+                    scanned.found.truncate(scanned.revision_start);
+                    return Ok((scanned.found, revision.main));
                 }
             }
 
@@ -371,7 +407,7 @@ impl Reader<'_> {
             // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
-        Ok((found, newest + 1))
+        Ok((scanned.found, newest + 1))
     }
 
     /// Returns the [previous version](Self::previous_versions) of each change, stopping after the

@@ -168,7 +168,9 @@ impl Session {
                         return Some(Err(error));
                     }
                 },
-                request = next_request(&mut self.requests), if accepts_requests => self.handle(request).await,
+                request = next_request(&mut self.requests), if accepts_requests => {
+                    self.handle(request).await;
+                }
                 _ = self.ticks.tick() => self.tick().await,
             }
         }
