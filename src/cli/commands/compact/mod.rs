@@ -260,8 +260,8 @@ async fn try_estimate(dialer: &Dialer, target: i64, now: &ServerState) -> Option
     }
 }
 
-/// Defragments one endpoint after the other, and adds each to `defragmented`. The first failure
-/// stops the process.
+/// Defragments one endpoint after the other, and adds each to `defragmented`. After a failure, the
+/// remaining endpoints are skipped.
 async fn defragment_all(
     dialer: &Dialer,
     defragmented: &mut Vec<Defragmented>,

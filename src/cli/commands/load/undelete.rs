@@ -77,7 +77,8 @@ pub(crate) struct UndeleteArgs {
 ///
 /// - An existing key is never replaced, and a value that kube-apiserver certainly cannot read is
 ///   never written.
-/// - Each other risk stops the command before the write. With `--force`, it is only a warning.
+/// - A value that it probably cannot read, and each risk that [`find_risks`] returns, stop the
+///   command before the write. With `--force`, they are only warnings, as lesser doubts always are.
 pub(crate) async fn run(
     mut args: UndeleteArgs,
     connection: Vec<String>,
