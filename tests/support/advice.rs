@@ -19,7 +19,7 @@ pub fn shell(line: &str, directory: &Path) -> Command {
     shell
 }
 
-/// Runs a line that must succeed and save one new snapshot or copy, and returns the path of that.
+/// Runs a line that must succeed and save one new snapshot or copy, and returns that file's path.
 pub fn paste(line: &str, directory: &Path) -> PathBuf {
     let files = || {
         directory
@@ -28,8 +28,10 @@ pub fn paste(line: &str, directory: &Path) -> PathBuf {
             .map(|entry| entry.unwrap().path())
     };
     let earlier = Vec::from_iter(files());
+
     let output = shell(line, directory).output().unwrap();
     assert!(output.status.success(), "{line}: {output:?}");
+
     let saved = files().find(|file| !earlier.contains(file));
     saved.unwrap_or_else(|| panic!("nothing was saved by: {line}"))
 }
@@ -41,6 +43,7 @@ pub fn history(saved: &Path) -> String {
     } else {
         "--snapshot"
     };
+
     let mut dump = super::kvtool();
     let output = dump
         .args(["dump", "--history", source])
@@ -48,5 +51,6 @@ pub fn history(saved: &Path) -> String {
         .output()
         .unwrap();
     assert!(output.status.success(), "{output:?}");
+
     String::from_utf8(output.stdout).unwrap()
 }

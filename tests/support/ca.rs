@@ -24,6 +24,7 @@ impl CertificateAuthority {
             rcgen::KeyUsagePurpose::KeyCertSign,
             rcgen::KeyUsagePurpose::CrlSign,
         ];
+
         let key = rcgen::KeyPair::generate().expect("generates a key");
         let certificate = params.self_signed(&key).expect("its own key");
         Self {
@@ -59,7 +60,8 @@ impl CertificateAuthority {
         self.sign(params)
     }
 
-    /// Issues a certificate for `host` that expires after `days`, and returns it and its key as PEM.
+    /// Issues a certificate for `host` that expires after `days`, and returns it and its key as
+    /// PEM.
     pub fn issue_for_days(&self, host: &str, days: u64) -> (String, String) {
         let mut params = rcgen::CertificateParams::new([host.to_owned()]).expect("a name");
         let now = rcgen::date_time_ymd(1970, 1, 1) + UNIX_EPOCH.elapsed().expect("after 1970");
@@ -76,6 +78,7 @@ impl CertificateAuthority {
             reason_code: None,
             invalidity_date: None,
         };
+
         let list = rcgen::CertificateRevocationListParams {
             this_update: now,
             next_update: rcgen::date_time_ymd(2100, 1, 1),
@@ -84,6 +87,7 @@ impl CertificateAuthority {
             revoked_certs: serials.iter().map(revoked).collect(),
             key_identifier_method: rcgen::KeyIdMethod::Sha256,
         };
+
         let list = list.signed_by(&self.issuer).expect("the CA can sign a CRL");
         list.pem().expect("it can be written")
     }
@@ -122,6 +126,7 @@ impl CertificateAuthority {
             std::fs::write(&path, text).expect("writes the file");
             path
         };
+
         Tls {
             certificate: write("certificate.pem", certificate),
             key: write("key.pem", key),

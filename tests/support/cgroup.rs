@@ -12,13 +12,15 @@ pub struct Cgroup {
 impl Cgroup {
     /// Creates a cgroup. Prints a `SKIP` line and returns `None` if that is not permitted.
     pub fn new(test: &str, limit_mib: u64) -> Option<Self> {
-        let own = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-        let created = own.lines().find_map(|line| {
+        let memberships = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+        let created = memberships.lines().find_map(|line| {
+            // A line has the form `ID:CONTROLLERS:PATH`. Only cgroup v1 names its controllers.
             let (parent, limit_file) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
                 [_, "memory", path] => (format!("memory{path}"), "memory.limit_in_bytes"),
                 [_, "", path] => (path.to_owned(), "memory.max"),
                 _ => return None,
             };
+
             let directory = TempDir::new_in(format!("/sys/fs/cgroup/{parent}")).ok()?;
             let cgroup = Self {
                 directory,
@@ -31,6 +33,7 @@ impl Cgroup {
                 .exists()
                 .then_some(cgroup)
         });
+
         match &created {
             Some(cgroup) => cgroup.limit(limit_mib),
             None => super::skip(test, "no permission to create a memory cgroup"),

@@ -55,13 +55,15 @@ impl Model {
     ) -> Result<Report, String> {
         let times = Times::of(recorded);
         times.check(recorded)?;
+
         let responses = ResponsesByRevision::of(self.revision(), recorded)?;
         let search = Search::new(self.clone(), history, recorded, &times);
         let explained = search.explain(&responses, revision)?;
         *self = explained.model;
+
         let mut report = explained.report;
         report.completed = responses.count;
-        let refused = recorded.iter().map(|one| &one.outcome);
+        let refused = recorded.iter().map(|call| &call.outcome);
         report.refused = refused
             .filter(|outcome| matches!(outcome, Outcome::Refused))
             .count();
@@ -69,22 +71,25 @@ impl Model {
     }
 
     /// Applies a request to the model and compares its events, and its response if it got one.
-    fn replay(&mut self, one: &Recorded, changed: &[Event]) -> Result<(), String> {
+    fn replay(&mut self, call: &Recorded, changed: &[Event]) -> Result<(), String> {
         let before = self.revision();
-        let (mut expected, events) = self.execute(&one.request);
+        let (mut expected, events) = self.execute(&call.request);
         if events != changed {
             return Err(format!(
-                "after {before}, {one:?} changed {changed:#?}, not {events:#?}"
+                "after {before}, {call:?} changed {changed:#?}, not {events:#?}"
             ));
         }
-        let Outcome::Completed(response) = &one.outcome else {
+
+        let Outcome::Completed(response) = &call.outcome else {
             return Ok(());
         };
         let mut response = response.clone();
         response.mask();
         expected.mask();
         if response != expected {
-            return Err(format!("after {before}, {one:#?} should get {expected:#?}"));
+            return Err(format!(
+                "after {before}, {call:#?} should get {expected:#?}"
+            ));
         }
         Ok(())
     }
@@ -92,6 +97,7 @@ impl Model {
 
 /// Completed requests, indexed by the revision in their response.
 struct ResponsesByRevision<'a> {
+    /// The model's revision before any of these requests.
     begin: i64,
     writes: BTreeMap<i64, &'a Recorded>,
     reads: BTreeMap<i64, Vec<&'a Recorded>>,
@@ -106,18 +112,19 @@ impl<'a> ResponsesByRevision<'a> {
             reads: BTreeMap::new(),
             count: 0,
         };
-        for one in recorded {
-            let Outcome::Completed(response) = &one.outcome else {
+        for call in recorded {
+            let Outcome::Completed(response) = &call.outcome else {
                 continue;
             };
+
             responses.count += 1;
             let revision = response.revision();
             if *response == Response::Revoke {
                 // A revocation is recorded without a revision.
             } else if !changes(response) {
-                responses.reads.entry(revision).or_default().push(one);
-            } else if let Some(other) = responses.writes.insert(revision, one) {
-                return Err(format!("one revision for {one:?} and {other:?}"));
+                responses.reads.entry(revision).or_default().push(call);
+            } else if let Some(other) = responses.writes.insert(revision, call) {
+                return Err(format!("one revision for {call:?} and {other:?}"));
             }
         }
         Ok(responses)
@@ -126,13 +133,14 @@ impl<'a> ResponsesByRevision<'a> {
     /// Checks that the revision of every response lies between `self.begin` and `end`.
     fn check_bounds(&self, end: i64) -> Result<(), String> {
         let outside = |revision: i64| revision < self.begin || revision > end;
-        let lost = |(revision, _): &(&i64, _)| outside(**revision) || **revision == self.begin;
-        if let Some((_, lost)) = self.writes.iter().find(lost) {
+        let is_lost = |(revision, _): &(&i64, _)| outside(**revision) || **revision == self.begin;
+        if let Some((_, lost)) = self.writes.iter().find(is_lost) {
             return Err(format!("acknowledged, and lost: {lost:?}"));
         }
+
         let mut reads = self.reads.iter();
         match reads.find(|(revision, _)| outside(**revision)) {
-            Some((_, ones)) => Err(format!("read at a revision outside the history: {ones:?}")),
+            Some((_, calls)) => Err(format!("read at a revision outside the history: {calls:?}")),
             None => Ok(()),
         }
     }
@@ -141,7 +149,7 @@ impl<'a> ResponsesByRevision<'a> {
 /// A request for which it is unknown which revision it created, if any.
 #[derive(Clone, Copy)]
 struct Unresolved<'a> {
-    one: &'a Recorded,
+    call: &'a Recorded,
     /// The newest revision observed before the request was sent. Any revision it created is newer.
     known: i64,
 }
@@ -154,22 +162,23 @@ impl Unresolved<'_> {
             let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
             kvs.into_iter().any(|kv| kv.key == key && kv.value == value)
         };
-        let deletion = changed
+        let only_deletes = changed
             .iter()
             .all(|event| event.r#type == EventType::Delete as i32);
+
         revision > self.known
-            && match &self.one.request {
+            && match &self.call.request {
                 Request::Put(put) => wrote(&put.key, &put.value),
                 Request::Txn(txn) => puts(&txn.success).any(|put| wrote(&put.key, &put.value)),
                 Request::Delete(delete) => {
                     let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
                     let covered = |key: &[u8]| covers(&delete.key, &delete.range_end, key);
-                    deletion && kvs.into_iter().all(|kv| covered(&kv.key))
+                    only_deletes && kvs.into_iter().all(|kv| covered(&kv.key))
                 }
                 Request::Revoke(revoke) => {
                     let former = changed.iter().map(|event| event.prev_kv.as_ref());
                     let leased = |kv: &kvtool::pb::mvccpb::KeyValue| kv.lease == revoke.id;
-                    deletion && former.into_iter().all(|kv| kv.is_some_and(leased))
+                    only_deletes && former.into_iter().all(|kv| kv.is_some_and(leased))
                 }
                 Request::Range(_) => false,
             }
@@ -177,17 +186,21 @@ impl Unresolved<'_> {
 }
 
 fn puts(operations: &[RequestOp]) -> impl Iterator<Item = &kvtool::pb::etcdserverpb::PutRequest> {
-    operations.iter().filter_map(|one| match &one.request {
-        Some(OpRequest::RequestPut(put)) => Some(put),
-        _ => None,
-    })
+    operations
+        .iter()
+        .filter_map(|operation| match &operation.request {
+            Some(OpRequest::RequestPut(put)) => Some(put),
+            _ => None,
+        })
 }
 
 /// A backtracking search that attributes each revision of a history to a request.
 #[derive(Clone)]
 struct Search<'a> {
     model: Model,
+    /// The events after the model's revision.
     history: &'a [Event],
+    /// The requests that may still account for a revision that no response claims.
     open: Vec<Unresolved<'a>>,
     /// Leases that were revoked or have expired.
     ended: BTreeSet<i64>,
@@ -205,15 +218,16 @@ enum Step {
 
 impl<'a> Search<'a> {
     fn new(model: Model, history: &'a [Event], recorded: &'a [Recorded], times: &Times) -> Self {
-        let is_open = |one: &&Recorded| match &one.outcome {
+        let is_open = |call: &&Recorded| match &call.outcome {
             Outcome::Unknown | Outcome::Due => true,
             Outcome::Completed(response) => *response == Response::Revoke,
             Outcome::Refused => false,
         };
-        let open = recorded.iter().filter(is_open).map(|one| Unresolved {
-            one,
-            known: times.known_before(one.called),
+        let open = recorded.iter().filter(is_open).map(|call| Unresolved {
+            call,
+            known: times.known_before(call.called),
         });
+
         Self {
             model,
             history,
@@ -231,7 +245,8 @@ impl<'a> Search<'a> {
         revision: i64,
     ) -> Result<Self, String> {
         responses.check_bounds(revision)?;
-        let mut others = Vec::new();
+
+        let mut untried = Vec::new();
         let mut backtracks = 0;
         let mut furthest = (0, String::new());
         loop {
@@ -242,7 +257,7 @@ impl<'a> Search<'a> {
                     let first = candidates
                         .next()
                         .expect("an ambiguous step has at least one candidate");
-                    others.extend(candidates.map(|candidate| (self.clone(), candidate)));
+                    untried.extend(candidates.map(|candidate| (self.clone(), candidate)));
                     self.claim(first);
                 }
                 Err(error) => {
@@ -250,7 +265,7 @@ impl<'a> Search<'a> {
                         furthest = (self.model.revision(), error);
                     }
                     backtracks += 1;
-                    let other = others.pop().filter(|_| backtracks <= MAX_BACKTRACKS);
+                    let other = untried.pop().filter(|_| backtracks <= MAX_BACKTRACKS);
                     let Some((search, candidate)) = other else {
                         return Err(furthest.1);
                     };
@@ -269,13 +284,15 @@ impl<'a> Search<'a> {
     ) -> Result<Step, String> {
         loop {
             let reads = responses.reads.get(&self.model.revision());
-            for one in reads.into_iter().flatten() {
-                self.model.clone().replay(one, &[])?;
+            for read in reads.into_iter().flatten() {
+                self.model.clone().replay(read, &[])?;
             }
+
             if self.model.revision() == revision {
                 self.end()?;
                 return Ok(Step::Finished);
             }
+
             let next = self.model.revision() + 1;
             let is_later = |event: &Event| mod_revision(event) != next;
             let count = self.history.iter().position(is_later);
@@ -283,22 +300,25 @@ impl<'a> Search<'a> {
             if changed.is_empty() {
                 return Err(format!("revision {next} is not in the history"));
             }
+
             let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
             if let Some(kv) = kvs.into_iter().find(|kv| self.ended.contains(&kv.lease)) {
                 return Err(format!(
                     "key attached to a lease that had already ended: {kv:?}"
                 ));
             }
+
             let explains = |open: &Unresolved| {
                 open.may_explain(next, changed)
-                    && self.model.clone().execute(&open.one.request).1 == changed
+                    && self.model.clone().execute(&open.call.request).1 == changed
             };
-            if let Some(one) = responses.writes.get(&next) {
-                self.model.replay(one, changed)?;
+            if let Some(write) = responses.writes.get(&next) {
+                self.model.replay(write, changed)?;
                 self.history = later;
                 self.report.revisions += 1;
                 continue;
             }
+
             let open = self.open.iter().enumerate();
             let candidates = open.filter(|(_, open)| explains(open)).map(|(at, _)| at);
             let candidates = Vec::from_iter(candidates);
@@ -308,33 +328,39 @@ impl<'a> Search<'a> {
                      {changed:?}"
                 ));
             }
+
             self.history = later;
             self.report.revisions += 1;
             return Ok(Step::Ambiguous(candidates));
         }
     }
 
+    /// Attributes the next revision to the request at index `candidate` in `open`.
     fn claim(&mut self, candidate: usize) {
-        let Unresolved { one, .. } = self.open.remove(candidate);
-        self.model.execute(&one.request);
-        if let Request::Revoke(revoke) = &one.request {
+        let Unresolved { call, .. } = self.open.remove(candidate);
+        self.model.execute(&call.request);
+
+        if let Request::Revoke(revoke) = &call.request {
             self.ended.insert(revoke.id);
         }
-        match one.outcome {
+
+        match call.outcome {
             Outcome::Unknown => self.report.unknown_done += 1,
             Outcome::Due => self.report.expired += 1,
             Outcome::Completed(_) | Outcome::Refused => {}
         }
     }
 
+    /// Checks that no event is left over, and that no key has outlived its lease.
     fn end(&mut self) -> Result<(), String> {
         if let Some(event) = self.history.first() {
             let revision = self.model.revision();
             return Err(format!("out of order, or after {revision}: {event:?}"));
         }
+
         let live = self.model.live();
-        for Unresolved { one, .. } in &self.open {
-            match (&one.request, &one.outcome) {
+        for Unresolved { call, .. } in &self.open {
+            match (&call.request, &call.outcome) {
                 (_, Outcome::Unknown) => self.report.unknown_not_done += 1,
                 (Request::Revoke(revoke), _) => {
                     if let Some(kv) = live.iter().find(|kv| kv.lease == revoke.id) {
@@ -356,12 +382,13 @@ struct Times {
 
 impl Times {
     fn of(recorded: &[Recorded]) -> Self {
-        let responses = recorded.iter().filter_map(|one| match &one.outcome {
-            Outcome::Completed(response) => Some((one.returned, response.revision())),
+        let responses = recorded.iter().filter_map(|call| match &call.outcome {
+            Outcome::Completed(response) => Some((call.returned, response.revision())),
             _ => None,
         });
         let mut known = Vec::from_iter(responses);
         known.sort_by_key(|(returned, _)| *returned);
+
         let mut newest = 0;
         for (_, revision) in &mut known {
             newest = newest.max(*revision);
@@ -379,17 +406,18 @@ impl Times {
     /// Checks that no response is older than a revision observed before its request was sent, and
     /// that writes are strictly newer.
     fn check(&self, recorded: &[Recorded]) -> Result<(), String> {
-        for one in recorded {
-            let Outcome::Completed(response) = &one.outcome else {
+        for call in recorded {
+            let Outcome::Completed(response) = &call.outcome else {
                 continue;
             };
-            if *response == Response::Revoke || may_lag(&one.request) {
+            if *response == Response::Revoke || may_lag(&call.request) {
                 continue;
             }
-            let known = self.known_before(one.called);
+
+            let known = self.known_before(call.called);
             let revision = response.revision();
             if revision < known || (revision == known && changes(response)) {
-                return Err(format!("{known} was known before {one:?}"));
+                return Err(format!("{known} was known before {call:?}"));
             }
         }
         Ok(())

@@ -25,6 +25,7 @@ pub async fn get(port: u16, path: &str) -> String {
         .expect("a listener");
     let request = format!("GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await.expect("sent");
+
     let mut response = Vec::new();
     // A broken connection simply ends the response.
     let _ = stream.read_to_end(&mut response).await;
@@ -54,7 +55,7 @@ impl Client {
     pub async fn as_kvtool(endpoint: &str) -> Self {
         let endpoint = Endpoint::from_shared(endpoint.to_owned());
         let endpoint = endpoint
-            .and_then(|it| it.user_agent("kvtool"))
+            .and_then(|endpoint| endpoint.user_agent("kvtool"))
             .expect("a URL");
         Self::over(endpoint.connect().await.expect("connects"))
     }
@@ -82,9 +83,11 @@ impl Client {
             ..AuthUserAddRequest::default()
         };
         self.auth.user_add(add).await.expect("added");
+
         let (user, role) = (root(), root());
         let grant = AuthUserGrantRoleRequest { user, role };
         self.auth.user_grant_role(grant).await.expect("granted");
+
         let enabled = self.auth.auth_enable(AuthEnableRequest {}).await;
         enabled.expect("enabled");
     }
@@ -97,6 +100,7 @@ impl Client {
         };
         let login = self.auth.authenticate(login).await.expect("logged in");
         let token = login.into_inner().token.parse().expect("a token is text");
+
         let mut request = Request::new(message);
         request.metadata_mut().insert("token", token);
         request

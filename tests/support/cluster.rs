@@ -112,6 +112,7 @@ impl Cluster {
         };
         let tls = tls.map(|tls| tls.flags("")).unwrap_or_default();
         std::fs::write(&file, format!("test:test@{public}\n")).expect("writes the file");
+
         let mut supervisor = Command::new("sh")
             .args(["-c", SUPERVISOR, "keeper"])
             .arg(&directory)
@@ -131,6 +132,7 @@ impl Cluster {
             .expect("there is a shell");
         let mut output = BufReader::new(supervisor.stdout.take().expect("piped"));
         wait_started(&mut output);
+
         let cluster = Self {
             directory,
             launcher: launcher.to_vec(),
@@ -145,14 +147,14 @@ impl Cluster {
 
     /// Runs an `fdbcli` command.
     pub fn command(&self, command: &str) {
-        let done = launched(&self.launcher, &self.fdbcli)
+        let output = launched(&self.launcher, &self.fdbcli)
             .args(["--timeout", "60", "--exec", command])
             .arg("-C")
             .arg(self.file())
             .args(&self.tls)
             .output()
             .expect("it was found");
-        assert!(done.status.success(), "{done:?}");
+        assert!(output.status.success(), "{output:?}");
     }
 
     /// Returns a command for another of FoundationDB's programs, such as `fdbbackup`.

@@ -14,8 +14,8 @@ pub fn kvtool() -> Command {
     clean(KVTOOL)
 }
 
-/// Returns a command that gives kvtool long timeouts, and none of the developer's settings. `program`
-/// may also be an etcd, or a launcher of either.
+/// Returns a command that gives kvtool long timeouts, and none of the developer's settings.
+/// `program` may also be an etcd, or a launcher of either.
 pub fn clean(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     for (name, _) in std::env::vars_os() {
@@ -24,6 +24,7 @@ pub fn clean(program: impl AsRef<OsStr>) -> Command {
             command.env_remove(name);
         }
     }
+
     command.env("KVTOOL_DIAL_TIMEOUT", TIMEOUT);
     command.env("KVTOOL_COMMAND_TIMEOUT", TIMEOUT);
     command

@@ -24,7 +24,7 @@ use tokio::task::JoinHandle;
 const FAULTS_MIN: usize = 2;
 
 const WRITERS_PER_SERVER: usize = 3;
-const TENANTS_PER_SERVER: usize = 2;
+const LEASE_HOLDERS_PER_SERVER: usize = 2;
 
 /// Lifetime of the watch streams that are periodically reopened. The others use `NEVER`.
 const RENEWAL: Duration = Duration::from_secs(2);
@@ -32,6 +32,7 @@ const NEVER: Duration = Duration::from_secs(100_000);
 
 /// A running watcher.
 struct Watcher {
+    /// The revision up to which the watcher has all events.
     reached: watch::Receiver<i64>,
     task: JoinHandle<Result<ResumingWatcher, String>>,
 }
@@ -60,15 +61,19 @@ pub struct Drill<S> {
     progress: Arc<Progress>,
     stop: watch::Sender<bool>,
     load: Vec<JoinHandle<Recorder>>,
+    /// The revision at which the watchers stop.
     until: watch::Sender<i64>,
     watchers: Vec<Watcher>,
     history: Vec<Event>,
+    /// The revision up to which `history` holds all events.
     archived: i64,
     recorder: Recorder,
     faults: usize,
+    /// How long the service took to recover from each fault.
     resumes: Vec<Duration>,
     /// The longest time a restarted cluster took to respond.
     recovery: Duration,
+    /// The start and the end of each period in which a server was frozen.
     frozen: Vec<(Instant, Instant)>,
 }
 
@@ -79,37 +84,43 @@ impl<S: Deployment> Drill<S> {
         // The load takes about as much CPU time as three more servers.
         super::permits::take(S::SERVERS + 3);
         let site = site.await?;
+
         let seed = support::seed::or(1);
         let mut random = Random::new(seed);
         let progress = Arc::<Progress>::default();
         let stop = watch::Sender::new(false);
         let until = watch::Sender::new(i64::MAX);
+
         let (mut clients, mut load, mut watchers) = (Vec::new(), Vec::new(), Vec::new());
         for number in 0..S::SERVERS {
-            for one in 0..WRITERS_PER_SERVER {
-                let writer = Writer::new(format!("{number}/{one}"), random.next());
+            for index in 0..WRITERS_PER_SERVER {
+                let writer = Writer::new(format!("{number}/{index}"), random.next());
                 let client = site.client(number).await;
                 let writing = writer.run_until(client, Arc::clone(&progress), stop.subscribe());
                 load.push(tokio::spawn(writing));
             }
-            for one in 0..TENANTS_PER_SERVER {
-                let number_of_all = number * TENANTS_PER_SERVER + one;
-                let tenant = LeaseHolder::new(number_of_all, random.next());
+
+            for index in 0..LEASE_HOLDERS_PER_SERVER {
+                let holder_number = number * LEASE_HOLDERS_PER_SERVER + index;
+                let holder = LeaseHolder::new(holder_number, random.next());
                 let client = site.client(number).await;
-                load.push(tokio::spawn(tenant.run(client, stop.subscribe())));
+                load.push(tokio::spawn(holder.run(client, stop.subscribe())));
             }
-            for (follower, renewal) in [
+
+            for (watcher, renewal) in [
                 (ResumingWatcher::new("\0", "\0"), NEVER),
                 (ResumingWatcher::new("key/05", "leased0"), RENEWAL),
             ] {
                 let (sender, reached) = watch::channel(0);
                 let client = site.client(number).await;
-                let watching = follower.run_until(client, renewal, sender, until.subscribe());
+                let watching = watcher.run_until(client, renewal, sender, until.subscribe());
                 let task = tokio::spawn(watching);
                 watchers.push(Watcher { reached, task });
             }
+
             clients.push(site.client(number).await);
         }
+
         Some(Self {
             site,
             random,
@@ -160,7 +171,7 @@ impl<S: Deployment> Drill<S> {
     pub async fn resume(&mut self) {
         let begin = Instant::now();
         self.faults += 1;
-        let resumed = tokio::time::timeout(TIMEOUT, self.work()).await;
+        let resumed = tokio::time::timeout(TIMEOUT, self.wait_for_service()).await;
         let took = begin.elapsed();
         assert!(
             resumed.is_ok(),
@@ -169,17 +180,19 @@ impl<S: Deployment> Drill<S> {
             self.faults,
             self.positions(),
         );
+
         self.resumes.push(took);
         self.archive().await;
     }
 
     /// Waits until every server has served a write and a read, and all watchers have seen the
     /// writes.
-    async fn work(&mut self) {
+    async fn wait_for_service(&mut self) {
         let mut newest = 0;
         for number in 0..S::SERVERS {
-            newest = self.write(number).await.max(newest);
+            newest = self.probe(number).await.max(newest);
         }
+
         for watcher in &mut self.watchers {
             let reached = watcher.reached.wait_for(|reached| *reached >= newest);
             // A watcher only exits early when it fails, and `end` reports that error.
@@ -188,30 +201,33 @@ impl<S: Deployment> Drill<S> {
     }
 
     /// Retries a write and a read on a server until both succeed, and returns the revision.
-    async fn write(&mut self, number: usize) -> i64 {
+    async fn probe(&mut self, number: usize) -> i64 {
         let key = format!("probe/{number}");
         let put = put_request(key.clone(), "");
         let range = RangeRequest {
             key: key.into(),
             ..RangeRequest::default()
         };
+
         loop {
             let value = format!("{number}/{}", self.recorder.recorded.len());
             let put = PutRequest {
                 value: value.into(),
                 ..put.clone()
             };
+
             let mut revision = 0;
             for request in [Request::Put(put), Request::Range(range.clone())] {
-                let asked = self
+                let outcome = self
                     .recorder
                     .execute(&mut self.clients[number], request)
                     .await;
-                revision = asked.response().map_or(0, |response| response.revision());
+                revision = outcome.response().map_or(0, |response| response.revision());
                 if revision == 0 {
                     break;
                 }
             }
+
             if revision > 0 {
                 return revision;
             }
@@ -227,7 +243,11 @@ impl<S: Deployment> Drill<S> {
         let events = keyspace::history(client, self.archived + 1, revision).await;
         self.history.extend(events);
         self.archived = revision;
-        let reached = self.watchers.iter().map(|one| *one.reached.borrow());
+
+        let reached = self
+            .watchers
+            .iter()
+            .map(|watcher| *watcher.reached.borrow());
         let compactable = reached.min().unwrap_or(0).min(revision);
         self.progress
             .compactable
@@ -238,27 +258,31 @@ impl<S: Deployment> Drill<S> {
     pub async fn end(mut self) {
         self.stop.send_replace(true);
         let load = std::mem::take(&mut self.load);
-        for one in load {
-            let recorder = one.await.expect("no load panics");
+        for task in load {
+            let recorder = task.await.expect("no load panics");
             self.recorder.extend(recorder);
         }
+
         // A server handles requests in order, so after this write no earlier request is pending.
         for number in 0..S::SERVERS {
-            self.write(number).await;
+            self.probe(number).await;
         }
-        let late = self.leases_end().await;
+        let expiry_wait = self.wait_for_lease_expiry().await;
         self.archive().await;
+
         self.until.send_replace(self.archived);
         for watcher in std::mem::take(&mut self.watchers) {
             let ended = tokio::time::timeout(TIMEOUT, watcher.task).await;
             let ended = ended.unwrap_or_else(|_| panic!("{}: a watcher is stuck", self.context()));
-            let mut follower = ended
+            let mut finished = ended
                 .expect("no watcher panics")
                 .unwrap_or_else(|error| panic!("{}: {error}", self.context()));
-            let checked = follower.check(&self.history, self.archived);
+            let checked = finished.check(&self.history, self.archived);
             checked.unwrap_or_else(|error| panic!("{}: {error}", self.context()));
         }
+
         self.check_no_request_hung();
+
         let mut model = Model::default();
         let report = model.check(&self.history, self.archived, &self.recorder.recorded);
         let report = report.unwrap_or_else(|error| panic!("{}: {error}", self.context()));
@@ -267,10 +291,12 @@ impl<S: Deployment> Drill<S> {
             let held = keyspace::everything(client, self.archived).await;
             assert!(held == live, "{}: {held:#?}, not {live:#?}", self.context());
         }
+
         let counter = live.iter().find(|kv| kv.key == COUNTER);
         let counter = counter.expect("the writers count");
         assert_eq!(counted(&counter.value), counter.version as u64);
         assert!(report.expired > 0, "{}: no lease ended", self.context());
+
         let unknown = self.site.logged("the outcome of a batch is unknown");
         let longest = self.resumes.iter().max().copied().unwrap_or_default();
         let mean = self.resumes.iter().sum::<Duration>() / self.faults.max(1) as u32;
@@ -289,35 +315,38 @@ impl<S: Deployment> Drill<S> {
                 longest.as_secs_f64(),
                 self.recorder.longest.0.as_secs_f64(),
                 self.recorder.longest.1,
-                late.as_secs_f64(),
+                expiry_wait.as_secs_f64(),
             ),
         );
         assert!(self.faults > 0, "no fault was injected");
     }
 
-    /// Waits until all short leases have expired.
-    async fn leases_end(&mut self) -> Duration {
+    /// Waits until all short leases have expired, and returns how long that took.
+    async fn wait_for_lease_expiry(&mut self) -> Duration {
         let begin = Instant::now();
         let due = self.recorder.recorded.iter();
-        let due = due.filter_map(|one| match (&one.request, &one.outcome) {
+        let due = due.filter_map(|call| match (&call.request, &call.outcome) {
             (Request::Revoke(revoke), Outcome::Due) => Some(revoke.id),
             _ => None,
         });
         let due = std::collections::HashSet::<_>::from_iter(due);
+
         loop {
             let mut client = self.clients[0].clone();
             let leases = client.lease.lease_leases(LeaseLeasesRequest {}).await;
             // etcd's clients retry a list that fails with Unavailable.
-            let left = leases.map(|it| {
-                it.get_ref()
+            let left = leases.map(|response| {
+                response
+                    .get_ref()
                     .leases
                     .iter()
-                    .filter(|it| due.contains(&it.id))
+                    .filter(|lease| due.contains(&lease.id))
                     .count()
             });
             if matches!(left, Ok(0)) {
                 return begin.elapsed();
             }
+
             assert!(
                 begin.elapsed() < TIMEOUT,
                 "{}: leases did not expire: {left:?}",
@@ -330,11 +359,11 @@ impl<S: Deployment> Drill<S> {
     /// Checks that every request got a response or an error in time, unless a server was frozen.
     fn check_no_request_hung(&self) {
         for (called, what) in &self.recorder.hung {
-            let excused = |(since, until): &(Instant, Instant)| {
+            let overlaps = |(since, until): &(Instant, Instant)| {
                 *called < *until && *since < *called + RESPONSE_TIMEOUT
             };
             assert!(
-                self.frozen.iter().any(excused),
+                self.frozen.iter().any(overlaps),
                 "{}: {what} got no response within {RESPONSE_TIMEOUT:?}",
                 self.context()
             );
@@ -342,8 +371,11 @@ impl<S: Deployment> Drill<S> {
     }
 
     fn positions(&self) -> String {
-        let reached = self.watchers.iter().map(|one| *one.reached.borrow());
-        let written = self.recorder.recorded.last().map(|one| &one.outcome);
+        let reached = self
+            .watchers
+            .iter()
+            .map(|watcher| *watcher.reached.borrow());
+        let written = self.recorder.recorded.last().map(|call| &call.outcome);
         format!("watchers are at {:?}, {written:?}", Vec::from_iter(reached))
     }
 

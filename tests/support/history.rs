@@ -47,6 +47,7 @@ impl Response {
                 ..ResponseHeader::default()
             });
         };
+
         match self {
             Self::Put(response) => strip(&mut response.header),
             Self::Delete(response) => strip(&mut response.header),
@@ -105,12 +106,12 @@ pub struct Recorded {
     pub returned: Instant,
 }
 
-/// Returns whether `live` is in the range given by `key` and `range_end`.
-pub fn covers(key: &[u8], range_end: &[u8], live: &[u8]) -> bool {
+/// Returns whether `candidate` is in the range given by `key` and `range_end`.
+pub fn covers(key: &[u8], range_end: &[u8], candidate: &[u8]) -> bool {
     match range_end {
-        [] => live == key,
-        [0] => live >= key,
-        end => live >= key && live < end,
+        [] => candidate == key,
+        [0] => candidate >= key,
+        end => candidate >= key && candidate < end,
     }
 }
 
@@ -125,10 +126,13 @@ pub fn changes(response: &Response) -> bool {
         Response::Put(_) => true,
         Response::Delete(response) => response.deleted > 0,
         Response::Range(_) | Response::Revoke => false,
-        Response::Txn(response) => response.responses.iter().any(|one| match &one.response {
-            Some(OpResponse::ResponsePut(_)) => true,
-            Some(OpResponse::ResponseDeleteRange(response)) => response.deleted > 0,
-            _ => false,
-        }),
+        Response::Txn(response) => response
+            .responses
+            .iter()
+            .any(|nested| match &nested.response {
+                Some(OpResponse::ResponsePut(_)) => true,
+                Some(OpResponse::ResponseDeleteRange(response)) => response.deleted > 0,
+                _ => false,
+            }),
     }
 }

@@ -30,6 +30,7 @@ impl Image {
         fs::create_dir(image.root()).expect("creates");
         let file = File::create(image.file()).expect("creates");
         file.set_len(BYTES).expect("grows");
+
         if succeeds(Command::new("mkfs.ext4").arg("-q").arg(image.file())) && image.mount() {
             return Some(image);
         }
@@ -59,6 +60,7 @@ impl Image {
             return false;
         };
         let device = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+
         let mut mount = Command::new("mount");
         // With this interval, the file system commits nothing by itself during a test.
         let is_mounted = succeeds(mount.args(["-o", "commit=600", &device]).arg(self.root()));
@@ -81,6 +83,7 @@ impl Image {
         let root = File::open(self.root()).expect("opens");
         let server = Pid::from_raw(server as i32).expect("a process ID");
         kill_process(server, Signal::KILL).expect("kills");
+
         // SAFETY: the descriptor is open, and the request only reads the number behind the pointer.
         let result = unsafe { libc::ioctl(root.as_raw_fd(), SHUTDOWN as _, &NO_LOG_FLUSH) };
         assert_eq!(result, 0, "{}", std::io::Error::last_os_error());

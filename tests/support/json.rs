@@ -35,6 +35,7 @@ impl Http {
         let mut roots = RootCertStore::empty();
         let root = CertificateDer::from_pem_slice(trusted.as_bytes()).expect("a certificate");
         roots.add(root).expect("an authority");
+
         let provider = Arc::new(tokio_rustls::rustls::crypto::aws_lc_rs::default_provider());
         let config =
             ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
@@ -50,6 +51,7 @@ impl Http {
                 config.with_client_auth_cert(chain, key).expect("a pair")
             }
         };
+
         let stream = TcpStream::connect(("127.0.0.1", port)).await?;
         let name = "localhost".try_into().expect("a name");
         let stream = TlsConnector::from(Arc::new(config))
@@ -73,6 +75,7 @@ impl Http {
             &format!("Content-Length: {}", body.len()),
         )
         .await?;
+
         // A server that rejects the request early may not read the body.
         let _ = self.0.write_all(body.as_bytes()).await;
         self.0.flush().await?;
@@ -100,6 +103,7 @@ impl Http {
         for (name, value) in headers {
             head += &format!("{name}: {value}\r\n");
         }
+
         self.0.write_all((head + "\r\n").as_bytes()).await?;
         self.0.flush().await
     }
@@ -115,11 +119,12 @@ impl Http {
     }
 
     async fn read_response(mut self) -> std::io::Result<HttpResponse> {
-        let first = self.head_line().await?;
-        let status = first
+        let status_line = self.head_line().await?;
+        let status = status_line
             .split(' ')
             .nth(1)
             .and_then(|status| status.parse().ok());
+
         let mut headers = Vec::new();
         loop {
             let line = self.head_line().await?;
@@ -128,6 +133,7 @@ impl Http {
             };
             headers.push((name.to_lowercase(), value.to_owned()));
         }
+
         let is_chunked = headers
             .iter()
             .any(|(name, value)| name == "transfer-encoding" && value == "chunked");
@@ -136,7 +142,7 @@ impl Http {
             headers,
             rest: self,
             is_chunked,
-            read: Vec::new(),
+            unconsumed: Vec::new(),
         })
     }
 }
@@ -166,13 +172,13 @@ pub struct HttpResponse {
     rest: Http,
     is_chunked: bool,
     /// Body bytes that were received but not yet consumed.
-    read: Vec<u8>,
+    unconsumed: Vec<u8>,
 }
 
 impl HttpResponse {
     /// Returns a header by its lowercase name.
     pub fn header(&self, name: &str) -> Option<&str> {
-        let found = self.headers.iter().find(|(found, _)| found == name);
+        let found = self.headers.iter().find(|(other, _)| other == name);
         found.map(|(_, value)| value.as_str())
     }
 
@@ -185,19 +191,21 @@ impl HttpResponse {
     }
 
     /// Reads more of the body. Returns false at the end.
-    async fn more(&mut self) -> bool {
+    async fn read_more(&mut self) -> bool {
         if !self.is_chunked {
             let stream = &mut self.rest.0;
             // A broken connection simply ends the body.
-            return stream.read_buf(&mut self.read).await.unwrap_or(0) > 0;
+            return stream.read_buf(&mut self.unconsumed).await.unwrap_or(0) > 0;
         }
+
         let Ok(size) = self.rest.head_line().await else {
             return false;
         };
         let size = usize::from_str_radix(&size, 16).expect("the size of a chunk");
+        // Each chunk is followed by a line break of two bytes.
         let mut chunk = vec![0; size + 2];
         self.rest.0.read_exact(&mut chunk).await.expect("a chunk");
-        self.read.extend_from_slice(&chunk[..size]);
+        self.unconsumed.extend_from_slice(&chunk[..size]);
         size > 0
     }
 
@@ -205,17 +213,18 @@ impl HttpResponse {
     pub async fn line(&mut self) -> Option<String> {
         let line = async {
             loop {
-                if let Some(end) = self.read.iter().position(|byte| *byte == b'\n') {
-                    let rest = self.read.split_off(end + 1);
-                    let line = std::mem::replace(&mut self.read, rest);
+                if let Some(end) = self.unconsumed.iter().position(|byte| *byte == b'\n') {
+                    let rest = self.unconsumed.split_off(end + 1);
+                    let line = std::mem::replace(&mut self.unconsumed, rest);
                     return Some(String::from_utf8(line).expect("text"));
                 }
-                if !self.more().await {
-                    assert!(self.read.is_empty(), "half a line");
+                if !self.read_more().await {
+                    assert!(self.unconsumed.is_empty(), "half a line");
                     return None;
                 }
             }
         };
+
         tokio::time::timeout(TIMEOUT, line)
             .await
             .expect("a line in time")
@@ -229,11 +238,11 @@ impl HttpResponse {
 
     /// Returns the whole body.
     pub async fn text(mut self) -> String {
-        let all = async { while self.more().await {} };
+        let all = async { while self.read_more().await {} };
         tokio::time::timeout(TIMEOUT, all)
             .await
             .expect("an end in time");
-        String::from_utf8(self.read).expect("text")
+        String::from_utf8(self.unconsumed).expect("text")
     }
 
     /// Returns the whole body, parsed as JSON.

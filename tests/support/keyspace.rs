@@ -73,6 +73,7 @@ pub async fn history(client: &Client, start: i64, revision: i64) -> Vec<Event> {
     if start > revision {
         return events;
     }
+
     let create = WatchCreateRequest {
         key: vec![0].into(),
         range_end: vec![0].into(),
@@ -81,6 +82,7 @@ pub async fn history(client: &Client, start: i64, revision: i64) -> Vec<Event> {
         ..WatchCreateRequest::default()
     };
     let (_requests, mut responses) = watch(client, create).await;
+
     while events.last().map_or(0, mod_revision) < revision {
         let response = tokio::time::timeout(TIMEOUT, responses.message()).await;
         let response = response.unwrap_or_else(|_| panic!("no events from {start} to {revision}"));
@@ -88,6 +90,7 @@ pub async fn history(client: &Client, start: i64, revision: i64) -> Vec<Event> {
         assert!(!response.canceled, "{response:?}");
         events.extend(response.events);
     }
+
     // Concurrent writers may have added later events.
     events.retain(|event| mod_revision(event) <= revision);
     events
@@ -103,6 +106,7 @@ pub async fn watch(
     };
     let (requests, receiver) = tokio::sync::mpsc::channel(1);
     requests.send(request).await.expect("the receiver is alive");
+
     let receiver = tokio_stream::wrappers::ReceiverStream::new(receiver);
     let responses = client.watch.clone().watch(receiver).await;
     (requests, responses.expect("watches").into_inner())

@@ -11,15 +11,17 @@ pub fn programs(test: &str) -> Vec<PathBuf> {
     if let Some(path) = std::env::var_os("KVTOOL_TEST_KINE") {
         return vec![path.into()];
     }
+
     let find = |name: &str| {
         let directories = std::env::var_os("PATH").unwrap_or_default();
-        let mut paths = std::env::split_paths(&directories).map(|it| it.join(name));
+        let mut paths = std::env::split_paths(&directories).map(|directory| directory.join(name));
         let found = paths.find(|path| path.is_file());
         if found.is_none() {
             skip(test, &format!("{name} is not on the PATH"));
         }
         found
     };
+
     let names = ["kine-current", "kine-old"];
     names.into_iter().filter_map(find).collect()
 }

@@ -95,7 +95,7 @@ impl Writer {
 
     /// Sends one request. Returns false if its outcome is unknown.
     pub async fn step(&mut self, client: &mut Client, progress: &Progress) -> bool {
-        let going = match self.random.below(40) {
+        let is_known = match self.random.below(40) {
             0 => self.grant(client).await,
             1 => self.compact(client, progress).await,
             2..5 => self.count(client).await,
@@ -104,11 +104,12 @@ impl Writer {
                 self.recorder.execute(client, request).await.is_known()
             }
         };
-        if going {
+
+        if is_known {
             progress.completed.fetch_add(1, Ordering::Relaxed);
             progress.changed.notify_one();
         }
-        going
+        is_known
     }
 
     /// Grants a lease. Grants are not part of the history, but the attached keys are.
@@ -133,6 +134,7 @@ impl Writer {
             revision: newest - self.random.between(0, 20),
             physical: self.random.one_in(2),
         };
+
         let compacted = client.kv.compact(request);
         let response = if request.physical {
             // A physical compaction waits for the deletion, which can stall, so a timeout is not
@@ -144,6 +146,7 @@ impl Writer {
         } else {
             self.recorder.within("a compaction", compacted).await
         };
+
         match response {
             Ok(_) => true,
             Err(status) => refused(&status) || lost(&status),
@@ -172,12 +175,13 @@ impl Writer {
             success: vec![operation(OpRequest::RequestPut(put))],
             failure: vec![operation(OpRequest::RequestRange(range))],
         };
-        let asked = self.recorder.execute(client, Request::Txn(request)).await;
-        if let Some(Response::Txn(response)) = asked.response() {
+
+        let outcome = self.recorder.execute(client, Request::Txn(request)).await;
+        if let Some(Response::Txn(response)) = outcome.response() {
             self.counter = match response
                 .responses
                 .first()
-                .and_then(|one| one.response.as_ref())
+                .and_then(|first| first.response.as_ref())
             {
                 Some(OpResponse::ResponseRange(range)) => range
                     .kvs
@@ -189,7 +193,7 @@ impl Writer {
                 ),
             };
         }
-        asked.is_known()
+        outcome.is_known()
     }
 
     fn request(&mut self) -> Request {
@@ -223,12 +227,14 @@ impl Writer {
             leases if self.random.one_in(3) => self.random.pick(leases),
             _ => 0,
         };
+
         let mut value = format!("{}/{}", self.name, self.written);
         if self.random.one_in(50) {
             value.push_str(&" ".repeat(CHUNKED_BYTES));
         } else if self.random.one_in(8) {
             value.push_str(&" ".repeat(LARGE_BYTES));
         }
+
         PutRequest {
             key: key(&mut self.random),
             value: value.into(),
@@ -276,9 +282,11 @@ impl Writer {
                 },
             }
         };
+
         if second.key == first.key {
             second.key = Bytes::from_static(b"key/of two");
         }
+
         TxnRequest {
             compare: vec![compare],
             success: vec![

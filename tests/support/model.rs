@@ -51,7 +51,7 @@ impl Model {
                 Response::Revoke
             }
             Request::Txn(request) => {
-                let succeeded = request.compare.iter().all(|one| self.holds(one));
+                let succeeded = request.compare.iter().all(|compare| self.holds(compare));
                 let branch = if succeeded {
                     &request.success
                 } else {
@@ -78,9 +78,11 @@ impl Model {
                 })
             }
         };
+
         if !events.is_empty() {
             self.revision += 1;
         }
+
         let header = Some(ResponseHeader {
             revision: self.revision,
             ..ResponseHeader::default()
@@ -106,12 +108,14 @@ impl Model {
             create_revision: previous.as_ref().map_or(revision, |kv| kv.create_revision),
             version: previous.as_ref().map_or(0, |kv| kv.version) + 1,
         };
+
         self.live.insert(request.key.clone(), kv.clone());
         events.push(Event {
             r#type: EventType::Put as i32,
             kv: Some(kv),
             prev_kv: previous.clone(),
         });
+
         PutResponse {
             header: None,
             prev_kv: previous.filter(|_| request.prev_kv),
@@ -168,7 +172,7 @@ impl Model {
 
     fn holds(&self, compare: &Compare) -> bool {
         let kv = self.live.get(&compare.key);
-        let number = |of: fn(&KeyValue) -> i64| kv.map_or(0, of);
+        let number = |field: fn(&KeyValue) -> i64| kv.map_or(0, field);
         let order = match (compare.target(), &compare.target_union) {
             (CompareTarget::Version, Some(TargetUnion::Version(than))) => {
                 number(|kv| kv.version).cmp(than)
@@ -185,6 +189,7 @@ impl Model {
             },
             other => panic!("the model does not know {other:?}"),
         };
+
         match compare.result() {
             CompareResult::Equal => order.is_eq(),
             CompareResult::NotEqual => order.is_ne(),

@@ -39,11 +39,13 @@ impl Mount {
     pub fn fill(&self, spare: u64) -> PathBuf {
         let path = self.path.path().join("filler");
         let mut file = std::fs::File::create(&path).expect("creates");
+
         let chunk = vec![0; 1 << 20];
         let mut length = 0;
         while let Ok(written) = file.write(&chunk) {
             length += written as u64;
         }
+
         file.set_len(length - spare).expect("shortens");
         path
     }

@@ -36,6 +36,7 @@ impl Networks {
         let number = std::process::id() + 4099 * count;
         let name = format!("kvt{number}");
         let clients = [10, 128 | (number >> 8) as u8, number as u8];
+
         let [a, b, c] = clients;
         let script = format!("make() {{\n{body}\n}}\n{SUPERVISOR}");
         let supervisor = Command::new("sh")
@@ -46,6 +47,7 @@ impl Networks {
             .spawn();
         let mut supervisor = supervisor.expect("there is a shell");
         let stdin = supervisor.stdin.take().expect("piped");
+
         let mut line = String::new();
         let stdout = supervisor.stdout.take().expect("piped");
         let read = BufReader::new(stdout).read_line(&mut line);
@@ -59,6 +61,7 @@ impl Networks {
             );
             return None;
         }
+
         Some(Self {
             name,
             clients,

@@ -1,5 +1,5 @@
-//! Limits how many members of clusters run at once, so that the tests do not overload the machine and
-//! then fail on its timeouts.
+//! Limits how many members of clusters run at once, so that the tests do not overload the machine
+//! and then fail on its timeouts.
 
 use std::cell::RefCell;
 use std::num::NonZeroUsize;
@@ -34,16 +34,18 @@ pub fn total() -> usize {
 }
 
 /// Waits until the machine has capacity for this many more servers. Only the first call of a test
-/// counts, because two tests that wait with permits could wait for each other.
+/// counts, because two tests that each hold permits and wait for more could deadlock.
 pub fn take(servers: usize) {
     if HELD.with_borrow(Option::is_some) {
         return;
     }
-    let all = total();
-    let wanted = servers.min(all);
+
+    let capacity = total();
+    let wanted = servers.min(capacity);
+
     let _next = NEXT.lock().expect("the lock is not poisoned");
     let taken = TAKEN.lock().expect("the lock is not poisoned");
-    let taken = RETURNED.wait_while(taken, |taken| *taken + wanted > all);
+    let taken = RETURNED.wait_while(taken, |taken| *taken + wanted > capacity);
     *taken.expect("the lock is not poisoned") += wanted;
     HELD.set(Some(Permits(wanted)));
 }

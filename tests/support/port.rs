@@ -32,8 +32,9 @@ fn reserve(port: u16) -> std::io::Result<()> {
     let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
     socket.bind(&SocketAddr::from(([127, 0, 0, 1], port)).into())?;
     socket.set_reuse_address(true)?;
+
     if cfg!(target_os = "linux") {
-        RESERVED.with_borrow_mut(|all| all.push(socket));
+        RESERVED.with_borrow_mut(|reserved| reserved.push(socket));
     }
     Ok(())
 }

@@ -36,6 +36,7 @@ impl Recorder {
             Err(_) if matches!(request, Request::Range(_)) => return Outcome::Unknown,
             Err(_) => Outcome::Unknown,
         };
+
         self.recorded.push(Recorded {
             request,
             outcome: outcome.clone(),

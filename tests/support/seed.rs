@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-fn number(name: &str) -> Option<u64> {
+fn env_number(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
     Some(
         text.parse()
@@ -13,15 +13,15 @@ fn number(name: &str) -> Option<u64> {
 
 /// Returns the selected seed, or else `default`.
 pub fn or(default: u64) -> u64 {
-    number("KVTOOL_TEST_SEED").unwrap_or(default)
+    env_number("KVTOOL_TEST_SEED").unwrap_or(default)
 }
 
-/// Returns the seeds of a simulation: the selected one, or else the first `count`. `KVTOOL_TEST_SEEDS`
-/// sets their number in both cases.
+/// Returns the seeds of a simulation: the selected one, or else the first `count`.
+/// `KVTOOL_TEST_SEEDS` sets their number in both cases.
 #[allow(dead_code, reason = "only the unit tests have simulations")]
 pub fn seeds(count: u64) -> Range<u64> {
-    let count = number("KVTOOL_TEST_SEED").map_or(count, |_| 1);
-    or(0)..or(0) + number("KVTOOL_TEST_SEEDS").unwrap_or(count)
+    let count = env_number("KVTOOL_TEST_SEED").map_or(count, |_| 1);
+    or(0)..or(0) + env_number("KVTOOL_TEST_SEEDS").unwrap_or(count)
 }
 
 /// Returns whether a simulation runs only one seed, whose steps it should then print.

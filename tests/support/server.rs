@@ -66,6 +66,7 @@ pub fn version_of(program: &Path, argument: &str) -> Option<(u32, u32)> {
         .stdin(Stdio::null())
         .output()
         .ok()?;
+
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     text.split_whitespace().find_map(|word| {
         let mut parts = word.trim_start_matches('v').split('.');
@@ -170,7 +171,7 @@ impl Server {
 
     /// Starts a server on `port` and waits until it is ready.
     pub fn start_at(program: &Program, data_dir: &Path, port: u16, arguments: &[&str]) -> Self {
-        Self::spawn(program, data_dir, port, arguments).serving(program)
+        Self::spawn(program, data_dir, port, arguments).wait_until_serving(program)
     }
 
     /// Like [`start`](Self::start), from a shell that first runs `setup`, such as `ulimit -n 64`.
@@ -180,10 +181,10 @@ impl Server {
         let mut shell = super::clean("sh");
         shell.args(["-c", &format!(r#"{setup} && exec "$0" "$@""#)]);
         shell.arg(server.get_program()).args(server.get_args());
-        Self::run(shell, SocketAddr::from(([127, 0, 0, 1], port))).serving(program)
+        Self::run(shell, SocketAddr::from(([127, 0, 0, 1], port))).wait_until_serving(program)
     }
 
-    fn serving(self, program: &Program) -> Self {
+    fn wait_until_serving(self, program: &Program) -> Self {
         // Both programs listen before they are ready, so wait for the log line rather than the
         // port.
         let ready = match program {
@@ -198,6 +199,7 @@ impl Server {
     pub fn spawn(program: &Program, data_dir: &Path, port: u16, arguments: &[&str]) -> Self {
         let mut command = program.command(data_dir, port);
         command.args(arguments);
+
         let mut server = Self::run(command, SocketAddr::from(([127, 0, 0, 1], port)));
         if matches!(program, Program::Kvtool) && test_store() == "raft3" {
             server.others = Trio::at(data_dir).start_others(arguments);
@@ -234,6 +236,7 @@ impl Server {
         let mut child = command
             .spawn()
             .unwrap_or_else(|error| panic!("{command:?}: {error}"));
+
         let log = Arc::new(Log::default());
         log.follow(child.stdout.take().expect("piped"));
         log.follow(child.stderr.take().expect("piped"));
@@ -322,6 +325,7 @@ impl Server {
             }
             self.log.wait_change(CONNECT_RETRY_INTERVAL);
         }
+
         self.others.clear();
         self.child.wait().expect("the child was not waited for")
     }
@@ -388,6 +392,7 @@ impl Log {
         state.lines.iter().any(|line| line.contains(text))
     }
 
+    /// Returns whether both stdout and stderr have closed.
     fn ended(&self) -> bool {
         self.state
             .lock()

@@ -14,6 +14,7 @@ impl SyncFault {
         Self::delay(pid, Duration::from_secs(1800)).await
     }
 
+    /// Delays the start of every sync.
     pub async fn delay(pid: u32, delay: Duration) -> Option<Self> {
         Self::inject(pid, &format!("delay_enter={}ms", delay.as_millis())).await
     }
@@ -39,6 +40,8 @@ impl SyncFault {
         command.args(["-f", "-qq", "-o", "/dev/null", "-p", &pid.to_string()]);
         command.args(["-e", &format!("trace={calls}"), "-e", &inject]);
         let mut tracer = Self(command.stderr(Stdio::null()).spawn().ok()?);
+
+        // The fault is in effect only when strace has attached to every thread.
         let is_traced = |task: std::fs::DirEntry| {
             let status = std::fs::read_to_string(task.path().join("status"));
             !status.is_ok_and(|status| status.contains("TracerPid:\t0\n"))

@@ -57,9 +57,11 @@ impl LeaseHolder {
         let id = self.next;
         self.next += 1;
         let ttl = self.random.between(TTL_SECONDS.0, TTL_SECONDS.1);
+
         let requested = Instant::now();
         let grant = client.lease.lease_grant(LeaseGrantRequest { ttl, id });
         let granted = self.recorder.within("a grant", grant).await.is_ok();
+
         for number in 0..self.random.between(1, MAX_KEYS) {
             let request = leased_put(
                 format!("leased/{id}/{number}"),
@@ -71,22 +73,29 @@ impl LeaseHolder {
                 break;
             }
         }
-        let mut extended = requested;
+
+        let mut last_extended = requested;
         for _ in 0..self.random.between(0, MAX_KEEP_ALIVES) {
             tokio::time::sleep(PAUSE).await;
             let called = Instant::now();
             let response = self.recorder.within("a keep-alive", keep_alive(client, id));
             match response.await {
-                Ok(ttl) if ttl > 0 => extended = called,
+                Ok(ttl) if ttl > 0 => last_extended = called,
                 _ => break,
             }
         }
-        // A grant that got no response may have taken effect at any later time.
-        let least = Duration::from_secs(ttl as u64).saturating_sub(CLOCK_GRAIN);
+
+        // The lease can expire no sooner than one TTL after it was last extended. A grant that got
+        // no response may have taken effect at any later time.
+        let shortest_life = Duration::from_secs(ttl as u64).saturating_sub(CLOCK_GRAIN);
         self.recorder.recorded.push(Recorded {
             request: Request::Revoke(LeaseRevokeRequest { id }),
             outcome: Outcome::Due,
-            called: if granted { extended + least } else { requested },
+            called: if granted {
+                last_extended + shortest_life
+            } else {
+                requested
+            },
             returned: Instant::now(),
         });
     }

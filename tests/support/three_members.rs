@@ -13,13 +13,14 @@ pub struct Trio {
 impl Trio {
     /// Returns the cluster in `directory`, allocating its peer ports on first use.
     pub fn at(directory: &Path) -> Self {
-        let known = directory.join("peers");
-        let text = std::fs::read_to_string(&known).unwrap_or_else(|_| {
+        let peers_file = directory.join("peers");
+        let text = std::fs::read_to_string(&peers_file).unwrap_or_else(|_| {
             let urls = [(); 3].map(|()| format!("http://127.0.0.1:{}", free_port()));
             std::fs::create_dir_all(directory).expect("the directory can be made");
-            std::fs::write(&known, urls.join(" ")).expect("it can be written to");
+            std::fs::write(&peers_file, urls.join(" ")).expect("it can be written to");
             urls.join(" ")
         });
+
         Self {
             directory: directory.to_path_buf(),
             peer_urls: text.split(' ').map(str::to_owned).collect(),
@@ -29,13 +30,14 @@ impl Trio {
     /// Returns the flags of a member.
     pub fn flags(&self, number: usize) -> Vec<String> {
         let member = |(number, url): (usize, &String)| format!("m{number}={url}");
-        let all = Vec::from_iter(self.peer_urls.iter().enumerate().map(member));
+        let members = Vec::from_iter(self.peer_urls.iter().enumerate().map(member));
         let directory = self.directory.join(format!("m{number}"));
+
         [
             ("--name", format!("m{number}")),
             ("--data-dir", directory.display().to_string()),
             ("--listen-peer-urls", self.peer_urls[number].clone()),
-            ("--initial-cluster", all.join(",")),
+            ("--initial-cluster", members.join(",")),
         ]
         .map(|(flag, value)| format!("{flag}={value}"))
         .to_vec()

@@ -52,6 +52,7 @@ impl ResumingWatcher {
             if Instant::now() > deadline {
                 return Err(format!("at {}, not at {revision}", self.next - 1));
             }
+
             let (requests, responses) = self.stream.as_mut().expect("just opened");
             request_progress(requests).await?;
             let wait = tokio::time::timeout(PROGRESS_RETRY_INTERVAL, responses.message());
@@ -68,6 +69,7 @@ impl ResumingWatcher {
         let Some((requests, mut responses)) = self.stream.take() else {
             return Ok(self);
         };
+
         let mut messages = 0_u64;
         while let Ok(Some(response)) = responses.message().await {
             self.take(response)?;
@@ -96,11 +98,12 @@ impl ResumingWatcher {
                 tokio::time::sleep(PROGRESS_RETRY_INTERVAL).await;
                 continue;
             };
+
             let end = Instant::now() + renewal;
             let mut messages = 0_u64;
             while self.next <= *until.borrow() && Instant::now() < end {
                 let wait = tokio::time::timeout(PROGRESS_RETRY_INTERVAL, responses.message());
-                let is_idle = match wait.await {
+                let wants_progress = match wait.await {
                     Ok(Ok(Some(response))) => {
                         self.take(response)?;
                         reached.send_replace(self.next - 1);
@@ -110,8 +113,11 @@ impl ResumingWatcher {
                     Ok(_) => break,
                     Err(_) => true,
                 };
+
                 // If a stalled server has not consumed the queued requests, another adds nothing.
-                if is_idle && requests.capacity() > 0 && request_progress(&requests).await.is_err()
+                if wants_progress
+                    && requests.capacity() > 0
+                    && request_progress(&requests).await.is_err()
                 {
                     break;
                 }
@@ -131,6 +137,7 @@ impl ResumingWatcher {
             ..WatchCreateRequest::default()
         };
         send_request(&requests, RequestUnion::CreateRequest(create)).await?;
+
         let mut client = client.watch.clone();
         let responses = client.watch(ReceiverStream::new(receiver)).await;
         let responses = responses.map_err(|error| error.to_string())?;
@@ -146,6 +153,7 @@ impl ResumingWatcher {
         if response.created {
             return Ok(());
         }
+
         for event in response.events {
             if mod_revision(&event) < self.next {
                 return Err(format!("again, or below {}: {event:?}", self.next));
@@ -156,6 +164,8 @@ impl ResumingWatcher {
         if revision < newest {
             return Err(format!("at {revision}, but it sent {newest}"));
         }
+
+        // A response to a progress request has this watch ID.
         if response.watch_id == -1 {
             self.bookmarks.push((revision, self.events.len()));
             self.next = self.next.max(revision + 1);
@@ -173,6 +183,7 @@ impl ResumingWatcher {
             kv.is_some_and(|kv| covers(key, range_end, &kv.key))
         };
         let expected = Vec::from_iter(history.iter().filter(covered));
+
         let seen = self.events.len();
         if expected.len() != seen {
             let mut pairs = std::iter::zip(&self.events, &expected);
@@ -186,13 +197,15 @@ impl ResumingWatcher {
                 expected.get(at),
             ));
         }
+
         for (event, expected) in self.events.iter().zip(&expected) {
-            // `prev_kv` is absent if it has been compacted.
             let same = event.kv == expected.kv && event.r#type == expected.r#type;
+            // `prev_kv` is absent if it has been compacted.
             if !same || (event.prev_kv.is_some() && event.prev_kv != expected.prev_kv) {
                 return Err(format!("watcher {key:?} saw {event:?}, not {expected:?}"));
             }
         }
+
         for (bookmark, count) in &self.bookmarks {
             let due = expected.partition_point(|event| mod_revision(event) <= *bookmark);
             if due > *count {
@@ -202,6 +215,7 @@ impl ResumingWatcher {
                 ));
             }
         }
+
         self.events.clear();
         self.bookmarks.clear();
         Ok(())

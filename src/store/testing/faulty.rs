@@ -129,6 +129,7 @@ impl Plan {
         if let Some(outcome) = self.script.pop_front() {
             return outcome;
         }
+
         let faults = [
             (self.rates.conflict, Fault::Conflict),
             (self.rates.unknown_applied, Fault::UnknownApplied),
@@ -289,6 +290,7 @@ impl Faulty {
             let reads = expires.then(|| plan.random.random_range(0..VIEW_READS_MAX));
             plan.view_reads.or(reads)
         };
+
         Ok(View::Faulty(Box::new(FaultyView {
             inner: self.inner_view(consistency).await?,
             packs: self.capabilities.packs,
@@ -302,6 +304,7 @@ impl Faulty {
             delay_read(&self.plan).await;
             return self.inner.view(consistency).await;
         }
+
         {
             let mut plan = self.plan.lock();
             let rate = plan.rates.stale;
@@ -311,6 +314,7 @@ impl Faulty {
                 return Ok(stale.clone());
             }
         }
+
         let view = self.inner.view(consistency).await?;
         self.plan.lock().stale = Some(view.clone());
         Ok(view)
@@ -344,15 +348,17 @@ impl Faulty {
         if !delay.is_zero() {
             tokio::time::sleep(delay).await;
         }
+
         self.apply_due_zombies().await;
         let fault = self.plan.lock().next_fault(batch.ops.len());
         if packing == Packing::Packed
             && self.capabilities.packs
             && self.is_in_memory()
-            && let Some(appended) = batch.guard.as_ref().and_then(|it| appended(&it.key))
+            && let Some(appended) = batch.guard.as_ref().and_then(|guard| appended(&guard.key))
         {
             batch.ops = appended.pack(&batch.ops);
         }
+
         match fault {
             None => self.inner.apply_with(batch, packing).await,
             Some(Fault::Conflict) => Err(ApplyError::Conflict),
@@ -485,6 +491,7 @@ impl FaultyView {
         }
     }
 
+    /// Counts a read, and fails it if the store is unavailable or the view has expired.
     fn check(&self) -> Result<(), StoreError> {
         self.plan.lock().check_available()?;
         match self.reads_left.lock().as_mut() {
@@ -518,8 +525,10 @@ impl FaultyView {
         if let Some(failure) = keys.iter().find_map(|key| self.failure_for(key)) {
             return Err(fail_after(failure).await);
         }
+
         self.plan.lock().records += keys.len();
         delay_read(&self.plan).await;
+
         match keys.first().and_then(|key| self.packed(key)) {
             Some((view, appended)) if keys.iter().all(|key| appended.has(key)) => {
                 view.get_many_appended(&appended, keys).await
@@ -544,6 +553,7 @@ impl FaultyView {
     ) -> Result<Page, StoreError> {
         self.check()?;
         delay(&self.plan).await;
+
         let page = match self.packed(start) {
             Some((view, appended)) => {
                 view.scan_packed(Some(appended), start, end, limit, direction)

@@ -40,6 +40,7 @@ impl ReadRecords for MemoryView {
             Some((key, _)) => [key, &b"\0"[..]].concat(),
             None => span.end.clone(),
         };
+
         let items = limit.min(RECORDS_MAX);
         self.scan(&span.start, &end, PageLimit { items, bytes }, direction)
     }
