@@ -13,32 +13,32 @@ impl Cgroup {
     /// Creates a cgroup. Prints a `SKIP` line and returns `None` if that is not permitted.
     pub fn new(test: &str, limit_mib: u64) -> Option<Self> {
         let memberships = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-        let created = memberships.lines().find_map(|line| {
-            // A line has the form `ID:CONTROLLERS:PATH`. Only cgroup v1 names its controllers.
-            let (parent, limit_file) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
-                [_, "memory", path] => (format!("memory{path}"), "memory.limit_in_bytes"),
-                [_, "", path] => (path.to_owned(), "memory.max"),
-                _ => return None,
-            };
+        let Some(cgroup) = memberships.lines().find_map(Self::create_below) else {
+            super::skip(test, "no permission to create a memory cgroup");
+            return None;
+        };
 
-            let directory = TempDir::new_in(format!("/sys/fs/cgroup/{parent}")).ok()?;
-            let cgroup = Self {
-                directory,
-                limit_file,
-            };
-            cgroup
-                .directory
-                .path()
-                .join(limit_file)
-                .exists()
-                .then_some(cgroup)
-        });
+        cgroup.limit(limit_mib);
+        Some(cgroup)
+    }
 
-        match &created {
-            Some(cgroup) => cgroup.limit(limit_mib),
-            None => super::skip(test, "no permission to create a memory cgroup"),
-        }
-        created
+    /// Creates a cgroup below the one that a line of `/proc/self/cgroup` names. Returns `None` if
+    /// that fails, or if the new cgroup cannot limit memory.
+    fn create_below(line: &str) -> Option<Self> {
+        // A line has the form `ID:CONTROLLERS:PATH`. Only cgroup v1 names its controllers.
+        let (parent, limit_file) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
+            [_, "memory", path] => (format!("memory{path}"), "memory.limit_in_bytes"),
+            [_, "", path] => (path.to_owned(), "memory.max"),
+            _ => return None,
+        };
+
+        let directory = TempDir::new_in(format!("/sys/fs/cgroup/{parent}")).ok()?;
+        let cgroup = Self {
+            directory,
+            limit_file,
+        };
+        let can_limit = cgroup.directory.path().join(limit_file).exists();
+        can_limit.then_some(cgroup)
     }
 
     /// Changes the limit.

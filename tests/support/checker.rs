@@ -11,9 +11,9 @@
 
 use super::history::{Outcome, Recorded, Request, Response, changes, covers, mod_revision};
 use super::model::Model;
-use kvtool::pb::etcdserverpb::RequestOp;
 use kvtool::pb::etcdserverpb::request_op::Request as OpRequest;
-use kvtool::pb::mvccpb::{Event, event::EventType};
+use kvtool::pb::etcdserverpb::{PutRequest, RequestOp};
+use kvtool::pb::mvccpb::{Event, KeyValue, event::EventType};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
@@ -63,9 +63,9 @@ impl Model {
 
         let mut report = explained.report;
         report.completed = responses.count;
-        let refused = recorded.iter().map(|call| &call.outcome);
-        report.refused = refused
-            .filter(|outcome| matches!(outcome, Outcome::Refused))
+        report.refused = recorded
+            .iter()
+            .filter(|call| matches!(call.outcome, Outcome::Refused))
             .count();
         Ok(report)
     }
@@ -133,16 +133,19 @@ impl<'a> ResponsesByRevision<'a> {
     /// Checks that the revision of every response lies between `self.begin` and `end`.
     fn check_bounds(&self, end: i64) -> Result<(), String> {
         let outside = |revision: i64| revision < self.begin || revision > end;
-        let is_lost = |(revision, _): &(&i64, _)| outside(**revision) || **revision == self.begin;
-        if let Some((_, lost)) = self.writes.iter().find(is_lost) {
-            return Err(format!("acknowledged, and lost: {lost:?}"));
+        for (&revision, write) in &self.writes {
+            // The revision `begin` already existed, so none of these writes can have created it.
+            if outside(revision) || revision == self.begin {
+                return Err(format!("acknowledged, and lost: {write:?}"));
+            }
         }
 
-        let mut reads = self.reads.iter();
-        match reads.find(|(revision, _)| outside(**revision)) {
-            Some((_, calls)) => Err(format!("read at a revision outside the history: {calls:?}")),
-            None => Ok(()),
+        for (&revision, reads) in &self.reads {
+            if outside(revision) {
+                return Err(format!("read at a revision outside the history: {reads:?}"));
+            }
         }
+        Ok(())
     }
 }
 
@@ -158,34 +161,41 @@ impl Unresolved<'_> {
     /// Returns whether the request may have made these changes. This is a fast filter with false
     /// positives.
     fn may_explain(&self, revision: i64, changed: &[Event]) -> bool {
-        let wrote = |key: &[u8], value: &[u8]| {
-            let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
-            kvs.into_iter().any(|kv| kv.key == key && kv.value == value)
+        if revision <= self.known {
+            return false;
+        }
+
+        let wrote = |put: &PutRequest| {
+            key_values(changed).any(|kv| kv.key == put.key && kv.value == put.value)
         };
         let only_deletes = changed
             .iter()
             .all(|event| event.r#type == EventType::Delete as i32);
 
-        revision > self.known
-            && match &self.call.request {
-                Request::Put(put) => wrote(&put.key, &put.value),
-                Request::Txn(txn) => puts(&txn.success).any(|put| wrote(&put.key, &put.value)),
-                Request::Delete(delete) => {
-                    let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
-                    let covered = |key: &[u8]| covers(&delete.key, &delete.range_end, key);
-                    only_deletes && kvs.into_iter().all(|kv| covered(&kv.key))
-                }
-                Request::Revoke(revoke) => {
-                    let former = changed.iter().map(|event| event.prev_kv.as_ref());
-                    let leased = |kv: &kvtool::pb::mvccpb::KeyValue| kv.lease == revoke.id;
-                    only_deletes && former.into_iter().all(|kv| kv.is_some_and(leased))
-                }
-                Request::Range(_) => false,
+        match &self.call.request {
+            Request::Put(put) => wrote(put),
+            Request::Txn(txn) => puts(&txn.success).any(wrote),
+            Request::Delete(delete) => {
+                let is_covered = |kv: &KeyValue| covers(&delete.key, &delete.range_end, &kv.key);
+                only_deletes && key_values(changed).all(is_covered)
             }
+            Request::Revoke(revoke) => {
+                let had_lease = |event: &Event| {
+                    let previous = event.prev_kv.as_ref();
+                    previous.is_some_and(|kv| kv.lease == revoke.id)
+                };
+                only_deletes && changed.iter().all(had_lease)
+            }
+            Request::Range(_) => false,
+        }
     }
 }
 
-fn puts(operations: &[RequestOp]) -> impl Iterator<Item = &kvtool::pb::etcdserverpb::PutRequest> {
+fn key_values(events: &[Event]) -> impl Iterator<Item = &KeyValue> {
+    events.iter().filter_map(|event| event.kv.as_ref())
+}
+
+fn puts(operations: &[RequestOp]) -> impl Iterator<Item = &PutRequest> {
     operations
         .iter()
         .filter_map(|operation| match &operation.request {
@@ -248,7 +258,9 @@ impl<'a> Search<'a> {
 
         let mut untried = Vec::new();
         let mut backtracks = 0;
-        let mut furthest = (0, String::new());
+        // If every choice fails, the error of the one that got furthest is reported.
+        let mut furthest_revision = 0;
+        let mut furthest_error = String::new();
         loop {
             match self.advance(responses, revision) {
                 Ok(Step::Finished) => return Ok(self),
@@ -261,13 +273,17 @@ impl<'a> Search<'a> {
                     self.claim(first);
                 }
                 Err(error) => {
-                    if self.model.revision() >= furthest.0 {
-                        furthest = (self.model.revision(), error);
+                    if self.model.revision() >= furthest_revision {
+                        furthest_revision = self.model.revision();
+                        furthest_error = error;
                     }
+
                     backtracks += 1;
-                    let other = untried.pop().filter(|_| backtracks <= MAX_BACKTRACKS);
-                    let Some((search, candidate)) = other else {
-                        return Err(furthest.1);
+                    if backtracks > MAX_BACKTRACKS {
+                        return Err(furthest_error);
+                    }
+                    let Some((search, candidate)) = untried.pop() else {
+                        return Err(furthest_error);
                     };
                     self = search;
                     self.claim(candidate);
@@ -301,17 +317,12 @@ impl<'a> Search<'a> {
                 return Err(format!("revision {next} is not in the history"));
             }
 
-            let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
-            if let Some(kv) = kvs.into_iter().find(|kv| self.ended.contains(&kv.lease)) {
+            if let Some(kv) = key_values(changed).find(|kv| self.ended.contains(&kv.lease)) {
                 return Err(format!(
                     "key attached to a lease that had already ended: {kv:?}"
                 ));
             }
 
-            let explains = |open: &Unresolved| {
-                open.may_explain(next, changed)
-                    && self.model.clone().execute(&open.call.request).1 == changed
-            };
             if let Some(write) = responses.writes.get(&next) {
                 self.model.replay(write, changed)?;
                 self.history = later;
@@ -319,9 +330,7 @@ impl<'a> Search<'a> {
                 continue;
             }
 
-            let open = self.open.iter().enumerate();
-            let candidates = open.filter(|(_, open)| explains(open)).map(|(at, _)| at);
-            let candidates = Vec::from_iter(candidates);
+            let candidates = self.candidates(next, changed);
             if candidates.is_empty() {
                 return Err(format!(
                     "no request created revision {next}, or it was applied partially: \
@@ -333,6 +342,23 @@ impl<'a> Search<'a> {
             self.report.revisions += 1;
             return Ok(Step::Ambiguous(candidates));
         }
+    }
+
+    /// Returns the indexes in `open` of the requests that would create `revision` with exactly
+    /// these changes.
+    fn candidates(&self, revision: i64, changed: &[Event]) -> Vec<usize> {
+        let mut candidates = Vec::new();
+        for (index, open) in self.open.iter().enumerate() {
+            if !open.may_explain(revision, changed) {
+                continue;
+            }
+
+            let (_, events) = self.model.clone().execute(&open.call.request);
+            if events == changed {
+                candidates.push(index);
+            }
+        }
+        candidates
     }
 
     /// Attributes the next revision to the request at index `candidate` in `open`.

@@ -53,8 +53,7 @@ impl Client {
     /// Connects with the user agent of kvtool's own client, which a member without a leader does
     /// not keep waiting.
     pub async fn as_kvtool(endpoint: &str) -> Self {
-        let endpoint = Endpoint::from_shared(endpoint.to_owned());
-        let endpoint = endpoint
+        let endpoint = Endpoint::from_shared(endpoint.to_owned())
             .and_then(|endpoint| endpoint.user_agent("kvtool"))
             .expect("a URL");
         Self::over(endpoint.connect().await.expect("connects"))
@@ -84,8 +83,10 @@ impl Client {
         };
         self.auth.user_add(add).await.expect("added");
 
-        let (user, role) = (root(), root());
-        let grant = AuthUserGrantRoleRequest { user, role };
+        let grant = AuthUserGrantRoleRequest {
+            user: root(),
+            role: root(),
+        };
         self.auth.user_grant_role(grant).await.expect("granted");
 
         let enabled = self.auth.auth_enable(AuthEnableRequest {}).await;

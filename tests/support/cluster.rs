@@ -93,8 +93,9 @@ impl Cluster {
 
     /// Starts a private cluster that accepts only TLS.
     pub fn encrypted(test: &str, tls: &Tls) -> Option<Self> {
-        let (programs, here) = (programs(test)?, Ipv4Addr::LOCALHOST.into());
-        Some(Self::start(&programs, &[], here, Some(tls)))
+        let programs = programs(test)?;
+        let address = Ipv4Addr::LOCALHOST.into();
+        Some(Self::start(&programs, &[], address, Some(tls)))
     }
 
     fn start(

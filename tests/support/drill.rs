@@ -3,6 +3,7 @@
 
 use super::keyspace::put_request;
 use super::wait::{POLL_INTERVAL, TIMEOUT};
+use crate::support::checker::Report;
 use crate::support::client::Client;
 use crate::support::history::{Outcome, Request};
 use crate::support::load::{COUNTER, Progress, Writer, counted};
@@ -14,6 +15,7 @@ use crate::support::watcher::ResumingWatcher;
 use crate::support::{self, keyspace};
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::Event;
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -91,7 +93,9 @@ impl<S: Deployment> Drill<S> {
         let stop = watch::Sender::new(false);
         let until = watch::Sender::new(i64::MAX);
 
-        let (mut clients, mut load, mut watchers) = (Vec::new(), Vec::new(), Vec::new());
+        let mut clients = Vec::new();
+        let mut load = Vec::new();
+        let mut watchers = Vec::new();
         for number in 0..S::SERVERS {
             for index in 0..WRITERS_PER_SERVER {
                 let writer = Writer::new(format!("{number}/{index}"), random.next());
@@ -203,36 +207,30 @@ impl<S: Deployment> Drill<S> {
     /// Retries a write and a read on a server until both succeed, and returns the revision.
     async fn probe(&mut self, number: usize) -> i64 {
         let key = format!("probe/{number}");
-        let put = put_request(key.clone(), "");
         let range = RangeRequest {
-            key: key.into(),
+            key: key.clone().into(),
             ..RangeRequest::default()
         };
 
         loop {
             let value = format!("{number}/{}", self.recorder.recorded.len());
-            let put = PutRequest {
-                value: value.into(),
-                ..put.clone()
-            };
-
-            let mut revision = 0;
-            for request in [Request::Put(put), Request::Range(range.clone())] {
-                let outcome = self
-                    .recorder
-                    .execute(&mut self.clients[number], request)
-                    .await;
-                revision = outcome.response().map_or(0, |response| response.revision());
-                if revision == 0 {
-                    break;
-                }
-            }
-
-            if revision > 0 {
+            let write = Request::Put(put_request(&key, value));
+            let read = Request::Range(range.clone());
+            if self.execute(number, write).await.is_some()
+                && let Some(revision) = self.execute(number, read).await
+            {
                 return revision;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// Sends a request to a server and records it. Returns the revision in its response, if any.
+    async fn execute(&mut self, number: usize, request: Request) -> Option<i64> {
+        let client = &mut self.clients[number];
+        let outcome = self.recorder.execute(client, request).await;
+        let revision = outcome.response()?.revision();
+        (revision > 0).then_some(revision)
     }
 
     /// Saves the events since the last call, and allows compaction up to the revision that all
@@ -270,6 +268,16 @@ impl<S: Deployment> Drill<S> {
         let expiry_wait = self.wait_for_lease_expiry().await;
         self.archive().await;
 
+        self.check_watchers().await;
+        self.check_no_request_hung();
+        let report = self.check_history().await;
+
+        self.print_summary(report, expiry_wait);
+        assert!(self.faults > 0, "no fault was injected");
+    }
+
+    /// Stops the watchers at the end of the history, and compares their events with it.
+    async fn check_watchers(&mut self) {
         self.until.send_replace(self.archived);
         for watcher in std::mem::take(&mut self.watchers) {
             let ended = tokio::time::timeout(TIMEOUT, watcher.task).await;
@@ -280,12 +288,14 @@ impl<S: Deployment> Drill<S> {
             let checked = finished.check(&self.history, self.archived);
             checked.unwrap_or_else(|error| panic!("{}: {error}", self.context()));
         }
+    }
 
-        self.check_no_request_hung();
-
+    /// Checks that the requests are linearizable, and that every server has the model's keys.
+    async fn check_history(&self) -> Report {
         let mut model = Model::default();
         let report = model.check(&self.history, self.archived, &self.recorder.recorded);
         let report = report.unwrap_or_else(|error| panic!("{}: {error}", self.context()));
+
         let live = model.live();
         for client in &self.clients {
             let held = keyspace::everything(client, self.archived).await;
@@ -296,10 +306,15 @@ impl<S: Deployment> Drill<S> {
         let counter = counter.expect("the writers count");
         assert_eq!(counted(&counter.value), counter.version as u64);
         assert!(report.expired > 0, "{}: no lease ended", self.context());
+        report
+    }
 
+    fn print_summary(&mut self, report: Report, expiry_wait: Duration) {
         let unknown = self.site.logged("the outcome of a batch is unknown");
         let longest = self.resumes.iter().max().copied().unwrap_or_default();
         let mean = self.resumes.iter().sum::<Duration>() / self.faults.max(1) as u32;
+        let (slowest_latency, slowest_request) = self.recorder.longest;
+
         support::note(
             self.test,
             &format!(
@@ -313,35 +328,30 @@ impl<S: Deployment> Drill<S> {
                 self.recovery.as_secs_f64(),
                 mean.as_secs_f64(),
                 longest.as_secs_f64(),
-                self.recorder.longest.0.as_secs_f64(),
-                self.recorder.longest.1,
+                slowest_latency.as_secs_f64(),
+                slowest_request,
                 expiry_wait.as_secs_f64(),
             ),
         );
-        assert!(self.faults > 0, "no fault was injected");
     }
 
     /// Waits until all short leases have expired, and returns how long that took.
     async fn wait_for_lease_expiry(&mut self) -> Duration {
         let begin = Instant::now();
-        let due = self.recorder.recorded.iter();
-        let due = due.filter_map(|call| match (&call.request, &call.outcome) {
-            (Request::Revoke(revoke), Outcome::Due) => Some(revoke.id),
-            _ => None,
-        });
-        let due = std::collections::HashSet::<_>::from_iter(due);
+        let mut due = HashSet::new();
+        for call in &self.recorder.recorded {
+            if let (Request::Revoke(revoke), Outcome::Due) = (&call.request, &call.outcome) {
+                due.insert(revoke.id);
+            }
+        }
 
         loop {
             let mut client = self.clients[0].clone();
             let leases = client.lease.lease_leases(LeaseLeasesRequest {}).await;
             // etcd's clients retry a list that fails with Unavailable.
             let left = leases.map(|response| {
-                response
-                    .get_ref()
-                    .leases
-                    .iter()
-                    .filter(|lease| due.contains(&lease.id))
-                    .count()
+                let listed = response.get_ref().leases.iter();
+                listed.filter(|lease| due.contains(&lease.id)).count()
             });
             if matches!(left, Ok(0)) {
                 return begin.elapsed();

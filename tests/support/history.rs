@@ -126,13 +126,14 @@ pub fn changes(response: &Response) -> bool {
         Response::Put(_) => true,
         Response::Delete(response) => response.deleted > 0,
         Response::Range(_) | Response::Revoke => false,
-        Response::Txn(response) => response
-            .responses
-            .iter()
-            .any(|nested| match &nested.response {
-                Some(OpResponse::ResponsePut(_)) => true,
-                Some(OpResponse::ResponseDeleteRange(response)) => response.deleted > 0,
-                _ => false,
-            }),
+        Response::Txn(response) => response.responses.iter().any(operation_changes),
+    }
+}
+
+fn operation_changes(operation: &ResponseOp) -> bool {
+    match &operation.response {
+        Some(OpResponse::ResponsePut(_)) => true,
+        Some(OpResponse::ResponseDeleteRange(response)) => response.deleted > 0,
+        _ => false,
     }
 }

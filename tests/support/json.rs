@@ -37,9 +37,8 @@ impl Http {
         roots.add(root).expect("an authority");
 
         let provider = Arc::new(tokio_rustls::rustls::crypto::aws_lc_rs::default_provider());
-        let config =
-            ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-        let config = config
+        let config = ClientConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()
             .expect("default protocol versions")
             .with_root_certificates(roots);
         let config = match identity {
@@ -68,13 +67,8 @@ impl Http {
         headers: &[(&str, &str)],
         body: &str,
     ) -> std::io::Result<HttpResponse> {
-        self.head(
-            method,
-            path,
-            headers,
-            &format!("Content-Length: {}", body.len()),
-        )
-        .await?;
+        let framing = format!("Content-Length: {}", body.len());
+        self.head(method, path, headers, &framing).await?;
 
         // A server that rejects the request early may not read the body.
         let _ = self.0.write_all(body.as_bytes()).await;

@@ -46,14 +46,42 @@ fn key(random: &mut Random) -> Bytes {
     Bytes::from(format!("key/{:02}", random.below(KEYS)))
 }
 
+/// The key [`COUNTER`] as a writer last saw it.
+#[derive(Clone, Copy, Default)]
+struct Counter {
+    revision: i64,
+    value: u64,
+}
+
+impl Counter {
+    /// Returns the counter after a transaction that has either incremented it or read it.
+    fn after(self, response: &TxnResponse) -> Self {
+        if let Some(first) = response.responses.first()
+            && let Some(OpResponse::ResponseRange(range)) = &first.response
+        {
+            let Some(kv) = range.kvs.first() else {
+                return Self::default();
+            };
+            return Self {
+                revision: kv.mod_revision,
+                value: counted(&kv.value),
+            };
+        }
+
+        Self {
+            revision: response.header.as_ref().map_or(0, |header| header.revision),
+            value: self.value + 1,
+        }
+    }
+}
+
 /// One writer.
 pub struct Writer {
     name: String,
     random: Random,
     leases: Vec<i64>,
     written: u64,
-    /// The counter's revision and value as last seen.
-    counter: (i64, u64),
+    counter: Counter,
     pub recorder: Recorder,
 }
 
@@ -65,7 +93,7 @@ impl Writer {
             random: Random::new(seed),
             leases: Vec::new(),
             written: 0,
-            counter: (0, 0),
+            counter: Counter::default(),
             recorder: Recorder::default(),
         }
     }
@@ -155,12 +183,9 @@ impl Writer {
 
     /// Increments the counter, unless another writer changed it since it was last seen.
     async fn count(&mut self, client: &mut Client) -> bool {
-        let (seen, number) = self.counter;
         self.written += 1;
-        let put = put_request(
-            COUNTER,
-            format!("{} {}/{}", number + 1, self.name, self.written),
-        );
+        let value = format!("{} {}/{}", self.counter.value + 1, self.name, self.written);
+        let put = put_request(COUNTER, value);
         let range = RangeRequest {
             key: COUNTER.into(),
             ..RangeRequest::default()
@@ -169,7 +194,7 @@ impl Writer {
             compare: vec![Compare {
                 key: COUNTER.into(),
                 target: CompareTarget::Mod as i32,
-                target_union: Some(TargetUnion::ModRevision(seen)),
+                target_union: Some(TargetUnion::ModRevision(self.counter.revision)),
                 ..Compare::default()
             }],
             success: vec![operation(OpRequest::RequestPut(put))],
@@ -178,20 +203,7 @@ impl Writer {
 
         let outcome = self.recorder.execute(client, Request::Txn(request)).await;
         if let Some(Response::Txn(response)) = outcome.response() {
-            self.counter = match response
-                .responses
-                .first()
-                .and_then(|first| first.response.as_ref())
-            {
-                Some(OpResponse::ResponseRange(range)) => range
-                    .kvs
-                    .first()
-                    .map_or((0, 0), |kv| (kv.mod_revision, counted(&kv.value))),
-                _ => (
-                    response.header.as_ref().map_or(0, |header| header.revision),
-                    number + 1,
-                ),
-            };
+            self.counter = self.counter.after(response);
         }
         outcome.is_known()
     }
@@ -222,10 +234,10 @@ impl Writer {
     /// Returns a put with a unique value, which identifies the request in the history.
     fn put(&mut self) -> PutRequest {
         self.written += 1;
-        let lease = match self.leases.as_slice() {
-            [] => 0,
-            leases if self.random.one_in(3) => self.random.pick(leases),
-            _ => 0,
+        let lease = if !self.leases.is_empty() && self.random.one_in(3) {
+            self.random.pick(&self.leases)
+        } else {
+            0
         };
 
         let mut value = format!("{}/{}", self.name, self.written);
@@ -265,24 +277,9 @@ impl Writer {
             key: first.key.clone(),
             ..RangeRequest::default()
         };
-        let compare = Compare {
-            result: self.random.below(4) as i32,
-            key: first.key.clone(),
-            range_end: Bytes::new(),
-            ..match self.random.below(2) {
-                0 => Compare {
-                    target: CompareTarget::Version as i32,
-                    target_union: Some(TargetUnion::Version(self.random.between(0, 3))),
-                    ..Compare::default()
-                },
-                _ => Compare {
-                    target: CompareTarget::Mod as i32,
-                    target_union: Some(TargetUnion::ModRevision(0)),
-                    ..Compare::default()
-                },
-            }
-        };
+        let compare = self.compare(first.key.clone());
 
+        // A transaction must not put the same key twice.
         if second.key == first.key {
             second.key = Bytes::from_static(b"key/of two");
         }
@@ -294,6 +291,25 @@ impl Writer {
                 operation(OpRequest::RequestPut(second)),
             ],
             failure: vec![operation(OpRequest::RequestRange(range))],
+        }
+    }
+
+    /// Returns a random compare of the version or the modification revision of `key`.
+    fn compare(&mut self, key: Bytes) -> Compare {
+        let result = self.random.below(4) as i32;
+        let (target, operand) = if self.random.one_in(2) {
+            let version = self.random.between(0, 3);
+            (CompareTarget::Version, TargetUnion::Version(version))
+        } else {
+            (CompareTarget::Mod, TargetUnion::ModRevision(0))
+        };
+
+        Compare {
+            result,
+            key,
+            target: target as i32,
+            target_union: Some(operand),
+            ..Compare::default()
         }
     }
 }

@@ -44,39 +44,10 @@ impl Model {
             Request::Delete(request) => Response::Delete(self.delete(request, &mut events)),
             Request::Range(request) => Response::Range(self.range(request)),
             Request::Revoke(request) => {
-                let leased = self.live.values().filter(|kv| kv.lease == request.id);
-                for key in Vec::from_iter(leased.map(|kv| kv.key.clone())) {
-                    self.delete_key(&key, &mut events);
-                }
+                self.revoke(request.id, &mut events);
                 Response::Revoke
             }
-            Request::Txn(request) => {
-                let succeeded = request.compare.iter().all(|compare| self.holds(compare));
-                let branch = if succeeded {
-                    &request.success
-                } else {
-                    &request.failure
-                };
-                let operation = |operation: &RequestOp| ResponseOp {
-                    response: Some(match &operation.request {
-                        Some(OpRequest::RequestPut(request)) => {
-                            OpResponse::ResponsePut(self.put(request, &mut events))
-                        }
-                        Some(OpRequest::RequestDeleteRange(request)) => {
-                            OpResponse::ResponseDeleteRange(self.delete(request, &mut events))
-                        }
-                        Some(OpRequest::RequestRange(request)) => {
-                            OpResponse::ResponseRange(self.range(request))
-                        }
-                        other => panic!("not an operation of a flat transaction: {other:?}"),
-                    }),
-                };
-                Response::Txn(TxnResponse {
-                    header: None,
-                    succeeded,
-                    responses: branch.iter().map(operation).collect(),
-                })
-            }
+            Request::Txn(request) => Response::Txn(self.txn(request, &mut events)),
         };
 
         if !events.is_empty() {
@@ -95,6 +66,46 @@ impl Model {
             Response::Revoke => {}
         }
         (response, events)
+    }
+
+    fn revoke(&mut self, lease: i64, events: &mut Vec<Event>) {
+        let leased = self.live.values().filter(|kv| kv.lease == lease);
+        let keys = Vec::from_iter(leased.map(|kv| kv.key.clone()));
+        for key in &keys {
+            self.delete_key(key, events);
+        }
+    }
+
+    fn txn(&mut self, request: &TxnRequest, events: &mut Vec<Event>) -> TxnResponse {
+        let succeeded = request.compare.iter().all(|compare| self.holds(compare));
+        let branch = if succeeded {
+            &request.success
+        } else {
+            &request.failure
+        };
+
+        let mut responses = Vec::new();
+        for operation in branch {
+            let response = match &operation.request {
+                Some(OpRequest::RequestPut(put)) => OpResponse::ResponsePut(self.put(put, events)),
+                Some(OpRequest::RequestDeleteRange(delete)) => {
+                    OpResponse::ResponseDeleteRange(self.delete(delete, events))
+                }
+                Some(OpRequest::RequestRange(range)) => {
+                    OpResponse::ResponseRange(self.range(range))
+                }
+                other => panic!("not an operation of a flat transaction: {other:?}"),
+            };
+            responses.push(ResponseOp {
+                response: Some(response),
+            });
+        }
+
+        TxnResponse {
+            header: None,
+            succeeded,
+            responses,
+        }
     }
 
     fn put(&mut self, request: &PutRequest, events: &mut Vec<Event>) -> PutResponse {
@@ -118,7 +129,7 @@ impl Model {
 
         PutResponse {
             header: None,
-            prev_kv: previous.filter(|_| request.prev_kv),
+            prev_kv: if request.prev_kv { previous } else { None },
         }
     }
 
@@ -127,9 +138,11 @@ impl Model {
         request: &DeleteRangeRequest,
         events: &mut Vec<Event>,
     ) -> DeleteRangeResponse {
-        let keys = self.keys(&request.key, &request.range_end);
-        let previous = keys.iter().map(|key| self.delete_key(key, events));
-        let previous = Vec::from_iter(previous);
+        let mut previous = Vec::new();
+        for key in self.keys(&request.key, &request.range_end) {
+            previous.push(self.delete_key(&key, events));
+        }
+
         DeleteRangeResponse {
             header: None,
             deleted: previous.len() as i64,

@@ -5,10 +5,10 @@ use std::ops::Range;
 
 fn env_number(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
-    Some(
-        text.parse()
-            .unwrap_or_else(|_| panic!("{name}={text} is not a number")),
-    )
+    let Ok(number) = text.parse::<u64>() else {
+        panic!("{name}={text} is not a number");
+    };
+    Some(number)
 }
 
 /// Returns the selected seed, or else `default`.
@@ -20,8 +20,11 @@ pub fn or(default: u64) -> u64 {
 /// `KVTOOL_TEST_SEEDS` sets their number in both cases.
 #[allow(dead_code, reason = "only the unit tests have simulations")]
 pub fn seeds(count: u64) -> Range<u64> {
-    let count = env_number("KVTOOL_TEST_SEED").map_or(count, |_| 1);
-    or(0)..or(0) + env_number("KVTOOL_TEST_SEEDS").unwrap_or(count)
+    let selected = env_number("KVTOOL_TEST_SEED");
+    let first = selected.unwrap_or(0);
+    let default_count = if selected.is_some() { 1 } else { count };
+    let count = env_number("KVTOOL_TEST_SEEDS").unwrap_or(default_count);
+    first..first + count
 }
 
 /// Returns whether a simulation runs only one seed, whose steps it should then print.

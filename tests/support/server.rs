@@ -394,11 +394,8 @@ impl Log {
 
     /// Returns whether both stdout and stderr have closed.
     fn ended(&self) -> bool {
-        self.state
-            .lock()
-            .expect("the lock is not poisoned")
-            .streams_ended
-            == 2
+        let state = self.state.lock().expect("the lock is not poisoned");
+        state.streams_ended == 2
     }
 
     fn text(&self) -> String {

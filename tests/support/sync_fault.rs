@@ -48,7 +48,10 @@ impl SyncFault {
         };
         let tasks = || std::fs::read_dir(format!("/proc/{pid}/task")).unwrap();
         while !tasks().flatten().all(is_traced) {
-            tracer.0.try_wait().ok()?.is_none().then_some(())?;
+            let is_running = matches!(tracer.0.try_wait(), Ok(None));
+            if !is_running {
+                return None;
+            }
             sleep(Duration::from_millis(20)).await;
         }
         Some(tracer)

@@ -11,16 +11,17 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Repeats `attempt` until it succeeds, and returns its result. A timeout shows the last error.
 pub async fn retry<T, E: Debug>(mut attempt: impl AsyncFnMut() -> Result<T, E>) -> T {
-    let (deadline, mut last) = (Instant::now() + TIMEOUT, None);
+    let deadline = Instant::now() + TIMEOUT;
+    let mut last_error = None;
     while Instant::now() < deadline {
         match tokio::time::timeout(TIMEOUT, attempt()).await {
             Ok(Ok(result)) => return result,
-            Ok(Err(error)) => last = Some(error),
+            Ok(Err(error)) => last_error = Some(error),
             Err(_) => break,
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-    panic!("timed out: {last:?}");
+    panic!("timed out: {last_error:?}");
 }
 
 /// Repeats `attempt` until it has a result.

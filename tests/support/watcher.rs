@@ -22,7 +22,8 @@ type Stream = (mpsc::Sender<WatchRequest>, Streaming<WatchResponse>);
 
 /// A watcher that resumes from its last revision when it reconnects.
 pub struct ResumingWatcher {
-    range: (Bytes, Bytes),
+    key: Bytes,
+    range_end: Bytes,
     /// The first revision not yet covered by an event or a progress notification.
     next: i64,
     /// Events not yet checked.
@@ -36,7 +37,8 @@ impl ResumingWatcher {
     /// Creates a watcher of a range that starts at the first write.
     pub fn new(key: &str, range_end: &str) -> Self {
         Self {
-            range: (key.to_owned().into(), range_end.to_owned().into()),
+            key: key.to_owned().into(),
+            range_end: range_end.to_owned().into(),
             next: 2,
             events: Vec::new(),
             bookmarks: Vec::new(),
@@ -130,8 +132,8 @@ impl ResumingWatcher {
     async fn open(&self, client: &Client) -> Result<Stream, String> {
         let (requests, receiver) = mpsc::channel(4);
         let create = WatchCreateRequest {
-            key: self.range.0.clone(),
-            range_end: self.range.1.clone(),
+            key: self.key.clone(),
+            range_end: self.range_end.clone(),
             start_revision: self.next,
             prev_kv: true,
             ..WatchCreateRequest::default()
@@ -177,10 +179,10 @@ impl ResumingWatcher {
 
     /// Compares the events received up to `revision` with the history since the last check.
     pub fn check(&mut self, history: &[Event], revision: i64) -> Result<(), String> {
-        let (key, range_end) = &self.range;
+        let key = &self.key;
         let covered = |event: &&Event| {
             let kv = event.kv.as_ref();
-            kv.is_some_and(|kv| covers(key, range_end, &kv.key))
+            kv.is_some_and(|kv| covers(key, &self.range_end, &kv.key))
         };
         let expected = Vec::from_iter(history.iter().filter(covered));
 
@@ -199,9 +201,10 @@ impl ResumingWatcher {
         }
 
         for (event, expected) in self.events.iter().zip(&expected) {
-            let same = event.kv == expected.kv && event.r#type == expected.r#type;
+            let is_same_change = event.kv == expected.kv && event.r#type == expected.r#type;
             // `prev_kv` is absent if it has been compacted.
-            if !same || (event.prev_kv.is_some() && event.prev_kv != expected.prev_kv) {
+            let has_wrong_previous = event.prev_kv.is_some() && event.prev_kv != expected.prev_kv;
+            if !is_same_change || has_wrong_previous {
                 return Err(format!("watcher {key:?} saw {event:?}, not {expected:?}"));
             }
         }
@@ -234,9 +237,6 @@ async fn send_request(
 }
 
 async fn request_progress(requests: &mpsc::Sender<WatchRequest>) -> Result<(), String> {
-    send_request(
-        requests,
-        RequestUnion::ProgressRequest(WatchProgressRequest {}),
-    )
-    .await
+    let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
+    send_request(requests, progress).await
 }

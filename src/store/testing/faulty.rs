@@ -137,10 +137,34 @@ impl Plan {
             (self.rates.zombie, Fault::Zombie),
         ];
         let mut chance: f64 = self.random.random();
-        faults.into_iter().find_map(|(rate, fault)| {
+        for (rate, fault) in faults {
             chance -= rate;
-            (chance < 0.0).then_some(fault)
-        })
+            if chance < 0.0 {
+                return Some(fault);
+            }
+        }
+        None
+    }
+
+    /// Counts a new view, and returns after how many reads it expires, if it does.
+    fn open_view(&mut self) -> Result<Option<u32>, StoreError> {
+        self.views += 1;
+        self.check_available()?;
+
+        let random_reads = if self.random.random_bool(self.rates.view_expired) {
+            Some(self.random.random_range(0..VIEW_READS_MAX))
+        } else {
+            None
+        };
+        Ok(self.view_reads.or(random_reads))
+    }
+
+    /// Returns the previous serializable view, if the next one is chosen to repeat it.
+    fn repeated_view(&mut self) -> Option<View> {
+        if !self.random.random_bool(self.rates.stale) {
+            return None;
+        }
+        self.stale.clone()
     }
 
     fn check_available(&mut self) -> Result<(), StoreError> {
@@ -281,15 +305,7 @@ impl Faulty {
 
     pub(crate) async fn view(&self, consistency: Consistency) -> Result<View, StoreError> {
         self.apply_due_zombies().await;
-        let reads_left = {
-            let mut plan = self.plan.lock();
-            plan.views += 1;
-            plan.check_available()?;
-            let expires = plan.rates.view_expired;
-            let expires = plan.random.random_bool(expires);
-            let reads = expires.then(|| plan.random.random_range(0..VIEW_READS_MAX));
-            plan.view_reads.or(reads)
-        };
+        let reads_left = self.plan.lock().open_view()?;
 
         Ok(View::Faulty(Box::new(FaultyView {
             inner: self.inner_view(consistency).await?,
@@ -305,14 +321,8 @@ impl Faulty {
             return self.inner.view(consistency).await;
         }
 
-        {
-            let mut plan = self.plan.lock();
-            let rate = plan.rates.stale;
-            if plan.random.random_bool(rate)
-                && let Some(stale) = &plan.stale
-            {
-                return Ok(stale.clone());
-            }
+        if let Some(stale) = self.plan.lock().repeated_view() {
+            return Ok(stale);
         }
 
         let view = self.inner.view(consistency).await?;
@@ -326,13 +336,13 @@ impl Faulty {
         packing: Packing,
     ) -> Result<(), ApplyError> {
         let commit = self.clone().commit(batch, packing);
-        match self.capabilities.orders_commits {
-            // As in a log, a batch proceeds without its caller.
-            true => crate::task::spawn(commit)
-                .await
-                .unwrap_or(Err(ApplyError::Unknown)),
-            false => commit.await,
+        if !self.capabilities.orders_commits {
+            return commit.await;
         }
+
+        // As in a log, a batch proceeds without its caller.
+        let outcome = crate::task::spawn(commit).await;
+        outcome.unwrap_or(Err(ApplyError::Unknown))
     }
 
     fn commit(self, batch: Batch, packing: Packing) -> BoxFuture<'static, Result<(), ApplyError>> {

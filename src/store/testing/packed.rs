@@ -36,9 +36,9 @@ impl ReadRecords for MemoryView {
     ) -> Result<Page, StoreError> {
         let one = PageLimit { items: 1, bytes };
         let next = self.scan(&span.end, &[u8::MAX], one, Direction::Forward)?;
-        let end = match next.items.first().filter(|_| span.includes_next) {
-            Some((key, _)) => [key, &b"\0"[..]].concat(),
-            None => span.end.clone(),
+        let end = match next.items.first() {
+            Some((key, _)) if span.includes_next => [key, &b"\0"[..]].concat(),
+            _ => span.end.clone(),
         };
 
         let items = limit.min(RECORDS_MAX);
