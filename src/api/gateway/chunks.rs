@@ -12,8 +12,8 @@ use prost_reflect::MessageDescriptor;
 use std::sync::Arc;
 use tonic::Status;
 
-/// The JSON of events is at most this many times their encoded size. Very short keys and values
-/// grow the most.
+/// The JSON of events is about this many times their encoded size if their keys and values are very
+/// short. Longer ones grow less.
 const GROWTH_MAX: usize = 6;
 
 /// Returns the chunks for `messages`. They end after the first error.

@@ -32,8 +32,8 @@ pub(crate) struct Management {
     pub(crate) site: u64,
     /// Why the server is not in a cluster with a quorum, and what an operator can do.
     pub(crate) problem: Mutex<Option<String>>,
-    /// Why a cluster that has a leader still differs from the desired one, once that has lasted
-    /// longer than a join takes.
+    /// Why a cluster that has a leader still differs from the desired one, once that has outlasted
+    /// a grace period. The period is longer while a server joins.
     pub(crate) shortfall: Mutex<Option<String>>,
     /// Why the last Raft snapshot has not fit on this server's disk.
     pub(crate) no_space: Mutex<Option<String>>,
