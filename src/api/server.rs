@@ -104,6 +104,13 @@ pub(crate) struct Surroundings<'a> {
 }
 
 /// Like [`run`], in `surroundings`.
+///
+/// - All ports share one budget of connections. The HTTP ports may also use what the client ports
+///   leave free.
+/// - While the memory is exhausted, the client and HTTP ports take no connections, but the
+///   monitoring and control ports still do.
+/// - On a server with tenants, the monitoring and control ports act for the operators.
+/// - The client ports also serve plain HTTP, unless there are ports for that.
 pub(crate) async fn run_with(
     ports: Ports,
     tenancy: impl Tenancy,
@@ -275,6 +282,7 @@ pub(crate) async fn serve_probes_of(
     starting: Starting,
 ) -> Infallible {
     tokio::time::sleep(STARTUP_PROBE_DELAY).await;
+
     let listeners = watched.iter().filter_map(Listener::again).collect();
     let (_, connections_max) = divide(limits.max_connections, 1);
     let connections = connections(listeners, connections_max);

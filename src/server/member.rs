@@ -44,6 +44,7 @@ pub(super) async fn open(
         true => Vec::new(),
         false => peer_view.members.values().cloned().collect(),
     };
+
     let identity = Identity {
         own,
         peer_view,
@@ -54,6 +55,7 @@ pub(super) async fn open(
         path, identity, config, dialer, listeners, blocks, may_repair,
     )
     .await?;
+
     if config.initial.len() > 1 && raft.members().borrow().members.keys().eq([&raft.id()]) {
         tracing::warn!(
             "ignoring --initial-cluster, because the data directory already has a single-member \
@@ -100,6 +102,7 @@ pub(super) async fn start(
         policy: config.policy,
         blocks,
     };
+
     let traffic = Arc::new(Traffic::default());
     let network = Arc::new(Network::new(dialer.clone(), traffic.clone()));
     let transport = network.clone();
@@ -119,6 +122,7 @@ pub(super) async fn start(
         cluster = format!("{:x}", raft.members().borrow().cluster_id),
         "opened the member's data directory"
     );
+
     // Initial members know each other from the start. A member with an empty membership is joining,
     // whatever its flags say. If it stopped before receiving its first snapshot, it must fetch the
     // membership again.
@@ -128,6 +132,7 @@ pub(super) async fn start(
         true => refetch_members(config, &dialer, known).await,
         false => peer_view,
     };
+
     let (links, member) = (network.clone(), raft.clone());
     crate::task::spawn(async move {
         let follow = || Arc::clone(&links).follow(member.id(), peer_view.clone(), member.members());
@@ -138,6 +143,7 @@ pub(super) async fn start(
             }
         }
     });
+
     let port = PeerPort::open(listeners, &raft, &network, traffic);
     Ok((raft, port))
 }
@@ -180,6 +186,7 @@ pub(super) fn tls_dialer(
     if tls.self_signed.is_some() {
         return Dialer::with_any_certificate();
     }
+
     let own = || (tls.certificate.clone(), tls.key.clone());
     let (certificate, key) = calls_as.unwrap_or_else(own);
     Dialer::with_tls(certificate, key, tls.authorities.clone()).allowing(tls.allowlist())
@@ -198,6 +205,7 @@ fn bootstrap(own: &str, initial: &BTreeMap<String, Vec<HostUrl>>, token: &str) -
         }
     };
     let initial_members: Vec<_> = initial.iter().map(initial_member).collect();
+
     let id = initial_members.iter().find(|member| member.name == own);
     let id = id.map_or(0, |member| member.id);
     let cluster = cluster_id(initial_members.iter().map(|member| member.id));
@@ -241,6 +249,7 @@ pub(super) async fn restored(
         token: format!("{}{restore_id:x}", config.token),
         ..config.alone(name)
     };
+
     let own_urls = own_urls(name, config);
     let own = texts(own_urls);
     let named = config.initial.values().flatten().map(HostUrl::to_string);
@@ -249,6 +258,7 @@ pub(super) async fn restored(
     if others.is_empty() || Raft::is_member(path) {
         return Ok(alone);
     }
+
     let known = join_all(others.iter().map(|url| fetch_members(dialer, url))).await;
     for waiting in known.iter().flatten() {
         let awaited = Vec::from_iter(unstarted(waiting).map(peer_urls_of));
@@ -264,6 +274,7 @@ pub(super) async fn restored(
         ))
         .into());
     }
+
     tracing::warn!(
         ignored = others.join(","),
         "serving the restored data as a single-member cluster and ignoring the other members \
@@ -292,6 +303,7 @@ async fn join(config: &ClusterConfig, own: &[HostUrl], dialer: &Dialer) -> Resul
             Err(reason) => reasons.push(format!("{url}: {reason}")),
         }
     }
+
     let reasons = match reasons.is_empty() {
         true => "--initial-cluster lists no other member".to_owned(),
         false => reasons.join("; "),
@@ -312,6 +324,7 @@ pub(super) async fn awaited_id(name: &str, config: &ClusterConfig) -> Option<u64
     if others.is_empty() {
         return None;
     }
+
     let asking = others
         .iter()
         .map(|url| Box::pin(fetch_members(&dialer, url)));
@@ -359,6 +372,7 @@ async fn check_new(own: u64, cluster: &Members, dialer: &Dialer) -> Result<()> {
     if same.any(|known| has_started(own, known)) {
         bail!(already_started(own));
     }
+
     for (url, known) in urls.iter().zip(&known) {
         if let Ok(other) = known
             && !is_same(other)
@@ -412,7 +426,10 @@ fn listed_members<'a>(config: &'a ClusterConfig, known: &Members) -> Vec<&'a [Ho
 /// started before.
 async fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
     let mismatch = |detail: String| {
-        let actual = known.members.values().map(|it| it.peer_urls.join("+"));
+        let actual = known
+            .members
+            .values()
+            .map(|member| member.peer_urls.join("+"));
         let listed = config.initial.values().map(|urls| texts(urls).join("+"));
         UsageError::new(format!(
             "--initial-cluster does not match cluster {:x}, which has {} members at {}, \
@@ -424,15 +441,18 @@ async fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Resul
             Vec::from_iter(listed).join(", "),
         ))
     };
+
     let mut listed = listed_members(config, &known);
     if listed.len() != known.members.len() {
         return Err(mismatch(String::new()).into());
     }
-    let members = known.members.values();
-    let (mut ids, mut actual): (Vec<_>, Vec<_>) =
-        members.map(|it| (it.id, peer_urls_of(it))).unzip();
-    // Pair the equal texts first, so that the names of those members need not resolve.
 
+    let members = known.members.values();
+    let (mut ids, mut actual): (Vec<_>, Vec<_>) = members
+        .map(|member| (member.id, peer_urls_of(member)))
+        .unzip();
+
+    // Pair the equal texts first, so that the names of those members need not resolve.
     listed.sort_by_key(|urls| peer_urls::find_literally(urls, &actual).is_none());
     let mut own_id = 0;
     for urls in listed {
@@ -445,6 +465,7 @@ async fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Resul
             own_id = id;
         }
     }
+
     if has_started(own_id, &known) {
         return Err(UsageError::new(already_started(own_id)).into());
     }

@@ -30,6 +30,7 @@ impl Serving<'_> {
         let Some((raft, manager)) = self.store.member().zip(self.manager) else {
             return pending().await;
         };
+
         loop {
             let copy = tokio::select! {
                 biased;
@@ -55,6 +56,7 @@ impl Serving<'_> {
             {
                 continue;
             }
+
             match self.open_copy(options).await {
                 Ok(Some(copy)) => return copy,
                 Ok(None) => {}
@@ -76,6 +78,7 @@ impl Serving<'_> {
         let Some(copy) = opening.await? else {
             return Ok(None);
         };
+
         let is_protected = self.root_password.is_none() || copy.state().auth.enabled;
         let agrees = tenancy_record::agrees_locally(&copy, &self.wish(options)).await?;
         Ok((is_protected && agrees).then_some(copy))
@@ -88,6 +91,7 @@ impl Serving<'_> {
         // The monitoring ports already report the start.
         ports.watched.clear();
         ports.control.clear();
+
         let surroundings = Surroundings {
             shard: None,
             kamaji: None,

@@ -144,9 +144,11 @@ pub(crate) async fn resolve_data_dir(
         }
         return Ok(given.to_owned());
     }
+
     let taking = take_over(given, log, instance, alone, is_to_be_alone, quota);
     let taken = systemd::extend_start(taking).await;
     taken.with_context(|| format!("cannot take over the etcd in {}", given.display()))?;
+
     replace::retire_etcd(given);
     replace::restrict_access(given);
     Ok(own)
@@ -159,6 +161,7 @@ pub(crate) async fn check_migrated(given: &Path, backend: &Backend, instance: &s
     if store_in(given).is_none() && !given.join(ETCD_DATABASE).is_file() {
         return Ok(());
     }
+
     let store = server::open_store(backend.clone(), BlockCache::default()).await?;
     let found = catalog::find(&store, instance).await;
     store.close().await.map_err(Error::from)?;
@@ -182,6 +185,15 @@ pub(crate) async fn check_migrated(given: &Path, backend: &Backend, instance: &s
     }
 }
 
+/// Copies the etcd in `given` to kvtool's subdirectory. [`resolve_data_dir`] explains the arguments.
+///
+/// 1. etcd's database and any store that it replaces are locked until the end, so that no server
+///    can use them.
+/// 2. The database and the WAL must belong together, and no other member may have writes that they
+///    lack, unless the operator gives those up.
+/// 3. The copy is built in a temporary directory. An interrupted takeover starts from the beginning.
+/// 4. The replaced store is moved aside, and the copy takes its place, only once that copy is
+///    complete and synced.
 async fn take_over(
     given: &Path,
     log: Option<&Path>,
@@ -318,6 +330,7 @@ async fn copy(
         let (keys, revision, leases) = (restored.keys, restored.revision, restored.leases);
         tracing::info!(keys, revision, leases, "copied the etcd database");
         unapplied.apply(&store, instance).await?;
+
         let layout = catalog::layout(&store, instance).await?;
         match loss {
             Some(Loss::Bumped(bump)) => set_pending_bump(&store, &layout, bump).await?,
@@ -343,6 +356,7 @@ fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<
         false => log.initial_members.iter().map(|it| it.member).collect(),
     };
     unapplied.change_members(&mut members);
+
     if let Some(id) = log.member
         && !members.contains(&id)
     {
@@ -382,6 +396,7 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
     if !is_etcds || !database.is_file() {
         return Ok(None);
     }
+
     let taken = database.with_file_name("../..").join(TAKEOVER_DIR);
     // Next to a copied database, a directory with this name may be unrelated, so check the marker
     // file.
@@ -394,6 +409,7 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
             taken.display()
         );
     }
+
     if !log.is_dir() {
         bail!(
             "{} belongs to an etcd whose WAL is elsewhere and may contain newer writes: take \
@@ -403,6 +419,7 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
             log.display()
         );
     }
+
     let check = || -> Result<_> {
         let file = File::open(database)?;
         // Several members may be restored from it at once.
@@ -442,6 +459,7 @@ pub(crate) fn unapplied_entries(path: &Path, database: &Database) -> Result<u64>
     if !path.ends_with("db") || !log.is_dir() {
         return Ok(0);
     }
+
     let applied = meta_number(database, APPLIED)?;
     Ok(Log::read(&log, u64::MAX)?.last.saturating_sub(applied))
 }

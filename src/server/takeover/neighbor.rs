@@ -111,6 +111,7 @@ pub(crate) fn check_beside(store: &Path) -> Result<()> {
     if !store.join(FORMAT).is_file() {
         return Ok(());
     }
+
     let is_below = store.ends_with(TAKEOVER_DIR) && was_taken_over(store);
     let given = store.parent().filter(|_| is_below).unwrap_or(store);
     match neighbor(given, store)? {
@@ -135,6 +136,7 @@ pub(crate) fn etcd_digest(own: &Path) -> io::Result<Option<Digest>> {
         }
         database => database?,
     };
+
     let mut head = Vec::new();
     database.take(HEAD_BYTES).read_to_end(&mut head)?;
     Ok(Some(digest(&SHA256, &head)))
@@ -213,6 +215,7 @@ impl Progress {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
             file => file?,
         };
+
         let mut next = [0; 8];
         let log = File::open(given.join(LOG).join(&self.log));
         match log.and_then(|log| log.read_exact_at(&mut next, self.log_bytes)) {
@@ -222,6 +225,7 @@ impl Progress {
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) => return Err(error.into()),
         }
+
         let bytes = file.metadata()?.len();
         let database = Database::open(file, bytes).map_err(Error::from)?;
         Ok(meta_number(&database, APPLIED)? != self.applied)

@@ -56,12 +56,13 @@ pub(super) fn has_placeholder(given: &Path) -> bool {
     given.join(PLACEHOLDER).is_file()
 }
 
-/// Creates `member` in the data directory `given` once that holds a store. Scripts take a missing
-/// `member` for a lost disk, and restore a backup.
+/// Creates `member` in the data directory `given` once that holds a store. Otherwise scripts would
+/// conclude from the missing `member` that the disk was lost, and restore a backup.
 pub(crate) fn mark_as_used(given: &Path) -> Result<()> {
     let Some(store) = store_in(given).filter(|_| !given.join(ETCD_DATABASE).exists()) else {
         return Ok(());
     };
+
     let mark = || {
         // An operator may have left etcd's directories empty.
         if given.join(PLACEHOLDER).symlink_metadata().is_err() {
@@ -93,6 +94,7 @@ pub(super) fn warn_of_ignored_changes(given: &Path, store: &Path) {
              served; to start without the keyspace, move the whole data directory aside"
         );
     }
+
     if store != given && given.join(FORMAT).is_file() {
         tracing::warn!(
             served = %store.display(),
@@ -156,6 +158,7 @@ fn try_retire_etcd(given: &Path) -> io::Result<()> {
     } else if !was_taken_over(&own) || member.symlink_metadata().is_ok() {
         return Ok(());
     }
+
     File::create(own.join(TAKEN_OVER))?;
     ignore_missing(fs::remove_file(own.join(PROGRESS)))?;
     File::open(&own)?.sync_all()?;
@@ -208,6 +211,7 @@ impl Replaced {
         };
         moving()
             .with_context(|| format!("{reason}, but {} cannot be moved", self.store.display()))?;
+
         tracing::warn!(
             kept = %kept.display(),
             reason,
@@ -235,6 +239,7 @@ pub(crate) async fn make_way_to_rejoin(
     let Some(awaited) = awaited_id(name, config).await else {
         return Ok(());
     };
+
     let replaced = Replaced::lock(store)?;
     match Raft::id_in(&replaced.store) {
         // This member has joined, but stopped before it could announce itself.

@@ -102,6 +102,7 @@ impl Unapplied {
                 member_changes.push(ConfChange::decode(data.clone()).with_context(invalid)?);
                 continue;
             }
+
             let v2 = V2Request::decode(data.clone()).with_context(invalid)?;
             if v2.method.is_some() {
                 continue;
@@ -112,6 +113,7 @@ impl Unapplied {
                      {APPLY_WITH_ETCD}"
                 );
             }
+
             let request = RaftRequest::decode(data.clone()).with_context(invalid)?;
             let caller = match request.header.filter(|header| !header.user.is_empty()) {
                 None => Caller::Nobody,
@@ -122,6 +124,7 @@ impl Unapplied {
             };
             writes.extend(request.write.map(|write| (*index, caller, write)));
         }
+
         Ok(Self {
             writes,
             member_changes,
@@ -146,6 +149,7 @@ impl Unapplied {
         if self.writes.is_empty() {
             return Ok(());
         }
+
         let requests = self.writes.len();
         // etcd has already checked the requests against its own limits.
         let options = Options {
@@ -155,6 +159,7 @@ impl Unapplied {
             ..Options::default()
         };
         let instance = Instance::open_for_replay(store.clone(), name, options).await?;
+
         let applying = async {
             for (index, caller, write) in self.writes {
                 if let Err(error) = apply(&instance, caller, write).await
@@ -163,6 +168,7 @@ impl Unapplied {
                     return Err(error).context(format!("cannot apply entry {index} of its WAL"));
                 }
             }
+
             let revision = instance.header().revision;
             tracing::info!(
                 requests,

@@ -63,11 +63,13 @@ pub(super) fn separate_log<'a>(
     let Some(separate) = flag.filter(|_| beside.is_dir()) else {
         return Ok(flag);
     };
+
     let own = Log::read(&beside, applied)?;
     // An operator may have copied the WAL to another disk, and left the outdated files behind.
     if own.member.is_none() || own.last < applied {
         return Ok(flag);
     }
+
     // An operator may also have copied the restored WAL there, and etcd has then continued it.
     let continues = |other: Log| {
         other.member == own.member && other.snapshots.contains(&applied) && other.last > own.last
@@ -75,6 +77,7 @@ pub(super) fn separate_log<'a>(
     if own.is_restored() && !Log::read(separate, applied).is_ok_and(continues) {
         return Ok(None);
     }
+
     ensure!(
         Log::read(separate, applied)?.ends_like(&own),
         "{0} and --wal-dir {1} hold different WALs, and either may belong to its database. If the \
@@ -96,8 +99,10 @@ pub(super) fn check_no_replay(
     if log.last <= log.applied {
         return Ok(());
     }
-    // The first entries only add the members, so no other database has keys by then. The WAL of a
-    // restore has a snapshot at that index.
+
+    // The first entries of a cluster only add its members. A database that has keys but has applied
+    // no more than those entries was therefore restored. The WAL that the same restore has written
+    // has a snapshot at the applied index.
     let is_restored = log.applied <= members(database)?.len() as u64 && !has_no_keys(database)?;
     let lacks_own_log = is_restored && !log.snapshots.contains(&log.applied);
     ensure!(
@@ -130,6 +135,7 @@ pub(super) async fn cluster(
             ..Member::default()
         });
     }
+
     let ids = || members.iter().map(|member| member.id);
     let own = ids().find(|id| Some(*id) == log.member);
     let own = own.context("its WAL does not list its own member")?;
@@ -145,7 +151,9 @@ pub(super) fn bump_in(database: &Database) -> Result<i64, Error> {
     let (mut newest, mut bump) = (0, 0);
     if let Some(keys) = database.bucket(KEYS)? {
         keys.walk::<Error>(|at, record, _| {
-            let revision = at.first_chunk().map_or(0, |it| i64::from_be_bytes(*it));
+            let revision = at
+                .first_chunk()
+                .map_or(0, |bytes| i64::from_be_bytes(*bytes));
             let step = revision.saturating_sub(std::mem::replace(&mut newest, revision));
             bump = if record.is_empty() { step.max(0) } else { 0 };
             Ok(())
@@ -162,6 +170,7 @@ fn keyspace_digest(database: &Database, instance: &str) -> Result<u64, Error> {
         hash.update(&(bytes.len() as u64).to_be_bytes());
         hash.update(bytes);
     };
+
     add(instance.as_bytes());
     for name in BUCKETS {
         add(name.as_bytes());
@@ -176,6 +185,7 @@ fn keyspace_digest(database: &Database, instance: &str) -> Result<u64, Error> {
             Ok(())
         })?;
     }
+
     let hash = hash.finish();
     let first = hash.as_ref().first_chunk();
     Ok(first.map_or(0, |first| u64::from_be_bytes(*first)))

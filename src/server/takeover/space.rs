@@ -38,6 +38,7 @@ pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatV
     if check(2 * file_bytes).is_ok() {
         return Ok(());
     }
+
     // Much of the file may be free pages, so measure the actual data.
     let mut bytes = 0;
     let mut current = HashMap::new();
@@ -54,6 +55,7 @@ pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatV
         })?;
     }
     bytes += current.values().sum::<usize>();
+
     check(bytes as u64).context(
         "the keys are copied with their history; to discard that, save a snapshot of etcd and \
          then compact it",
@@ -66,12 +68,14 @@ pub(super) async fn check_quota(store: &Store, quota: u64) -> Result<()> {
         let usage = store.usage(&Bytes::new()).await.map_err(Error::from);
         usage.map(|usage| usage.live_bytes)
     };
+
     let mut used = measure().await?;
     if used >= quota {
         // Some of the data may be garbage. If there is no space to reclaim it, it counts as used.
         let _ = store.reclaim().await;
         used = measure().await?;
     }
+
     if used >= quota {
         bail!(
             "its keys take {used} bytes in kvtool, which stores values of up to \

@@ -40,12 +40,14 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
     if !path.ends_with("db") || !directory.is_dir() {
         return Ok(None);
     }
+
     let directory = directory.canonicalize()?;
     let proxy = path.with_file_name("../../proxy");
     ensure!(
         !proxy.is_dir(),
         "the data directory has both `member` and `proxy`, which etcd refuses: move `proxy` away"
     );
+
     let files = numbered_files(&directory, "wal")?;
     let shown = directory.display();
     let Some((_, first_index, _)) = files.first() else {
@@ -58,11 +60,13 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
             "{shown} lacks WAL file {missing:016x}"
         );
     }
+
     let log = Log::read(&directory, u64::MAX)?;
     if let Some(anomaly) = &log.anomaly {
         bail!("the WAL in {shown} {anomaly}");
     }
     ensure!(log.member.is_some(), "the WAL in {shown} has no metadata");
+
     // A snapshot record counts only once its entry is known to be committed.
     let snapshots = log.snapshots.iter().filter(|index| **index <= log.commit);
     let snapshot = snapshots.max().copied().unwrap_or_default();
@@ -71,12 +75,14 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
         "the WAL in {shown} starts at entry {first_index}, but its last snapshot is of entry \
          {snapshot}: an older WAL file is missing"
     );
+
     let (applied, last) = (meta_number(database, APPLIED)?, log.last.max(snapshot));
     let committed = applied.max(log.commit);
     ensure!(
         committed <= last,
         "the WAL in {shown} ends at entry {last}, but entry {committed} was committed"
     );
+
     // etcd replaces its database with one that it has received from the leader.
     let received = path.with_file_name(format!("{snapshot:016x}.snap.db"));
     ensure!(
@@ -84,6 +90,7 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
         "the database has applied entry {applied}, but the WAL in {shown} continues from a \
          snapshot of entry {snapshot}: the database is an older copy"
     );
+
     let snap_files = numbered_files(&path.with_file_name("."), "snap")?;
     for (_, _, path) in &snap_files {
         let is_valid = is_valid_snap_file(path)?;
@@ -105,6 +112,7 @@ fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<(u64, u64
         let [number, index] = [number, index].map(|text| u64::from_str_radix(text, 16).ok());
         Some((number?, index?, path))
     };
+
     let mut files = Vec::new();
     for entry in fs::read_dir(directory)? {
         files.extend(parse(entry?.path()));
@@ -118,5 +126,5 @@ fn is_valid_snap_file(path: &Path) -> io::Result<bool> {
         return Ok(false);
     }
     let file = SnapFile::decode(Bytes::from(fs::read(path)?));
-    Ok(file.is_ok_and(|it| !it.data.is_empty() && crc32c::crc32c(&it.data) == it.checksum))
+    Ok(file.is_ok_and(|file| !file.data.is_empty() && crc32c::crc32c(&file.data) == file.checksum))
 }

@@ -43,6 +43,7 @@ pub(super) fn warn_if_separate(given: &Path) {
 fn is_separate(given: &Path) -> bool {
     let name = format!(".kvtool-{:x}", rand::random::<u128>());
     let database = given.join(ETCD_DATABASE).canonicalize();
-    let renamed = database.and_then(|it| fs::rename(it.with_file_name(&name), given.join(&name)));
+    let renamed =
+        database.and_then(|path| fs::rename(path.with_file_name(&name), given.join(&name)));
     renamed.is_err_and(|error| error.kind() == ErrorKind::CrossesDevices)
 }

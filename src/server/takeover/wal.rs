@@ -142,9 +142,10 @@ impl Log {
         for file in listed {
             files.push(file?.path());
         }
-        files.retain(|path| path.extension().is_some_and(|it| it == "wal"));
+        files.retain(|path| path.extension().is_some_and(|extension| extension == "wal"));
         // File names start with their sequence number.
         files.sort_unstable();
+
         let mut log = Self {
             applied,
             ..Self::default()
@@ -180,6 +181,7 @@ impl Log {
             if bytes == 0 {
                 return Ok(());
             }
+
             let mut padded = Vec::new();
             let wanted = bytes + padding;
             let is_complete = file.by_ref().take(wanted).read_to_end(&mut padded)? as u64 == wanted;
@@ -192,6 +194,7 @@ impl Log {
                 self.torn = Some(head);
                 return Ok(());
             };
+
             let data = record.data.unwrap_or_default();
             match record.kind {
                 METADATA => self.member = Some(Metadata::decode(data)?.member),
@@ -229,6 +232,7 @@ impl Log {
         if self.last > 0 && entry.index > next {
             self.anomaly = Some(format!("lacks entry {next}"));
         }
+
         self.last = entry.index;
         if entry.kind == CONF_CHANGE && entry.index == self.initial_members.len() as u64 + 1 {
             let added = ConfChange::decode(entry.data.clone())?;
@@ -236,6 +240,7 @@ impl Log {
         } else {
             self.initial_members.clear();
         }
+
         // An entry replaces those of an earlier term from its index on.
         while let Some(replaced) = self.unapplied.pop_if(|last| last.index >= entry.index) {
             self.unapplied_bytes -= size_of::<Entry>() + replaced.data.len();
@@ -244,6 +249,7 @@ impl Log {
             self.unapplied_bytes += size_of::<Entry>() + entry.data.len();
             self.unapplied.push(entry);
         }
+
         match self.unapplied_bytes <= UNAPPLIED_BYTES_MAX {
             true => Ok(()),
             false => Err(io::Error::other(
