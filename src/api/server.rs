@@ -21,9 +21,10 @@ use crate::memory::Memory;
 use crate::mvcc::Instance;
 use crate::pb::health::health_server::HealthServer;
 use crate::store::Leadership;
-use futures_util::future::{pending, ready};
-use futures_util::{FutureExt, StreamExt};
+use futures_util::StreamExt;
+use futures_util::future::{Either, pending, ready};
 use std::convert::Infallible;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -67,6 +68,15 @@ impl Ports {
             control: again(&self.control)?,
             web: self.web.clone(),
         })
+    }
+
+    /// Returns how many kinds of ports the server has besides its client ports.
+    fn auxiliary_kinds(&self) -> usize {
+        let kinds = [&self.watched, &self.control, &self.http];
+        kinds
+            .iter()
+            .filter(|listeners| !listeners.is_empty())
+            .count()
     }
 }
 
@@ -126,142 +136,208 @@ pub(crate) async fn run_with(
         memory,
     } = surroundings;
     let (stop, stopping) = Stopping::new();
-    let version = metrics.version();
     let tenancy: Arc<dyn Tenancy> = Arc::new(tenancy);
-    let auxiliary = [&ports.watched, &ports.control, &ports.http];
-    let auxiliary = auxiliary.iter().filter(|listeners| !listeners.is_empty());
-    let (clients_max, auxiliary_max) = divide(limits.max_connections, auxiliary.count());
+    let version = metrics.version();
+    let (clients_max, auxiliary_max) = divide(limits.max_connections, ports.auxiliary_kinds());
     let metrics = metrics.with_shard(shard.map(ShardApi::calls));
     let metrics = Arc::new(metrics.with_connections_max(clients_max));
+
     let operators = tenancy.of_operators();
-    let of_tenants = operators.as_ref().map(|own| Control::new(own, &tenancy));
-    let planes = of_tenants.clone().zip(kamaji);
-    let planes = planes.map(|(control, tenants)| Arc::new(ControlPlanes::new(control, tenants)));
-    let is_shared = operators.is_some();
-    let is_tenant = move |instance: &Instance| is_shared && !instance.is_for_operators();
+    let tenant_control = operators.as_ref().map(|own| Control::new(own, &tenancy));
+    let shared = Shared {
+        tenancy: tenancy.clone(),
+        has_tenants: operators.is_some(),
+        has_http_ports: !ports.http.is_empty(),
+        version,
+        metrics,
+        limits,
+        memory,
+        stopping,
+    };
     let of_operators: Arc<dyn Tenancy> = match operators {
         Some(instance) => Arc::new(instance),
         None => tenancy.clone(),
     };
-    let front = |tenancy, maker| Middleware::new(tenancy, metrics.calls.clone(), maker);
-    let limit = |max| ConnectionLimit::new(max, &metrics.refused_connections);
-    let (main, auxiliary) = (limit(clients_max).within(&memory), || limit(auxiliary_max));
-    let of_http = auxiliary().borrowing_from(&main).within(&memory);
-    let with_transport = |limit| (limit, Transport::within(&limits, &memory), memory.clone());
-    let (main, auxiliary) = (with_transport(main), || with_transport(auxiliary()));
-    let (shared_metrics, tenants) = (metrics.clone(), tenancy.clone());
-    let watched: ServiceFactory = Box::new(move |instance| {
-        let routes =
-            probes::monitoring_router(instance.clone(), tenants.clone(), shared_metrics.clone());
-        Routes::from(routes).into()
-    });
-    let watched = front(of_operators.clone(), watched);
-    let watched = serve(
-        watched,
-        ports.watched,
-        &of_operators,
-        auxiliary(),
-        &stopping,
-    );
-    let tenants = tenancy.clone();
-    let control: ServiceFactory = Box::new(move |instance| {
-        let routes = control::routes(instance, &tenants).into_axum_router();
-        Routes::from(routes.reset_fallback().fallback(probes::not_found)).into()
-    });
-    let control = front(of_operators.clone(), control);
-    let control = serve(
-        control,
-        ports.control,
-        &of_operators,
-        auxiliary(),
-        &stopping,
-    );
-    let shared_metrics = metrics.clone();
-    let http: ServiceFactory = Box::new(move |instance| {
-        let routes = probes::router(
-            instance.clone(),
-            version,
-            shared_metrics.clone(),
-            is_tenant(instance),
-        );
-        Routes::from(routes).into()
-    });
-    let http = front(tenancy.clone(), http);
-    let is_http_apart = !ports.http.is_empty();
-    let (shared_metrics, stopped) = (metrics.clone(), stopping.clone());
+
+    let limit = |max| ConnectionLimit::new(max, &shared.metrics.refused_connections);
+    let clients_limit = limit(clients_max).within(&shared.memory);
+    let http_limit = limit(auxiliary_max).borrowing_from(&clients_limit);
+    let http_limit = http_limit.within(&shared.memory);
+
+    let watched = shared.middleware(&of_operators, shared.monitoring_services());
+    let watched = shared.serve(watched, ports.watched, &of_operators, limit(auxiliary_max));
+    let control = shared.middleware(&of_operators, shared.control_services());
+    let control = shared.serve(control, ports.control, &of_operators, limit(auxiliary_max));
+
+    let http = shared.middleware(&tenancy, shared.http_services());
     let receiver = forward::ForwardReceiver::default();
-    let others = receiver.clone();
-    let clients: ServiceFactory = Box::new(move |instance| {
-        let planes = planes.clone().filter(|it| it.is_reached_through(instance));
-        let keys = etcd::keys_with(instance, planes.clone(), limits.max_request_bytes);
-        let admin = etcd::admin::service(instance, shared_metrics.calls.clone());
-        let grpc = grpc(instance, planes, version, &limits, &stopped).add_service(admin);
-        let grpc = grpc.add_service(etcd::admin::backend(instance));
-        let mut grpc = grpc.add_service(etcd::admin::standby(instance));
-        if let Some(control) = &of_tenants {
-            grpc = grpc.add_service(control::selection(instance));
-            if instance.is_for_operators() {
-                grpc = control.add_to(grpc);
-            }
-        }
-        let grpc = grpc.into_axum_router();
-        let receiver = others.apart();
-        receiver.begin(instance);
-        // axum cannot merge two routers that both have a fallback. Drop tonic's, since ours handles
-        // both protocols.
-        let grpc = grpc
-            .merge(forward::routes(&receiver, &stopped))
-            .reset_fallback();
-        if is_http_apart {
-            return Services::new(keys, grpc.fallback(probes::not_found));
-        }
-        let http = probes::router(
-            instance.clone(),
-            version,
-            shared_metrics.clone(),
-            is_tenant(instance),
-        );
-        Services::new(keys, grpc.merge(http))
-    });
-    let clients = front(tenancy.clone(), clients);
+    let clients = shared.client_services(tenant_control, kamaji, receiver.clone());
+    let clients = shared.middleware(&tenancy, clients);
     let with_gateway = |rest| {
         let max_request_bytes = limits.max_request_bytes;
         Gateway::new(ports.web.clone(), rest, clients.clone(), max_request_bytes)
     };
+
     let http = Beside::new(with_gateway(http), shard);
-    let http = serve(
-        http,
-        ports.http,
-        &tenancy,
-        with_transport(of_http),
-        &stopping,
-    );
-    let listeners = ports.clients;
-    let clients = match is_http_apart {
-        true => {
-            let clients = Beside::new(clients, shard);
-            serve(clients, listeners, &tenancy, main, &stopping).left_future()
-        }
-        false => {
-            let clients = Beside::new(with_gateway(clients.clone()), shard);
-            serve(clients, listeners, &tenancy, main, &stopping).right_future()
-        }
+    let http = shared.serve(http, ports.http, &tenancy, http_limit);
+    let clients = if shared.has_http_ports {
+        let clients = Beside::new(clients, shard);
+        Either::Left(shared.serve(clients, ports.clients, &tenancy, clients_limit))
+    } else {
+        let clients = Beside::new(with_gateway(clients.clone()), shard);
+        Either::Right(shared.serve(clients, ports.clients, &tenancy, clients_limit))
     };
-    let serving = async {
+
+    let serving = pin!(async {
         tokio::join!(clients, http, watched, control);
         receiver.drained().await;
-    };
-    tokio::pin!(serving);
+    });
+    serve_until(serving, shutdown, &stop, grace).await;
+}
+
+/// Drives `serving` until `shutdown` completes. It then signals `stop`, and gives the requests in
+/// flight the time `grace` to finish.
+async fn serve_until(
+    mut serving: Pin<&mut impl Future<Output = ()>>,
+    shutdown: impl Future<Output = ()>,
+    stop: &watch::Sender<bool>,
+    grace: Duration,
+) {
     tokio::select! {
-        _ = &mut serving => return,
+        () = &mut serving => return,
         () = shutdown => {}
     }
+
     stop.send_replace(true);
     if tokio::time::timeout(grace, serving).await.is_err() {
         tracing::warn!(
             ?grace,
             "shutdown grace period expired; aborting in-flight requests"
         );
+    }
+}
+
+/// What all ports of a server have in common. It builds the services for each kind of port.
+#[derive(Clone)]
+struct Shared {
+    tenancy: Arc<dyn Tenancy>,
+    has_tenants: bool,
+    /// Whether plain HTTP has its own ports, so that the client ports serve only gRPC.
+    has_http_ports: bool,
+    version: EtcdVersion,
+    metrics: Arc<Metrics>,
+    limits: Limits,
+    memory: Arc<Memory>,
+    stopping: Stopping,
+}
+
+impl Shared {
+    fn middleware(&self, tenancy: &Arc<dyn Tenancy>, services: ServiceFactory) -> Middleware {
+        Middleware::new(tenancy.clone(), self.metrics.calls.clone(), services)
+    }
+
+    fn monitoring_services(&self) -> ServiceFactory {
+        let tenancy = self.tenancy.clone();
+        let metrics = self.metrics.clone();
+        Box::new(move |instance: &Instance| -> Services {
+            let routes =
+                probes::monitoring_router(instance.clone(), tenancy.clone(), metrics.clone());
+            Routes::from(routes).into()
+        })
+    }
+
+    fn control_services(&self) -> ServiceFactory {
+        let tenancy = self.tenancy.clone();
+        Box::new(move |instance: &Instance| -> Services {
+            let routes = control::routes(instance, &tenancy).into_axum_router();
+            Routes::from(routes.reset_fallback().fallback(probes::not_found)).into()
+        })
+    }
+
+    fn http_services(&self) -> ServiceFactory {
+        let shared = self.clone();
+        Box::new(move |instance: &Instance| -> Services {
+            Routes::from(shared.http_router(instance)).into()
+        })
+    }
+
+    fn http_router(&self, instance: &Instance) -> axum::Router {
+        let is_tenant = self.has_tenants && !instance.is_for_operators();
+        probes::router(
+            instance.clone(),
+            self.version,
+            self.metrics.clone(),
+            is_tenant,
+        )
+    }
+
+    /// Returns the services of the client ports. `tenant_control` is `None` on a server without
+    /// tenants. Shutdown can wait for the forwarding connections through `forwarded`.
+    fn client_services(
+        &self,
+        tenant_control: Option<Control>,
+        kamaji: Option<CertificateTenancy>,
+        forwarded: forward::ForwardReceiver,
+    ) -> ServiceFactory {
+        let shared = self.clone();
+        let planes = tenant_control.clone().zip(kamaji);
+        let planes =
+            planes.map(|(control, tenants)| Arc::new(ControlPlanes::new(control, tenants)));
+
+        Box::new(move |instance: &Instance| -> Services {
+            let limits = &shared.limits;
+            let planes = planes
+                .clone()
+                .filter(|planes| planes.is_reached_through(instance));
+            let keys = etcd::keys_with(instance, planes.clone(), limits.max_request_bytes);
+
+            let admin = etcd::admin::service(instance, shared.metrics.calls.clone());
+            let mut grpc = grpc(instance, planes, shared.version, limits, &shared.stopping)
+                .add_service(admin)
+                .add_service(etcd::admin::backend(instance))
+                .add_service(etcd::admin::standby(instance));
+            if let Some(control) = &tenant_control {
+                grpc = grpc.add_service(control::selection(instance));
+                if instance.is_for_operators() {
+                    grpc = control.add_to(grpc);
+                }
+            }
+            let grpc = grpc.into_axum_router();
+
+            let receiver = forwarded.apart();
+            receiver.begin(instance);
+            // axum cannot merge two routers that both have a fallback. Drop tonic's, since ours
+            // handles both protocols.
+            let grpc = grpc
+                .merge(forward::routes(&receiver, &shared.stopping))
+                .reset_fallback();
+
+            if shared.has_http_ports {
+                return Services::new(keys, grpc.fallback(probes::not_found));
+            }
+            Services::new(keys, grpc.merge(shared.http_router(instance)))
+        })
+    }
+
+    /// Serves `listeners` until shutdown, limiting each tenant to its share of the connections.
+    fn serve<S: ConnectionService>(
+        &self,
+        service: S,
+        listeners: Vec<Listener>,
+        tenancy: &Arc<dyn Tenancy>,
+        limit: ConnectionLimit,
+    ) -> impl Future<Output = ()> + use<S> {
+        let mut shares = ConnectionLimiter::new(tenancy.clone(), limit.max(), self.memory.clone());
+        let refused = limit.refused().clone();
+        let connections = connections(listeners, limit).filter_map(move |connection| {
+            let admitted = shares.admit(connection);
+            refused.add(admitted.is_none().into());
+            ready(admitted)
+        });
+
+        let stopping = self.stopping.clone();
+        let stopped = async move { stopping.wait().await };
+        Transport::within(&self.limits, &self.memory).serve(service, connections, stopped)
     }
 }
 
@@ -316,26 +392,6 @@ fn divide(connections_max: usize, auxiliary: usize) -> (usize, usize) {
     let auxiliary_max = auxiliary_max.min(connections_max / 4).max(1);
     let clients_max = connections_max.saturating_sub(auxiliary * auxiliary_max);
     (clients_max.max(1), auxiliary_max)
-}
-
-/// Serves `listeners` until shutdown, limiting each tenant to its share of the connections.
-fn serve<S: ConnectionService>(
-    service: S,
-    listeners: Vec<Listener>,
-    tenancy: &Arc<dyn Tenancy>,
-    (limit, transport, memory): (ConnectionLimit, Transport, Arc<Memory>),
-    stopping: &Stopping,
-) -> impl Future<Output = ()> + use<S> {
-    let mut shares = ConnectionLimiter::new(tenancy.clone(), limit.max(), memory);
-    let refused = limit.refused().clone();
-    let connections = connections(listeners, limit).filter_map(move |connection| {
-        let admitted = shares.admit(connection);
-        refused.add(admitted.is_none().into());
-        ready(admitted)
-    });
-    let stopping = stopping.clone();
-    let stopped = async move { stopping.wait().await };
-    transport.serve(service, connections, stopped)
 }
 
 fn grpc(

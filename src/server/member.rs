@@ -32,17 +32,21 @@ pub(super) async fn open(
     if !Raft::is_member(&path) {
         config.check_listed(name).await?;
     }
-    let (own, peer_view) = match config.joins {
-        true if Raft::is_member(&path) => (0, Members::default()),
-        true => join(config, own_urls(name, config), &dialer).await?,
-        false => bootstrap(name, &config.initial, &config.token),
+
+    let (own, peer_view) = if !config.joins {
+        bootstrap(name, &config.initial, &config.token)
+    } else if Raft::is_member(&path) {
+        (0, Members::default())
+    } else {
+        join(config, own_urls(name, config), &dialer).await?
     };
     if !config.joins && !Raft::is_member(&path) {
         check_new(own, &peer_view, &dialer).await?;
     }
-    let initial_members = match config.joins {
-        true => Vec::new(),
-        false => peer_view.members.values().cloned().collect(),
+    let initial_members = if config.joins {
+        Vec::new()
+    } else {
+        peer_view.members.values().cloned().collect()
     };
 
     let identity = Identity {
@@ -114,9 +118,9 @@ pub(super) async fn start(
     let raft = opened
         .await
         .context("the task opening the data directory failed")??;
-    management
-        .into_iter()
-        .for_each(|it| raft.set_management(it));
+    if let Some(management) = management {
+        raft.set_management(management);
+    }
     tracing::debug!(
         member = format!("{:x}", raft.id()),
         cluster = format!("{:x}", raft.members().borrow().cluster_id),
@@ -128,12 +132,14 @@ pub(super) async fn start(
     // membership again.
     let known = raft.members().borrow().clone();
     let has_peer_view = config.joins && !peer_view.members.is_empty();
-    let peer_view = match known.members.is_empty() && !has_peer_view {
-        true => refetch_members(config, &dialer, known).await,
-        false => peer_view,
+    let peer_view = if known.members.is_empty() && !has_peer_view {
+        refetch_members(config, &dialer, known).await
+    } else {
+        peer_view
     };
 
-    let (links, member) = (network.clone(), raft.clone());
+    let links = network.clone();
+    let member = raft.clone();
     crate::task::spawn(async move {
         let follow = || Arc::clone(&links).follow(member.id(), peer_view.clone(), member.members());
         while follow().await {
@@ -304,9 +310,10 @@ async fn join(config: &ClusterConfig, own: &[HostUrl], dialer: &Dialer) -> Resul
         }
     }
 
-    let reasons = match reasons.is_empty() {
-        true => "--initial-cluster lists no other member".to_owned(),
-        false => reasons.join("; "),
+    let reasons = if reasons.is_empty() {
+        "--initial-cluster lists no other member".to_owned()
+    } else {
+        reasons.join("; ")
     };
     bail!(
         "cannot fetch cluster info from peer urls: could not retrieve cluster information from \
@@ -351,10 +358,10 @@ async fn refetch_members(config: &ClusterConfig, dialer: &Dialer, known: Members
 /// Fetches the membership from the member at `url`.
 async fn fetch_members(dialer: &Dialer, url: &str) -> Result<Members, String> {
     let known = describe(dialer, url).await?;
-    match known.members.is_empty() {
-        true => Err("that member is still joining and has no state yet".to_owned()),
-        false => Ok(known),
+    if known.members.is_empty() {
+        return Err("that member is still joining and has no state yet".to_owned());
     }
+    Ok(known)
 }
 
 /// Checks with the reachable peers that it is safe to bootstrap.

@@ -27,11 +27,10 @@ pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<S
         let opened = Local::open(&path, blocks).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });
-    Ok(Store::Local(
-        opened
-            .await
-            .context("the task opening the data directory failed")??,
-    ))
+    let local = opened
+        .await
+        .context("the task opening the data directory failed")??;
+    Ok(Store::Local(local))
 }
 
 /// Opens the cache of `--cache-dir`.

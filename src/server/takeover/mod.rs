@@ -73,6 +73,28 @@ enum Loss {
     Forced,
 }
 
+impl Loss {
+    /// Returns `None` if nothing shows that writes are missing.
+    fn of(
+        database: &Database,
+        wal: &Log,
+        unapplied: &Unapplied,
+        is_to_be_alone: bool,
+    ) -> Result<Option<Self>> {
+        if wal.is_restored() {
+            let bump = restored::bump_in(database)?;
+            if bump > 0 {
+                return Ok(Some(Self::Bumped(bump)));
+            }
+        }
+
+        if is_to_be_alone && check_alone(database, wal, unapplied).is_err() {
+            return Ok(Some(Self::Forced));
+        }
+        Ok(None)
+    }
+}
+
 /// Returns the directory to use for the data directory `given`, after taking over any etcd data in
 /// it.
 ///
@@ -117,32 +139,7 @@ pub(crate) async fn resolve_data_dir(
             Neighbor::Different | Neighbor::Uncertain => return Err(conflict(given, &store)),
         }
     } else if !given.join(ETCD_DATABASE).is_file() {
-        if replace::has_placeholder(given) {
-            bail!(
-                "kvtool has used {}, but it has no data there now. If a disk for {} is not \
-                 mounted, mount it. Otherwise remove {} to start or join a cluster without that \
-                 data",
-                given.display(),
-                own.display(),
-                given.join(MEMBER).display()
-            );
-        }
-        // Never start a new store next to the remains of a keyspace, or a link to an unmounted one.
-        let mut left = [FORMAT, LOCK, MEMBER].into_iter();
-        let is_used = left.any(|name| given.join(name).symlink_metadata().is_ok());
-        if given.is_dir()
-            && !is_used
-            && let Some(file) = foreign_entry(given).map_err(Error::from)?
-        {
-            tracing::warn!(
-                file = %given.join(file).display(),
-                kept = %own.display(),
-                "the data directory contains unrelated files; using a subdirectory"
-            );
-            replace::restrict_access(given);
-            return Ok(own);
-        }
-        return Ok(given.to_owned());
+        return directory_for_new_store(given);
     }
 
     let taking = take_over(given, log, instance, alone, is_to_be_alone, quota);
@@ -152,6 +149,39 @@ pub(crate) async fn resolve_data_dir(
     replace::retire_etcd(given);
     replace::restrict_access(given);
     Ok(own)
+}
+
+/// Returns where a store goes in the data directory `given`, which has no complete data of kvtool
+/// or etcd. Fails if kvtool has used that directory before.
+fn directory_for_new_store(given: &Path) -> Result<PathBuf> {
+    let own = given.join(TAKEOVER_DIR);
+    if replace::has_placeholder(given) {
+        bail!(
+            "kvtool has used {}, but it has no data there now. If a disk for {} is not \
+             mounted, mount it. Otherwise remove {} to start or join a cluster without that \
+             data",
+            given.display(),
+            own.display(),
+            given.join(MEMBER).display()
+        );
+    }
+
+    // Never start a new store next to the remains of a keyspace, or a link to an unmounted one.
+    let mut remains = [FORMAT, LOCK, MEMBER].into_iter();
+    let is_used = remains.any(|name| given.join(name).symlink_metadata().is_ok());
+    if given.is_dir()
+        && !is_used
+        && let Some(file) = foreign_entry(given).map_err(Error::from)?
+    {
+        tracing::warn!(
+            file = %given.join(file).display(),
+            kept = %own.display(),
+            "the data directory contains unrelated files; using a subdirectory"
+        );
+        replace::restrict_access(given);
+        return Ok(own);
+    }
+    Ok(given.to_owned())
 }
 
 /// Fails if the directory `given` contains etcd or kvtool data but the remote store lacks the
@@ -202,9 +232,76 @@ async fn take_over(
     is_to_be_alone: bool,
     quota: Option<u64>,
 ) -> Result<()> {
+    check_not_emptied(given)?;
+    volume::check_same(given)?;
+
+    let replaced = store_in(given).map(Replaced::lock).transpose()?;
+    let file = File::open(given.join(ETCD_DATABASE))?;
+    lock(&file, FlockOperation::NonBlockingLockExclusive)?;
+    let bytes = file.metadata()?.len();
+    // Keep the database open until the end, because its lock prevents etcd from starting.
+    let database = Arc::new(Database::open(file, bytes).map_err(Error::from)?);
+
+    let applied = meta_number(&database, APPLIED)?;
+    let separate_log = restored::separate_log(given, log, applied)?;
+    let wal = read_wal(given, separate_log, &database, bytes, applied)?;
+    let unapplied = Unapplied::of(&wal)?;
+
+    let loss = Loss::of(&database, &wal, &unapplied, is_to_be_alone)?;
+    let is_restored_cluster = wal.is_restored() && wal.initial_members.len() > 1;
+    let cluster = if is_to_be_alone {
+        alone
+    } else if alone.is_some() && is_restored_cluster {
+        Some(restored::cluster(&database, &wal, instance).await?)
+    } else {
+        check_alone(&database, &wal, &unapplied)?;
+        alone
+    };
+    let term = match &cluster {
+        // Such a cluster has a new ID, and a member with a later term would disturb its leader.
+        Some((_, cluster)) if cluster.members.len() > 1 => 0,
+        _ if wal.is_restored() || is_to_be_alone => wal.term.max(recovery_term()),
+        _ => wal.term,
+    };
+    let progress = progress_of(&wal, separate_log)?;
+
+    let new = given.join(OWN_NEW);
+    if let Err(error) = fs::remove_dir_all(&new)
+        && error.kind() != ErrorKind::NotFound
+    {
+        return Err(error.into());
+    }
+    tracing::info!(bytes, "reading the etcd database");
+    check_space_in(given, &database, bytes).await?;
+
+    let copying = async {
+        copy(given, instance, &database, unapplied, loss, quota).await?;
+        finish_copy(&new, cluster, term, &progress).await
+    };
+    let copied = copying.await;
+    if copied.is_err() {
+        // The partial copy may have filled the disk. If removal fails too, the first error is more
+        // useful.
+        let _ = fs::remove_dir_all(&new);
+    }
+    copied?;
+
+    if let Some(replaced) = replaced {
+        replaced.set_aside(given, "a restored etcd directory replaces kvtool's data")?;
+    }
+    fs::rename(&new, given.join(TAKEOVER_DIR))?;
+    File::open(given)?.sync_all()?;
+    tracing::info!(
+        kept = %replace::retired_path(given).display(),
+        "took over the etcd keyspace; etcd's files are unchanged"
+    );
+    Ok(())
+}
+
+/// Fails if kvtool's subdirectory of `given` exists without a store. It was emptied or its disk is
+/// not mounted, and its data may have been newer than etcd's.
+fn check_not_emptied(given: &Path) -> Result<()> {
     let own = given.join(TAKEOVER_DIR);
-    // The directory was emptied or its disk is not mounted. Its data may have been newer than
-    // etcd's.
     if own.symlink_metadata().is_ok() && !own.join(FORMAT).is_file() {
         bail!(
             "{} exists but has no data. If its disk is not mounted, mount it. Otherwise \
@@ -214,103 +311,69 @@ async fn take_over(
             given.join(MEMBER).display()
         );
     }
-    volume::check_same(given)?;
-    let replaced = store_in(given).map(Replaced::lock).transpose()?;
-    let file = File::open(given.join(ETCD_DATABASE))?;
-    lock(&file, FlockOperation::NonBlockingLockExclusive)?;
-    let bytes = file.metadata()?.len();
-    // Keep the database open until the end, because its lock prevents etcd from starting.
-    let database = Arc::new(Database::open(file, bytes).map_err(Error::from)?);
-    let applied = meta_number(&database, APPLIED)?;
-    let log = restored::separate_log(given, log, applied)?;
+    Ok(())
+}
+
+/// Reads the WAL of the etcd in `given`, from `separate_log` if it is elsewhere. The file of
+/// `database` has `bytes`, and it has applied the entry `applied`.
+fn read_wal(
+    given: &Path,
+    separate_log: Option<&Path>,
+    database: &Database,
+    bytes: u64,
+    applied: u64,
+) -> Result<Log> {
     let beside = given.join(LOG);
-    let directory = log.unwrap_or(&beside);
-    if directory.symlink_metadata().is_err() && has_never_started(&database)? {
+    let directory = separate_log.unwrap_or(&beside);
+    if directory.symlink_metadata().is_err() && has_never_started(database)? {
         bail!(
             "it has no WAL and an empty database, so it has never bootstrapped or joined a \
              cluster: move {} away to start without it, or set --wal-dir if its WAL is elsewhere",
             given.join(MEMBER).display()
         );
     }
-    let written = Log::read(directory, applied)?;
-    restored::check_no_replay(&database, bytes, &written, directory)?;
-    if written.torn.is_some() {
+
+    let wal = Log::read(directory, applied)?;
+    restored::check_no_replay(database, bytes, &wal, directory)?;
+    if wal.torn.is_some() {
         tracing::warn!(
-            file = %directory.join(&written.file).display(),
-            offset = written.bytes,
+            file = %directory.join(&wal.file).display(),
+            offset = wal.bytes,
             "ignoring a torn record at the end of etcd's WAL, as etcd would"
         );
     }
-    let unapplied = Unapplied::of(&written)?;
-    let loss = match written
-        .is_restored()
-        .then(|| restored::bump_in(&database))
-        .transpose()?
-    {
-        Some(bump @ 1..) => Some(Loss::Bumped(bump)),
-        _ => (is_to_be_alone && check_alone(&database, &written, &unapplied).is_err())
-            .then_some(Loss::Forced),
-    };
-    let cluster = match alone {
-        alone if is_to_be_alone => alone,
-        Some(_) if written.is_restored() && written.initial_members.len() > 1 => {
-            Some(restored::cluster(&database, &written, instance).await?)
-        }
-        alone => {
-            check_alone(&database, &written, &unapplied)?;
-            alone
-        }
-    };
-    let term = match &cluster {
-        // Such a cluster has a new ID, and a member with a later term would disturb its leader.
-        Some((_, cluster)) if cluster.members.len() > 1 => 0,
-        _ if written.is_restored() || is_to_be_alone => written.term.max(recovery_term()),
-        _ => written.term,
-    };
-    let mut progress = Progress::of(&written);
-    if let Some(log) = log {
+    Ok(wal)
+}
+
+/// Returns etcd's position, by which later starts can tell whether it has run again.
+fn progress_of(wal: &Log, separate_log: Option<&Path>) -> Result<Progress> {
+    let mut progress = Progress::of(wal);
+    if let Some(directory) = separate_log {
         // Record an absolute path, because every start checks this file, whatever --wal-dir is
         // then.
-        let newest = std::path::absolute(log.join(&progress.log))?;
+        let newest = std::path::absolute(directory.join(&progress.log))?;
         progress.log = newest.to_string_lossy().into_owned();
     }
-    let new = given.join(OWN_NEW);
-    match fs::remove_dir_all(&new) {
-        Err(error) if error.kind() != ErrorKind::NotFound => return Err(error.into()),
-        // An interrupted takeover starts again from the beginning.
-        _ => {}
+    Ok(progress)
+}
+
+/// Makes the copy in `new` a member of `cluster`, if there is one, and records etcd's position.
+async fn finish_copy(
+    new: &Path,
+    cluster: Option<(u64, Members)>,
+    term: u64,
+    progress: &Progress,
+) -> Result<()> {
+    if let Some((id, cluster)) = cluster {
+        let path = new.to_owned();
+        let bootstrap = move || bootstrap_in_term(&path, id, cluster, term).map_err(Error::from);
+        crate::task::spawn_blocking(bootstrap).await??;
     }
-    tracing::info!(bytes, "reading the etcd database");
-    check_space_in(given, &database, bytes).await?;
-    let copying = async {
-        copy(given, instance, &database, unapplied, loss, quota).await?;
-        if let Some((id, cluster)) = cluster {
-            let path = new.clone();
-            let bootstrap =
-                move || bootstrap_in_term(&path, id, cluster, term).map_err(Error::from);
-            crate::task::spawn_blocking(bootstrap).await??;
-        }
-        let mut note = File::create_new(new.join(PROGRESS))?;
-        note.write_all(&serde_json::to_vec(&progress)?)?;
-        note.sync_all()?;
-        anyhow::Ok(File::open(&new)?.sync_all()?)
-    };
-    let copied = copying.await;
-    if copied.is_err() {
-        // The partial copy may have filled the disk. If removal fails too, the first error is more
-        // useful.
-        let _ = fs::remove_dir_all(&new);
-    }
-    copied?;
-    if let Some(replaced) = replaced {
-        replaced.set_aside(given, "a restored etcd directory replaces kvtool's data")?;
-    }
-    fs::rename(&new, own)?;
-    File::open(given)?.sync_all()?;
-    tracing::info!(
-        kept = %replace::retired_path(given).display(),
-        "took over the etcd keyspace; etcd's files are unchanged"
-    );
+
+    let mut note = File::create_new(new.join(PROGRESS))?;
+    note.write_all(&serde_json::to_vec(progress)?)?;
+    note.sync_all()?;
+    File::open(new)?.sync_all()?;
     Ok(())
 }
 
@@ -327,8 +390,12 @@ async fn copy(
     let store = server::open_store(Backend::Raft(new), BlockCache::default()).await?;
     let restoring = async {
         let restored = restore(&store, instance, database.clone(), Bump::default()).await?;
-        let (keys, revision, leases) = (restored.keys, restored.revision, restored.leases);
-        tracing::info!(keys, revision, leases, "copied the etcd database");
+        tracing::info!(
+            keys = restored.keys,
+            revision = restored.revision,
+            leases = restored.leases,
+            "copied the etcd database"
+        );
         unapplied.apply(&store, instance).await?;
 
         let layout = catalog::layout(&store, instance).await?;
@@ -350,10 +417,14 @@ async fn copy(
 /// Fails if the etcd is one of several members or was removed, because its database may lack the
 /// other members' writes.
 fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<()> {
-    let mut members = match log.initial_members.is_empty() {
-        true => members(database)?,
+    let mut members = if log.initial_members.is_empty() {
+        members(database)?
+    } else {
         // Before 3.5, `etcdctl snapshot restore` leaves the snapshot's old members in the database.
-        false => log.initial_members.iter().map(|it| it.member).collect(),
+        log.initial_members
+            .iter()
+            .map(|added| added.member)
+            .collect()
     };
     unapplied.change_members(&mut members);
 

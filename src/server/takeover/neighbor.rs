@@ -46,63 +46,65 @@ pub(super) fn was_taken_over(own: &Path) -> bool {
 /// Compares etcd's files in `given` with kvtool's data in `store`, which is that directory or its
 /// subdirectory.
 pub(super) fn neighbor(given: &Path, store: &Path) -> Result<Neighbor> {
-    let compare = || -> Result<_> {
-        let database = match fs::metadata(given.join(ETCD_DATABASE)) {
-            Err(error)
-                if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
-            {
-                return Ok(Neighbor::Absent);
-            }
-            database => database?,
-        };
-        if store == given {
-            return Ok(Neighbor::Different);
+    compare(given, store).with_context(|| format!("cannot inspect the etcd in {}", given.display()))
+}
+
+fn compare(given: &Path, store: &Path) -> Result<Neighbor> {
+    let database = match fs::metadata(given.join(ETCD_DATABASE)) {
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            return Ok(Neighbor::Absent);
         }
-        let path = store.join(PROGRESS);
-        let note = match fs::read(&path) {
-            // etcd's files were moved aside, or a snapshot was restored next to them.
-            Err(error) if error.kind() == ErrorKind::NotFound => {
-                return Ok(
-                    match store.join(TAKEN_OVER).exists() || has_written_since(store)? {
-                        true => Neighbor::Different,
-                        false => Neighbor::Copied,
-                    },
-                );
-            }
-            note => note.with_context(|| format!("cannot read {}", path.display()))?,
-        };
-        let then: Progress = serde_json::from_slice(&note)
-            .with_context(|| format!("{} is corrupt", path.display()))?;
-        if then.has_advanced(given)? {
-            return Ok(Neighbor::Different);
-        }
-        // All restores for the same members have the same position, so only the time tells them
-        // apart. Copying the whole directory can change it too.
-        let is_newer = database.modified()? > fs::metadata(&path)?.modified()?;
-        let log = given.join(LOG).join(&then.log);
-        Ok(match is_newer && restored::is_in(given, log.parent()) {
-            true => Neighbor::Uncertain,
-            false => Neighbor::Copied,
-        })
+        database => database?,
     };
-    compare().with_context(|| format!("cannot inspect the etcd in {}", given.display()))
+    if store == given {
+        return Ok(Neighbor::Different);
+    }
+
+    let path = store.join(PROGRESS);
+    let note = match fs::read(&path) {
+        // etcd's files were moved aside, or a snapshot was restored next to them.
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            if store.join(TAKEN_OVER).exists() || has_written_since(store)? {
+                return Ok(Neighbor::Different);
+            }
+            return Ok(Neighbor::Copied);
+        }
+        note => note.with_context(|| format!("cannot read {}", path.display()))?,
+    };
+    let then: Progress =
+        serde_json::from_slice(&note).with_context(|| format!("{} is corrupt", path.display()))?;
+    if then.has_advanced(given)? {
+        return Ok(Neighbor::Different);
+    }
+
+    // All restores for the same members have the same position, so only the time tells them
+    // apart. Copying the whole directory can change it too.
+    let is_newer = database.modified()? > fs::metadata(&path)?.modified()?;
+    let log = given.join(LOG).join(&then.log);
+    if is_newer && restored::is_in(given, log.parent()) {
+        return Ok(Neighbor::Uncertain);
+    }
+    Ok(Neighbor::Copied)
 }
 
 /// Returns the error for etcd files in `given` that may differ from kvtool's data in `store`.
 pub(super) fn conflict(given: &Path, store: &Path) -> anyhow::Error {
     let member = given.join(MEMBER);
-    let (etcd, ours, member) = (given.display(), store.display(), member.display());
-    match store == given {
-        true => anyhow!(
+    let member = member.display();
+    let etcd = given.display();
+    let ours = store.display();
+
+    if store == given {
+        return anyhow!(
             "{etcd} contains both kvtool data and etcd data: move {member} away to keep kvtool's \
              data, or move everything else in {etcd} away to take over etcd's data"
-        ),
-        false => anyhow!(
-            "the etcd in {etcd} has run since {ours} was created, or was restored or never \
-             taken over, so its data may be missing there. Stop it, then move {ours} away to \
-             take over its current data, or move {member} away to continue without that data"
-        ),
+        );
     }
+    anyhow!(
+        "the etcd in {etcd} has run since {ours} was created, or was restored or never \
+         taken over, so its data may be missing there. Stop it, then move {ours} away to \
+         take over its current data, or move {member} away to continue without that data"
+    )
 }
 
 /// Fails if etcd's files next to the data in `store` may hold other data, which the server would
@@ -113,7 +115,10 @@ pub(crate) fn check_beside(store: &Path) -> Result<()> {
     }
 
     let is_below = store.ends_with(TAKEOVER_DIR) && was_taken_over(store);
-    let given = store.parent().filter(|_| is_below).unwrap_or(store);
+    let given = match store.parent() {
+        Some(parent) if is_below => parent,
+        _ => store,
+    };
     match neighbor(given, store)? {
         Neighbor::Absent => {}
         Neighbor::Copied => tracing::warn!(

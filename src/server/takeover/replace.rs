@@ -59,9 +59,12 @@ pub(super) fn has_placeholder(given: &Path) -> bool {
 /// Creates `member` in the data directory `given` once that holds a store. Otherwise scripts would
 /// conclude from the missing `member` that the disk was lost, and restore a backup.
 pub(crate) fn mark_as_used(given: &Path) -> Result<()> {
-    let Some(store) = store_in(given).filter(|_| !given.join(ETCD_DATABASE).exists()) else {
+    let Some(store) = store_in(given) else {
         return Ok(());
     };
+    if given.join(ETCD_DATABASE).exists() {
+        return Ok(());
+    }
 
     let mark = || {
         // An operator may have left etcd's directories empty.
@@ -127,7 +130,8 @@ pub(super) fn retired_path(given: &Path) -> PathBuf {
 
 /// Returns `name` in `directory`, with a number appended if that exists.
 fn unused_path(directory: &Path, name: &str) -> PathBuf {
-    let (mut path, mut number) = (directory.join(name), 1);
+    let mut path = directory.join(name);
+    let mut number = 1;
     while path.symlink_metadata().is_ok() {
         number += 1;
         path = directory.join(format!("{name}.{number}"));
@@ -145,7 +149,8 @@ pub(super) fn retire_etcd(given: &Path) {
 }
 
 fn try_retire_etcd(given: &Path) -> io::Result<()> {
-    let (own, member) = (given.join(TAKEOVER_DIR), given.join(MEMBER));
+    let own = given.join(TAKEOVER_DIR);
+    let member = given.join(MEMBER);
     if given.join(ETCD_DATABASE).is_file() {
         let kept = retired_path(given);
         fs::rename(&member, &kept)?;

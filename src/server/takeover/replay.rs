@@ -88,7 +88,6 @@ pub(super) struct Unapplied {
 impl Unapplied {
     /// Decodes the entries. A single member has committed, or would commit, all of them.
     pub(super) fn of(log: &Log) -> Result<Self> {
-        let (mut writes, mut member_changes) = (Vec::new(), Vec::new());
         let Some(entries) = log.unapplied() else {
             bail!(
                 "its database has applied entry {}, and its WAL lacks some of the later ones. \
@@ -96,6 +95,9 @@ impl Unapplied {
                 log.applied
             );
         };
+
+        let mut writes = Vec::new();
+        let mut member_changes = Vec::new();
         for Entry { kind, index, data } in entries {
             let invalid = || format!("entry {index} of its WAL is invalid");
             if *kind == CONF_CHANGE {

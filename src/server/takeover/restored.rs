@@ -60,9 +60,12 @@ pub(super) fn separate_log<'a>(
     applied: u64,
 ) -> Result<Option<&'a Path>> {
     let beside = given.join(LOG);
-    let Some(separate) = flag.filter(|_| beside.is_dir()) else {
-        return Ok(flag);
+    let Some(separate) = flag else {
+        return Ok(None);
     };
+    if !beside.is_dir() {
+        return Ok(flag);
+    }
 
     let own = Log::read(&beside, applied)?;
     // An operator may have copied the WAL to another disk, and left the outdated files behind.
@@ -139,7 +142,9 @@ pub(super) async fn cluster(
     let ids = || members.iter().map(|member| member.id);
     let own = ids().find(|id| Some(*id) == log.member);
     let own = own.context("its WAL does not list its own member")?;
-    let (database, instance) = (database.clone(), instance.to_owned());
+
+    let database = database.clone();
+    let instance = instance.to_owned();
     let reading = crate::task::spawn_blocking(move || keyspace_digest(&database, &instance));
     let cluster = cluster_id(ids().chain([reading.await??]));
     Ok((own, Members::initial(cluster, &members)))
@@ -148,7 +153,8 @@ pub(super) async fn cluster(
 /// Returns what `etcdutl snapshot restore --bump-revision` has added to the revision, or 0. That flag
 /// appends a record without a key, at the new revision.
 pub(super) fn bump_in(database: &Database) -> Result<i64, Error> {
-    let (mut newest, mut bump) = (0, 0);
+    let mut newest = 0;
+    let mut bump = 0;
     if let Some(keys) = database.bucket(KEYS)? {
         keys.walk::<Error>(|at, record, _| {
             let revision = at

@@ -25,7 +25,9 @@ pub(crate) async fn check_space_in(
 ) -> Result<()> {
     let directory = std::path::absolute(directory)?;
     let found = directory.ancestors().find(|above| above.exists());
-    let (disk, read) = (statvfs(found.unwrap_or(&directory))?, database.clone());
+    let disk = statvfs(found.unwrap_or(&directory))?;
+
+    let read = database.clone();
     // The check may read the whole database, so it runs on a blocking thread.
     crate::task::spawn_blocking(move || check_space_for(&read, file_bytes, &disk)).await?
 }

@@ -76,7 +76,8 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
          {snapshot}: an older WAL file is missing"
     );
 
-    let (applied, last) = (meta_number(database, APPLIED)?, log.last.max(snapshot));
+    let applied = meta_number(database, APPLIED)?;
+    let last = log.last.max(snapshot);
     let committed = applied.max(log.commit);
     ensure!(
         committed <= last,
@@ -108,7 +109,10 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
 fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<(u64, u64, PathBuf)>> {
     let parse = |path: PathBuf| {
         let (stem, found) = path.file_name()?.to_str()?.split_once('.')?;
-        let (number, index) = stem.split_once('-').filter(|_| found == extension)?;
+        if found != extension {
+            return None;
+        }
+        let (number, index) = stem.split_once('-')?;
         let [number, index] = [number, index].map(|text| u64::from_str_radix(text, 16).ok());
         Some((number?, index?, path))
     };

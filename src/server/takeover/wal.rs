@@ -176,7 +176,8 @@ impl Log {
             }
             let head = u64::from_le_bytes(head);
             // The highest byte encodes the padding after the record, if any.
-            let (bytes, flags) = (head & !(0xff << 56), head >> 56);
+            let bytes = head & !(0xff << 56);
+            let flags = head >> 56;
             let padding = if flags & 0x80 == 0 { 0 } else { flags & 7 };
             if bytes == 0 {
                 return Ok(());
@@ -186,8 +187,12 @@ impl Log {
             let wanted = bytes + padding;
             let is_complete = file.by_ref().take(wanted).read_to_end(&mut padded)? as u64 == wanted;
             let padded = Bytes::from(padded);
-            let record = is_complete.then(|| self.verify(padded.slice(..bytes as usize)));
-            let Some(record) = record.flatten() else {
+            let record = if is_complete {
+                self.verify(padded.slice(..bytes as usize))
+            } else {
+                None
+            };
+            let Some(record) = record else {
                 if is_complete && !has_zeroed_sector(self.bytes + HEAD_BYTES, &padded) {
                     return Err(corrupt(self.bytes));
                 }
@@ -223,7 +228,11 @@ impl Log {
             CHECKSUM if self.checksum == 0 => record.checksum,
             _ => crc32c::crc32c_append(self.checksum, record.data.as_deref().unwrap_or_default()),
         };
-        self.checksum = Some(record.checksum).filter(|found| *found == expected)?;
+        if record.checksum != expected {
+            return None;
+        }
+
+        self.checksum = record.checksum;
         Some(record)
     }
 
@@ -250,12 +259,12 @@ impl Log {
             self.unapplied.push(entry);
         }
 
-        match self.unapplied_bytes <= UNAPPLIED_BYTES_MAX {
-            true => Ok(()),
-            false => Err(io::Error::other(
+        if self.unapplied_bytes > UNAPPLIED_BYTES_MAX {
+            return Err(io::Error::other(
                 "the WAL is more than 1 GiB ahead of the database: start and stop etcd to apply it",
-            )),
+            ));
         }
+        Ok(())
     }
 }
 
