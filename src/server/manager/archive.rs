@@ -40,20 +40,22 @@ pub(super) struct Contents {
     pub(super) instances: Vec<Part>,
     /// The recorded instances that were not read.
     pub(super) skipped: Vec<String>,
-    /// Whether the cluster had tenants at the end, and then its record of how it selects them.
+    /// `Some` if the cluster had tenants when the archive ended. The inner value is the cluster's
+    /// record of how it selects them, if it had one.
     pub(super) tenancy: Option<Option<String>>,
 }
 
 impl Contents {
-    /// Keeps a restore that no operator has asked for from choosing a timeline that went back. Fails
-    /// for the server's own instance, and leaves a tenant without a state.
+    /// Keeps a restore that no operator has asked for from choosing a timeline that went back. If
+    /// that concerns the server's own instance, this fails. A tenant is marked as damaged instead.
     fn refuse_rollbacks(&mut self) -> Result<()> {
         for part in &mut self.instances {
             let Some(rollback) = part.backup.as_ref().and_then(|it| it.1.rollback) else {
                 continue;
             };
+
             ensure!(
-                part.recorded.is_some_and(|it| !it.is_own),
+                part.recorded.is_some_and(|recorded| !recorded.is_own),
                 "{rollback}: to restore that timeline, add --restore-at '{}'; to restore the newest \
                  one, add --restore-at latest",
                 rollback.time
@@ -65,7 +67,7 @@ impl Contents {
 
     /// Returns the instances among `states` of which the archive has no record.
     pub(super) fn missing(&self, states: &States) -> Vec<String> {
-        let read = self.instances.iter().map(|it| &it.name);
+        let read = self.instances.iter().map(|part| &part.name);
         let recorded = BTreeSet::from_iter(read.chain(&self.skipped));
         let is_missing = |name: &&String| !recorded.contains(name) && original_of(name).is_none();
         states.keys().filter(is_missing).cloned().collect()
@@ -98,7 +100,7 @@ pub(super) fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
 
 /// Returns the path of `--restore-from`, if it names a snapshot.
 pub(super) fn snapshot_of(options: &Restore) -> Option<PathBuf> {
-    Some(PathBuf::from(options.url.trim_start_matches("file://"))).filter(|it| it.is_file())
+    Some(PathBuf::from(options.url.trim_start_matches("file://"))).filter(|path| path.is_file())
 }
 
 pub(super) fn state_of(states: &States, name: &str) -> Result<Option<State>> {
@@ -149,6 +151,7 @@ impl Manager {
                 }],
             }));
         };
+
         let (mut instances, mut origin) = (Vec::new(), manifest.origin);
         let (mut skipped, mut tenancy) = (Vec::new(), Some(manifest.tenancy));
         for (name, recorded) in manifest.tenants {
@@ -156,6 +159,7 @@ impl Manager {
                 skipped.push(name);
                 continue;
             }
+
             let mut candidates = vec![root.of_tenant(Some(&name))];
             // While tenants are turned off, the backup writes the server's instance to the root.
             candidates.extend(recorded.is_own.then(|| root.clone()));
@@ -169,10 +173,12 @@ impl Manager {
                     )
                 }
             };
+
             if let Some((_, end)) = backup.as_ref().filter(|it| it.0.url == root.url) {
                 origin.clone_from(&end.origin);
                 tenancy = None;
             }
+
             instances.push(Part {
                 name,
                 recorded: Some(recorded),
@@ -180,6 +186,7 @@ impl Manager {
                 damage,
             });
         }
+
         Ok(Some(Contents {
             cluster: manifest.cluster,
             origin,
@@ -204,20 +211,22 @@ impl Manager {
             Some(_) => self.on_disk(|path| Stopped::open(path)?.states()).await?,
             None => States::new(),
         };
+
         if snapshot_of(options).is_none() {
             let (archive, identities) = open(options)?;
             let time_ms = match options.at {
                 Some(Target::Time(time)) => time.millis(),
                 _ => i64::MAX,
             };
-            let has_existed = |it: &Recorded| {
-                !it.is_later_than(time_ms) && it.deleted_ms.is_none_or(|at| at > time_ms)
+            let has_existed = |tenant: &Recorded| {
+                !tenant.is_later_than(time_ms) && tenant.deleted_ms.is_none_or(|at| at > time_ms)
             };
             let contents = self.contents(&archive, RESTORED_ARCHIVE_WAIT, has_existed);
             let Some(mut contents) = while_awaited(pending, contents).await? else {
                 ensure!(options.at.is_none(), "{} holds no backup", archive.url);
                 return Ok(false);
             };
+
             if options.at.is_none() && pending.is_none() {
                 contents.refuse_rollbacks()?;
             }
@@ -230,9 +239,11 @@ impl Manager {
             }
             source = Some((archive, identities, contents));
         }
+
         let url = source.as_ref().map_or(&options.url, |it| &it.0.url);
         *self.status.problem.lock() = Some(format!("this server restores {url}"));
         tracing::warn!(archive = url, "restoring --restore-from");
+
         let path = self.on_disk(aside::begin_restore).await?;
         let store = open_store(Backend::Local(path.clone()), BlockCache::default()).await?;
         let restored = match &source {
@@ -242,7 +253,13 @@ impl Manager {
             }
             None => self.load_snapshot(&store, options).await,
         };
-        restored.and(store.close().await.map_err(|it| Error::from(it).into()))?;
+        restored.and(
+            store
+                .close()
+                .await
+                .map_err(|error| Error::from(error).into()),
+        )?;
+
         // The cluster keeps its ID, so that its backup can continue the archive. A snapshot and the
         // archive of a kine have none.
         let (cluster, mut generation) = match source.map(|it| it.2).filter(|it| it.cluster != 0) {
@@ -261,6 +278,7 @@ impl Manager {
             ),
         };
         generation.abandoned = abandoned.unwrap_or_default();
+
         let (id, members) = (own.id, Members::initial(cluster, std::slice::from_ref(own)));
         self.on_disk(move |_| {
             record_generation(&path, generation)?;
@@ -283,7 +301,7 @@ impl Manager {
     ) -> Result<()> {
         let target = options.at.unwrap_or_default();
         for part in &contents.instances {
-            let seen = state_of(known, &part.name)?.map_or(0, |it| it.revision);
+            let seen = state_of(known, &part.name)?.map_or(0, |state| state.revision);
             let loaded = load_part(store, path, identities, part, target, seen).await;
             match part.recorded {
                 Some(_) => loaded.with_context(|| {
@@ -292,6 +310,7 @@ impl Manager {
                 None => loaded?,
             }
         }
+
         // A server with another --instance-from would give the tenants other keys, or each other's.
         if let Some(record) = &contents.tenancy {
             store
@@ -306,6 +325,7 @@ impl Manager {
     async fn load_snapshot(&self, store: &Store, options: &Restore) -> Result<()> {
         let problem = "--restore-at needs an archive, but --restore-from is a snapshot";
         ensure!(options.at.is_none(), UsageError::new(problem));
+
         let path = snapshot_of(options).context("the snapshot has disappeared")?;
         let opened = crate::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
         load_instance(store, &self.instance, opened.0, 0, &options.url).await
@@ -323,11 +343,12 @@ async fn load_part(
     seen: i64,
 ) -> Result<()> {
     let Part { name, recorded, .. } = part;
-    let is_tenant = recorded.is_some_and(|it| !it.is_own);
+    let is_tenant = recorded.is_some_and(|recorded| !recorded.is_own);
     if matches!(target, Target::Revision(_)) && recorded.is_some() {
         bail!("each tenant has its own revisions: give --restore-at a time");
     }
-    let lack = match (&part.backup, &part.damage) {
+
+    let why_empty = match (&part.backup, &part.damage) {
         (Some((archive, _)), _) => {
             let file = tempfile::tempfile_in(path).context("cannot create a temporary file")?;
             let (keys, output) = (identities.load()?, file.try_clone()?);
@@ -347,16 +368,18 @@ async fn load_part(
         (None, Some(damage)) => Some(format!("{damage:#}")),
         (None, None) => Some("the instance has no backup yet".to_owned()),
     };
+
     let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
     if let Some(recorded) = recorded {
         TenantSettings::from(recorded.settings())
             .save(store, name)
             .await?;
     }
-    if lack.is_some() {
+    if why_empty.is_some() {
         set_floor(store, &layout, seen).await?;
     }
-    match lack {
+
+    match why_empty {
         Some(reason) if is_tenant => {
             Suspension::save(Some(Suspension::ByRestore), store, &layout).await?;
             tracing::error!(
@@ -372,8 +395,9 @@ async fn load_part(
     Ok(())
 }
 
-/// The backup lacks the last changes, so clients must not trust what they have cached. They
-/// may have seen the revision `highest`.
+/// Loads `data` into the instance `name`. The backup lacks the last changes, so clients must not
+/// trust what they have cached. The revision is therefore raised above `highest`, which they may
+/// have seen, and marked as compacted.
 async fn load_instance(
     store: &Store,
     name: &str,
@@ -386,6 +410,7 @@ async fn load_instance(
     });
     let loaded = restore_with_progress(store, name, Arc::new(data), bump, true, next, |_, _| {});
     let revision = loaded.await?.revision;
+
     log_clock_warning(revision);
     tracing::warn!(
         instance = name,

@@ -23,22 +23,32 @@ const CHECK_PAUSE_MAX: Duration = Duration::from_secs(300);
 const CHECK_WAIT: Duration = Duration::from_secs(60);
 
 /// Compares an archive with the instances of a member whose log ends at `last_index`.
+///
+/// The archive is ahead if it has newer keys or users for any instance, and behind if it has older
+/// ones for any. It can be both. Fails if the archive of a tenant is damaged.
 fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Backup> {
-    // The member may have missed the deletion of such a tenant, or the archive its new creation.
-    let has_deleted = contents.skipped.iter().any(|it| states.contains_key(it));
+    // The archive may list a tenant as deleted that this member still has. Either the member missed
+    // the deletion, or the archive missed that the tenant was created again. So either side may be
+    // ahead.
+    let has_deleted = contents
+        .skipped
+        .iter()
+        .any(|name| states.contains_key(name));
     let mut backup = Backup {
-        generation: contents.origin.as_ref().map(|it| it.generation),
+        generation: contents.origin.as_ref().map(|origin| origin.generation),
         missing: contents.missing(states),
         is_ahead: has_deleted,
         is_behind: has_deleted,
         ..Backup::default()
     };
+
     let mut last = None;
     for part in &contents.instances {
         // The damaged archive may have had writes that this server lacks.
         if let Some(damage) = &part.damage {
             bail!("the instance {}: {damage:#}", some_of(&[&part.name]));
         }
+
         let state = state_of(states, &part.name)?;
         let own = state.as_ref().map_or(1, |it| it.revision);
         let end = part.backup.as_ref().map(|it| &it.1);
@@ -51,6 +61,7 @@ fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Back
         }
         last = last.max(end.map(|it| (it.time, it.revision, own)));
     }
+
     if let Some((time, revision, own)) = last {
         backup.time_ms = time.millis();
         backup.end = format!("revision {revision} of {time}, where this server has {own}");
@@ -130,7 +141,7 @@ impl Manager {
     /// Returns `--restore-from`, unless it only names the data of which this cluster is a copy.
     fn own_archive(&self) -> Option<&Restore> {
         let options = self.membership.restore.as_ref();
-        options.filter(|it| it.at.is_none() && snapshot_of(it).is_none())
+        options.filter(|options| options.at.is_none() && snapshot_of(options).is_none())
     }
 
     /// Reports, for as long as the member runs, whether `--restore-from` would bring it back.
@@ -138,17 +149,20 @@ impl Manager {
         let Some(options) = self.own_archive() else {
             return pending().await;
         };
+
         let mut pause = CHECK_PAUSE_MIN;
         loop {
             let Some(generation) = raft.generation() else {
                 sleep(CHECK_PAUSE_MIN).await;
                 continue;
             };
+
             let states = applied(raft).await.unwrap_or_default();
             if states.len() > 1 {
                 // The backup needs a moment to record a new tenant.
                 sleep(CHECK_PAUSE_MIN).await;
             }
+
             let checked = self.check(options, raft.cluster_id(), &generation, &states);
             let problem = checked.await.err().map(|error| {
                 format!("--restore-from would not bring this cluster back: {error:#}")
@@ -159,7 +173,9 @@ impl Manager {
                 (None, Some(_)) => tracing::info!("--restore-from holds a backup of this cluster"),
                 _ => {}
             }
-            // The first backup usually starts soon after its cluster.
+
+            // The first backup usually starts soon after its cluster. A new problem is therefore
+            // checked again soon, and then less and less often.
             pause = match (problem, before) {
                 (Some(_), None) => CHECK_PAUSE_MIN,
                 (Some(_), Some(_)) => CHECK_PAUSE_MAX.min(pause * 3 / 2),
@@ -183,8 +199,11 @@ impl Manager {
         states: &States,
     ) -> Result<()> {
         let (root, identities) = open(options)?;
-        let contents = self.contents(&root, CHECK_WAIT, |it| it.is_own).await?;
+        let contents = self
+            .contents(&root, CHECK_WAIT, |tenant| tenant.is_own)
+            .await?;
         let contents = contents.with_context(|| format!("{} holds no backup", root.url))?;
+
         if contents.cluster != cluster {
             bail!(
                 "{} holds a backup of the cluster {:x}",
@@ -192,6 +211,7 @@ impl Manager {
                 contents.cluster
             );
         }
+
         let missing = contents.missing(states);
         if let Some(origin) = contents.origin.filter(|it| it.generation != generation.id) {
             let age = match origin.ancestors.contains(&generation.id) {
@@ -204,12 +224,14 @@ impl Manager {
                 origin.generation
             );
         }
-        for (archive, end) in contents.instances.iter().flat_map(|it| &it.backup) {
+
+        for (archive, end) in contents.instances.iter().flat_map(|part| &part.backup) {
             if let Some(rollback) = end.rollback {
                 bail!("{rollback}: {}", Rollback::TO_ACCEPT);
             }
             within(CHECK_WAIT, end.check_keys(archive, &identities.load()?)).await??;
         }
+
         ensure!(
             missing.is_empty(),
             "{} lacks the tenants {}: run the backup with --all-tenants",

@@ -23,9 +23,10 @@ impl Manager {
         if wait.is_zero() {
             return;
         }
+
         self.status.is_stopping.store(true, SeqCst);
         let mut phase = self.phase.subscribe();
-        let spared = phase.wait_for(|it| !it.is_needed());
+        let spared = phase.wait_for(|phase| !phase.is_needed());
         if timeout(wait, spared).await.is_err() {
             tracing::warn!(
                 "--shutdown-wait has passed, so this server stops although the cluster needs it"
@@ -40,7 +41,7 @@ impl Manager {
             let connected = traffic
                 .get()
                 .into_iter()
-                .filter(|(_, it)| it.is_connected());
+                .filter(|(_, peer)| peer.is_connected());
             *self.status.connected.lock() = connected.map(|it| it.0).chain([raft.id()]).collect();
             sleep(POLL_INTERVAL).await;
         }
@@ -51,6 +52,7 @@ impl Manager {
         while !self.status.is_stopping.load(SeqCst) {
             sleep(POLL_INTERVAL).await;
         }
+
         let (begin, since, mut warnings) =
             (Instant::now(), raft.progress().applied, Warnings::default());
         let mut pair_since = None;
@@ -70,13 +72,16 @@ impl Manager {
                 self.advance(Event::Spared);
                 return pending().await;
             };
+
             self.status.is_leaving.store(false, SeqCst);
             // Only a leader that stays is sure to learn a new size.
             if let Some(id) = successor.filter(|_| raft.leadership().borrow().leads()) {
                 let _ = raft.transfer_to_healthy(id).await;
             }
+
             warnings.note(Some("this server keeps running until the other members have a quorum without it, or until they have removed it".to_owned()));
-            // Servers that ask at the same time all wait, so each takes another pause.
+            // Servers that ask at the same time see each other leave, and all wait. A random pause
+            // lets one of them go first in the next round.
             sleep(POLL_INTERVAL.mul_f64(rand::random_range(1.0..8.0))).await;
         }
     }
@@ -103,7 +108,7 @@ impl Manager {
     ) -> Option<T> {
         let cluster = raft.members().borrow().clone();
         let replies = self
-            .survey_some_in_time(raft.id(), |it| it.member_in(&cluster).is_some())
+            .survey_some_in_time(raft.id(), |server| server.member_in(&cluster).is_some())
             .await;
         let described = Described::of(raft).await.ok()?;
         Some(decide(&Survey::new(&self.server, &described, &replies)))

@@ -106,9 +106,13 @@ impl Manager {
             Some(path) => (path, Membership::of_all(config)),
             None => (settings.home.directory()?.to_owned(), membership?),
         };
+
         let name = settings.options.name.clone();
         let urls = texts(config.initial.get(&name).unwrap_or(&config.advertised));
-        let first = membership.servers.first().map_or(&urls, |it| &it.urls);
+        let first = membership
+            .servers
+            .first()
+            .map_or(&urls, |server| &server.urls);
         let status = Arc::new(Management {
             site: member_id(first, "", None),
             urls: urls.clone(),
@@ -116,10 +120,12 @@ impl Manager {
             ..Management::default()
         });
         status.size.store(membership.size, Ordering::Relaxed);
+
         let policy = Policy {
             is_strict: true,
             learners_max: membership.servers.len(),
         };
+
         Some(Arc::new(Self {
             server: Server { name, urls },
             instance: settings.instance.clone(),
@@ -161,14 +167,17 @@ impl Manager {
         self.status.no_space.lock().take();
         self.status.revision.lock().take();
         *self.status.committed_elsewhere.lock() = (0, 0);
+
         let mut identity = loop {
             while request::is_borrowed(&self.path) {
                 sleep(POLL_INTERVAL).await;
             }
+
             self.on_disk(replaced::finish).await?;
             let contents = self.on_disk(Contents::of).await?;
             self.status.liveness.lock().served_ms = load_served(&self.path);
             self.take_requests();
+
             let identity = match contents {
                 Contents::Member if !self.restarts_itself() => Some(member::Identity::default()),
                 Contents::Member => self.review_member(&listeners).await?,
@@ -178,6 +187,7 @@ impl Manager {
                 break identity;
             }
         };
+
         identity.management = Some(self.status.clone());
         self.status.problem.lock().take();
         let config = ClusterConfig {
@@ -185,6 +195,7 @@ impl Manager {
             ..self.config.clone()
         };
         let may_repair = may_repair && !self.is_in_memory;
+
         let (raft, port) = member::start(
             self.path.clone(),
             identity,
@@ -195,11 +206,13 @@ impl Manager {
             may_repair,
         )
         .await?;
+
         let members = raft.members().borrow().clone();
         if let Err(error) = self.check_owner(&members, raft.id()) {
             raft.close().await.map_err(Error::from)?;
             return Err(error.into());
         }
+
         let (manager, member, traffic) = (self.clone(), raft.clone(), port.traffic());
         self.advance(Event::Started);
         crate::task::spawn(async move {
@@ -222,7 +235,7 @@ impl Manager {
     fn check_owner(&self, cluster: &Members, id: u64) -> Result<(), UsageError> {
         let own = cluster.members.get(&id);
         let mut servers = self.membership.servers.iter();
-        match servers.find(|it| own.is_some_and(|own| it.hosts(own))) {
+        match servers.find(|server| own.is_some_and(|own| server.hosts(own))) {
             Some(owner) if owner.name != self.server.name => Err(UsageError::new(format!(
                 "{} has the data of the server {}, but this is {}: give each server its own data \
                  directory back, or move this one aside",
@@ -236,8 +249,11 @@ impl Manager {
 
     /// Asks the other servers that `is_wanted` accepts, on behalf of the member `caller`.
     async fn survey(&self, caller: u64, is_wanted: impl Fn(&Server) -> bool) -> Vec<Reply<'_>> {
-        let others = self.others().filter(|it| is_wanted(it));
-        join_all(Vec::from_iter(others.map(|it| self.ask(caller, it)))).await
+        let others = self.others().filter(|server| is_wanted(server));
+        join_all(Vec::from_iter(
+            others.map(|server| self.ask(caller, server)),
+        ))
+        .await
     }
 
     /// Asks all other servers, and counts a slow one as silent.
@@ -251,7 +267,7 @@ impl Manager {
         is_wanted: impl Fn(&Server) -> bool,
     ) -> Vec<Reply<'_>> {
         let mut asking = Vec::new();
-        for server in self.others().filter(|it| is_wanted(it)) {
+        for server in self.others().filter(|server| is_wanted(server)) {
             asking.push(async move {
                 let reply = timeout(SURVEY_TIMEOUT, self.ask(caller, server)).await;
                 reply.unwrap_or_else(|_| Reply::new(server, Err("the request timed out".into())))
@@ -261,7 +277,7 @@ impl Manager {
     }
 
     fn others(&self) -> impl Iterator<Item = &Server> {
-        (self.membership.servers.iter()).filter(|it| it.name != self.server.name)
+        (self.membership.servers.iter()).filter(|server| server.name != self.server.name)
     }
 
     async fn ask<'a>(&self, caller: u64, server: &'a Server) -> Reply<'a> {
@@ -281,7 +297,9 @@ impl Manager {
 
     /// Returns whether all desired servers have responded.
     fn is_complete(&self, survey: &Survey<'_>) -> bool {
-        self.desired().iter().all(|it| survey.get(it).is_some())
+        self.desired()
+            .iter()
+            .all(|server| survey.get(server).is_some())
     }
 
     /// Finds out whether one of the silent servers accepts connections.
@@ -330,8 +348,9 @@ impl Manager {
                 _ => {}
             }
         }
+
         let desired = &servers[..self.status.size.load(Ordering::Relaxed)];
-        let urls = Vec::from_iter(desired.iter().flat_map(|it| it.urls.clone()));
+        let urls = Vec::from_iter(desired.iter().flat_map(|server| server.urls.clone()));
         // The first server bootstraps, so the servers must also agree on which one that is, and on
         // whether it restores an archive.
         let first = format!("{} {}", desired[0].name, self.membership.restore.is_some());
@@ -346,8 +365,10 @@ impl Manager {
         let phase = *self.phase.borrow();
         let is_ready = |cluster: &Members| {
             let needed = phase.voters_needed(self.status.size.load(Ordering::Relaxed));
-            cluster.voters().any(|it| it.id == raft.id()) && cluster.voters().count() >= needed
+            cluster.voters().any(|voter| voter.id == raft.id())
+                && cluster.voters().count() >= needed
         };
+
         let mut members = raft.members();
         // A new size sends no notification, so the loop also polls.
         while !is_ready(&members.borrow_and_update()) {
@@ -355,6 +376,7 @@ impl Manager {
                 break;
             }
         }
+
         self.advance(Event::Ready);
         self.connected(raft).await;
     }
@@ -370,6 +392,7 @@ impl Manager {
                 .clone()
                 .unwrap_or("the server is starting".into())
         };
+
         let clients = clients.iter().filter_map(Listener::again).collect();
         serve_refusals(refusing_router(reason), clients, limits).await;
         pending().await
@@ -387,7 +410,7 @@ impl Manager {
     /// Completes when the server must stop its member, and then start again.
     pub(super) async fn released(&self) {
         let mut phase = self.phase.subscribe();
-        let _ = phase.wait_for(|it| *it == Phase::Stopping).await;
+        let _ = phase.wait_for(|phase| *phase == Phase::Stopping).await;
         tracing::warn!("stopping the member, to compare its data with that of the other servers");
     }
 
@@ -459,19 +482,22 @@ pub(super) async fn check_sole_voter(
     let Some(own) = own.filter(|_| servers.len() > 1 && Stopped::was_sole_voter(path)) else {
         return Ok(());
     };
+
     let directory = path.to_owned();
     // Opening the member reports the error.
     let Ok(facts) = crate::task::spawn_blocking(move || Stopped::facts(&directory)).await? else {
         return Ok(());
     };
+
     let (id, described) = (facts.id, Described::of_member(facts, path));
     let generation = |it: &Described| it.report.history.as_ref().map(|it| it.generation.id);
     let is_serving_ancestor = |it: &Described| {
         let both = described.report.history.as_ref().zip(generation(it));
         it.report.has_leader && both.is_some_and(|(own, id)| own.generation.ancestors.contains(&id))
     };
+
     let mut asking = Vec::new();
-    for server in servers.iter().filter(|it| *it != own) {
+    for server in servers.iter().filter(|server| *server != own) {
         let described = &described;
         asking.push(async move {
             // An ordinary restart must not wait for outdated names in the flags to resolve.
@@ -486,6 +512,7 @@ pub(super) async fn check_sole_voter(
             Reply::new(server, reply.ok_or(String::new()))
         });
     }
+
     let replies = join_all(asking).await;
     let is_current = review(&Survey::new(own, &described, &replies), false) == Verdict::Run;
     ensure!(
@@ -513,6 +540,7 @@ impl Warnings {
             self.due = None;
             return;
         };
+
         let now = Instant::now();
         if *self.due.get_or_insert(now + REPORT_DELAY) <= now {
             tracing::warn!("{problem}");

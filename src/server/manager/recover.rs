@@ -83,12 +83,14 @@ impl Manager {
         table: &mut Vec<Choice>,
     ) -> Result<(Plan, Recovered)> {
         let (begin, id) = (Instant::now(), self.describe(subject).await?.report.id);
+
         loop {
             let may_wait = begin.elapsed() < CONTACT_TIME;
             let replies = self.survey_in_time(id).await;
             let described = self.describe(subject).await?;
             let mut survey = Survey::new(&self.server, &described, &replies);
             self.probe(&mut survey).await;
+
             pending.check_awaited()?;
             *table = choices(&survey, archived);
             match plan(&survey, pending.request, archived) {
@@ -107,6 +109,8 @@ impl Manager {
         }
     }
 
+    /// Decides about the stopped member, and carries the plan out. Nothing is changed if the data
+    /// directory has been replaced since the command began, because the plan is about other data.
     async fn recover(
         &self,
         facts: &Facts,
@@ -118,6 +122,7 @@ impl Manager {
         let archived = self.archived(subject, pending).await;
         let (plan, mut recovered) = self.decide(subject, pending, &archived, table).await?;
         ensure!(aside::identity(&self.path) == directory, CHANGED);
+
         match plan {
             _ if pending.request.dry_run => return Ok(recovered),
             Plan::Force(abandoned) => {
@@ -139,15 +144,18 @@ impl Manager {
                 };
                 let is_built = self.restore(&own, Some((pending, abandoned))).await?;
                 ensure!(is_built, "the archive holds no backup");
+
                 // The other members may have come back during the restore.
                 self.decide(subject, pending, &archived, table).await?;
                 ensure!(aside::identity(&self.path) == directory, CHANGED);
+
                 self.set_aside(Reason::Abandoned).await?;
                 self.finish_restore().await?;
                 recovered.member_id = format!("{:x}", own.id);
             }
             Plan::Join => self.set_aside(Reason::Abandoned).await?,
         }
+
         self.advance(Event::Reset);
         tracing::warn!(kept = ?recovered.kept, "carried out force-new-cluster");
         Ok(recovered)

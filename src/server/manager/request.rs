@@ -55,6 +55,7 @@ impl Recovered {
             Plan::Restore(_) => (Keep::Archive, Vec::new(), 0),
             Plan::Join => (Keep::Cluster, Vec::new(), 0),
         };
+
         Self {
             kept,
             cluster_id: format!("{:x}", own.cluster.cluster_id),
@@ -99,6 +100,7 @@ impl Pending {
         if is_locked(&path.join(RELEASE)) || file.try_lock().is_err() {
             return Err(io::Error::other("another such command is running"));
         }
+
         file.set_len(0)?;
         writeln!(file, "{}", serde_json::to_string(&request)?)?;
         fs::rename(new, path.join(RELEASE))?;
@@ -121,6 +123,7 @@ impl Pending {
             .append(true)
             .open(path.join(RELEASE))
             .ok()?;
+
         let text = io::read_to_string((&file).take(FILE_BYTES_MAX as u64)).ok()?;
         // A file that also has a response does not parse.
         let request = serde_json::from_str(&text).ok()?;
@@ -150,7 +153,9 @@ impl Pending {
 
 /// Returns the lock of a server that takes requests, unless the directory is locked already.
 pub(super) fn lock_directory(path: &Path) -> Option<File> {
-    File::open(path).ok().filter(|it| it.try_lock().is_ok())
+    File::open(path)
+        .ok()
+        .filter(|directory| directory.try_lock().is_ok())
 }
 
 /// Runs `work`, but fails as soon as the command that it serves, if any, is interrupted.
@@ -171,12 +176,12 @@ pub(super) async fn while_awaited<T>(
 /// Returns whether the command of an earlier release keeps the server out of `path`.
 pub(super) fn is_borrowed(path: &Path) -> bool {
     let release = path.join(RELEASE);
-    release.metadata().is_ok_and(|it| it.len() == 0) && is_locked(&release)
+    release.metadata().is_ok_and(|metadata| metadata.len() == 0) && is_locked(&release)
 }
 
 /// Returns whether a process has locked this file or directory.
 pub(crate) fn is_locked(path: &Path) -> bool {
-    File::open(path).is_ok_and(|it| is_held(&it))
+    File::open(path).is_ok_and(|file| is_held(&file))
 }
 
 fn is_held(file: &File) -> bool {

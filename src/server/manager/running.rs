@@ -40,10 +40,10 @@ impl Manager {
         }
     }
 
-    /// Returns what the leader waits for.
+    /// Makes the membership changes of one round. Returns what the leader waits for, if anything.
     async fn change_members(&self, raft: &Raft, traffic: &Traffic, earlier: u64) -> Option<String> {
         let (cluster, peers) = (raft.members().borrow().clone(), traffic.get());
-        let connected = peers.iter().filter(|(_, it)| it.is_connected());
+        let connected = peers.iter().filter(|(_, peer)| peer.is_connected());
         let leader = Leader {
             id: raft.id(),
             cluster: &cluster,
@@ -52,9 +52,13 @@ impl Manager {
             connected: &Vec::from_iter(connected.map(|(id, _)| *id)),
             earlier,
         };
-        let replies = self.survey(raft.id(), |it| leader.must_ask(it)).await;
+
+        let replies = self
+            .survey(raft.id(), |server| leader.must_ask(server))
+            .await;
         let described = Described::of(raft).await.ok()?;
         let survey = Survey::new(&self.server, &described, &replies);
+
         let mut refusal = None;
         for (server, changes) in leader.advances(&survey) {
             for change in changes {
@@ -71,6 +75,7 @@ impl Manager {
                 }
             }
         }
+
         let removal = leader.removal(&survey);
         let is_removing = matches!(removal, Removal::Remove(_));
         let was_removing = self.status.is_removing.swap(is_removing, SeqCst);
@@ -83,7 +88,7 @@ impl Manager {
                 .transfer_to_healthy(id)
                 .await
                 .err()
-                .map(|it| it.to_string()),
+                .map(|error| error.to_string()),
             Removal::Remove(id) => {
                 let (member, done) = (
                     &cluster.members[&id],
@@ -105,6 +110,7 @@ impl Manager {
                 return pending().await;
             };
             let mut survey = Survey::new(&self.server, &described, &replies);
+
             // The server decides again once the member has stopped, when its log no longer grows.
             if review(&survey, self.is_complete(&survey)) != Verdict::Run {
                 return self.stop(raft).await;
@@ -113,11 +119,13 @@ impl Manager {
                 self.pause(raft, described.report.has_leader).await;
                 continue;
             }
+
             self.note_committed(committed_elsewhere(&survey));
             self.probe(&mut survey).await;
             if let Some(history) = &described.report.history {
                 *self.status.replaced.lock() = replaced::not_contained(&self.path, history);
             }
+
             let no_space = (described.report.no_space.as_ref())
                 .map(|it| format!("the cluster's data does not fit on this server's disk: {it}"));
             let (problem, short) = match described.report.has_leader {
@@ -136,6 +144,7 @@ impl Manager {
                     }
             });
             *self.status.shortfall.lock() = overdue.map(|(short, _)| short.text.clone());
+
             self.status.problem.lock().clone_from(&problem);
             let is_settled = described.report.has_leader && short.is_none();
             let is_leader = raft.leadership().borrow().leads();
@@ -156,7 +165,7 @@ impl Manager {
                 *self.status.revision.lock() = revision;
                 self.status.liveness.lock().note_quorum(time_ms);
                 let served_ms = self.status.liveness.lock().served_ms;
-                // The member reports a disk that fails.
+                // An error is ignored here, because the member itself reports a disk that fails.
                 let save = move |path: &_| Ok(liveness::save_served(path, served_ms));
                 let _ = self.on_disk(save).await;
             }
@@ -170,6 +179,7 @@ impl Manager {
         let layout = Layout::new(store.find_instance(&self.instance).await.ok()??);
         let standby = StandbyRecord::load(view, &layout).await.ok()?;
         let state = State::decode(view.get(&layout.state()).await.ok()??).ok()?;
+
         standby
             .is_none_or(|it| it.is_promoted())
             .then_some(state.revision)
@@ -185,6 +195,7 @@ impl Manager {
         loop {
             self.take_requests();
             sleep(POLL_INTERVAL).await;
+
             let is_unchanged =
                 raft.has_current_leader() && self.desired().len() == size && voters() >= size;
             if !is_settled || !is_unchanged || due <= Instant::now() {

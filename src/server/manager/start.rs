@@ -40,6 +40,7 @@ impl Manager {
         has_data: bool,
     ) -> Result<Option<Identity>> {
         self.config.check_listed(&self.server.name).await?;
+
         let own = Member {
             id: rand::random_range(1..=u64::MAX),
             peer_urls: self.server.urls.clone(),
@@ -71,6 +72,15 @@ impl Manager {
         Described::of_waiting(own, report)
     }
 
+    /// Asks the other servers in rounds, and takes the step that [`choose`] returns. Returns the
+    /// identity of the new member, or `None` if the server must read its data directory again.
+    ///
+    /// 1. If the data directory has changed, the server starts over, because a volume with data may
+    ///    be mounted at any time.
+    /// 2. If a cluster has added this server, it joins that cluster and gives up its restore.
+    /// 3. If it may start a cluster, it first tries `--restore-from`. It uses the restored store only
+    ///    if a later round finds that it still may start one.
+    /// 4. It bootstraps only if there is nothing to restore, and never after a failed attempt.
     async fn wait(
         &self,
         own: &Member,
@@ -176,9 +186,11 @@ impl Manager {
         tracing::info!("bootstrapping a cluster, because no server belongs to one");
         let cluster = cluster_id([own.id]);
         let generation = Generation::first(cluster, now_ms());
+
         let path = self.path.clone();
         let recorded = crate::task::spawn_blocking(move || record_generation(&path, generation));
         recorded.await?.map_err(Error::from)?;
+
         self.advance(Event::Bootstrapped);
         Ok(Identity {
             own: own.id,

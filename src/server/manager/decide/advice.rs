@@ -87,17 +87,21 @@ pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
 }
 
 fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
-    let votes = |server: &Server| best.cluster.voters().any(|it| server.hosts(it));
+    let votes = |server: &Server| best.cluster.voters().any(|voter| server.hosts(voter));
     let voters = best.cluster.voters().count();
-    let running = survey.side_of(best).filter(|it| votes(it.server)).count();
+    let running = survey
+        .side_of(best)
+        .filter(|peer| votes(peer.server))
+        .count();
     let mut text = match running < quorum(voters) {
         true => format!(
             "the cluster has no quorum, because only {running} of {voters} members are running"
         ),
         false => "the cluster has no quorum of members that have all committed entries".to_owned(),
     };
-    let empty = || (survey.responding()).filter(|it| votes(it.server) && !it.has_state());
-    let is_other = |it: &Peer<'_>| it.is_out() || !it.is_on_side_of(best);
+
+    let empty = || (survey.responding()).filter(|peer| votes(peer.server) && !peer.has_state());
+    let is_other = |peer: &Peer<'_>| peer.is_out() || !peer.is_on_side_of(best);
     let silent = survey.silent.iter().filter(|it| votes(it.0));
     let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
     for (names, phrase) in [
@@ -113,9 +117,11 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
     ] {
         text.extend(names.map(|names| format!("; {phrase} {names}")));
     }
+
     // A member that is healthy, but has other certificates, is silent too.
     let cause = survey.silent.iter().find(|it| votes(it.0));
     text.extend(cause.map(|(server, cause)| format!(" ({}: {cause})", server.name)));
+
     if let Some(sign) = sign_of_life(survey).map(explain_sign) {
         return format!("{text}. The other members may still be serving, because {sign}");
     }
@@ -129,6 +135,7 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
         }
         (true, _) => "Unless the data can be brought back, run",
     };
+
     match names(forks(survey, best)) {
         None => format!(
             "{text}. {advice} {}. That server has the newest log of those that respond. The \
@@ -203,20 +210,23 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
         _ => None,
     };
     let is_unread = matches!(archived, Archived::Unreadable(_));
+
     let of_survivor = |peer: Peer<'_>| {
         let silent = survey
             .silent
             .iter()
             .filter(|it| it.0.member_in(&peer.cluster).is_some());
         let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
-        let ahead = survey.survivors().filter(|it| lacks(peer, *it));
-        let in_doubt = (survey.survivors()).filter(|it| may_lack(peer, *it) || may_lack(*it, peer));
+        let ahead = survey.survivors().filter(|other| lacks(peer, *other));
+        let in_doubt =
+            (survey.survivors()).filter(|other| may_lack(peer, *other) || may_lack(*other, peer));
         let is_behind_archive = backup.is_some_and(|(_, is_newer)| is_newer != Some(false))
             && (peer.server == own.server || !lacks(own, peer));
+
         let (term, index) = peer.last();
         let generation = peer
             .generation()
-            .map_or(peer.cluster.cluster_id, |it| it.id);
+            .map_or(peer.cluster.cluster_id, |generation| generation.id);
         Choice {
             source: peer.server.name.clone(),
             has: format!("generation {generation:x}, up to index {index} of term {term}"),
@@ -231,6 +241,7 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
             ]),
         }
     };
+
     let of_archive = backup.map(|(backup, is_newer)| Choice {
         source: "archive".into(),
         has: backup.end.clone(),

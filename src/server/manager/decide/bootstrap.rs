@@ -10,7 +10,8 @@ pub(in crate::server) enum Step {
     Join(Members),
     /// Starts a cluster with this server as its only member. The others then join it.
     Bootstrap,
-    /// A cluster has existed, so only a backup may start another one. Otherwise the text applies.
+    /// A cluster has existed, so only a backup may start another one. If there is no backup, the
+    /// server waits and reports the text.
     RestoreOnly(String),
     /// The leader added and removed this ID before the server joined, and never adds it again.
     ChangeId,
@@ -32,13 +33,15 @@ pub(in crate::server) fn choose(
             "this server is not needed while --cluster-size is {size}"
         ));
     }
-    let mut members = survey.survivors().filter(|it| !it.is_out());
-    if members.clone().any(|it| it.report.is_caller_removed) {
+
+    let mut members = survey.survivors().filter(|peer| !peer.is_out());
+    if members.clone().any(|peer| peer.report.is_caller_removed) {
         return Step::ChangeId;
     }
-    if let Some(found) = members.find(|it| it.cluster.members.contains_key(&id)) {
+    if let Some(found) = members.find(|peer| peer.cluster.members.contains_key(&id)) {
         return Step::Join(found.cluster.clone());
     }
+
     if let Some(obstacle) = obstacle(survey, desired) {
         return Step::Wait(obstacle);
     }
@@ -49,7 +52,8 @@ pub(in crate::server) fn choose(
         let first = &desired[0].name;
         return Step::Wait(format!("waiting for {first} to bootstrap the cluster"));
     }
-    match names(survey.responding().filter(|it| it.report.has_replaced)) {
+
+    match names(survey.responding().filter(|peer| peer.report.has_replaced)) {
         None => Step::Bootstrap,
         Some(names) => Step::RestoreOnly(format!(
             "no server has the cluster's data, but the directory `replaced` on {names} shows that \
@@ -63,7 +67,7 @@ pub(in crate::server) fn choose(
 /// Returns why no server may bootstrap a cluster.
 fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
     let own = survey.own;
-    let members = names(survey.others().filter(|it| it.waiting().is_none()));
+    let members = names(survey.others().filter(|peer| peer.waiting().is_none()));
     if let Some(members) = members.as_ref().filter(|_| own.report.has_data) {
         return Some(format!(
             "this server has restored data, but a cluster runs on {members}: to join that cluster, \
@@ -71,9 +75,10 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
              all that the cluster has, do that with those servers"
         ));
     }
+
     // A server without --cluster-size reports no hash.
-    let differs = |it: &Peer<'_>| {
-        desired.contains(it.server) && ![0, own.report.desired].contains(&it.report.desired)
+    let differs = |peer: &Peer<'_>| {
+        desired.contains(peer.server) && ![0, own.report.desired].contains(&peer.report.desired)
     };
     let difference = names(survey.others().filter(differs)).map(|others| {
         format!(
@@ -81,6 +86,7 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
              them equal"
         )
     });
+
     if members.is_some() {
         let waiting = || "waiting for the leader to add this server".to_owned();
         return Some(diagnose(survey).or(difference).unwrap_or_else(waiting));
@@ -91,8 +97,9 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
             "waiting for {name}, which may hold the cluster's data ({reason})"
         ));
     }
+
     difference.or_else(|| {
-        let others = names(survey.others().filter(|it| it.report.has_data))?;
+        let others = names(survey.others().filter(|peer| peer.report.has_data))?;
         Some(format!(
             "waiting for the restored data on {others}: exactly one of the first --cluster-size \
              servers may have restored data, so stop the others and move their data directories \

@@ -15,15 +15,17 @@ fn reaches(one: Peer<'_>, other: u64) -> bool {
 /// Returns the other voters that respond and belong to this server's history.
 fn other_voters<'a>(survey: &Survey<'a>) -> impl Iterator<Item = Peer<'a>> + Clone {
     let own = survey.own;
-    let is_voter = move |it: &Peer<'_>| own.cluster.voters().any(|voter| voter.id == it.id());
-    let others = survey.side_of(own).filter(move |it| it.id() != own.id());
+    let is_voter = move |peer: &Peer<'_>| own.cluster.voters().any(|voter| voter.id == peer.id());
+    let others = survey
+        .side_of(own)
+        .filter(move |peer| peer.id() != own.id());
     others.filter(is_voter)
 }
 
 /// Returns a voter that stays, and that can take over from a leader that is to stop.
 pub(in crate::server) fn successor(survey: &Survey<'_>) -> Option<u64> {
     other_voters(survey)
-        .find(|it| !it.report.is_stopping)
+        .find(|peer| !peer.report.is_stopping)
         .map(Peer::id)
 }
 
@@ -35,35 +37,40 @@ pub(in crate::server) fn may_leave(survey: &Survey<'_>, since: u64, are_names_fr
     if voters < 2 || !own.cluster.voters().any(|it| it.id == own.id()) || !survey.has_quorum(own) {
         return true;
     }
-    // The whole cluster is being stopped, unless a voter that this server cannot ask stays. If
-    // its name is still unknown after a while, the cluster's DNS records have been deleted.
-    let is_heard = |id| id == own.id() || other_voters(survey).any(|it| it.id() == id);
+
+    // If no voter that responds is going to stay, the whole cluster is being stopped. But a voter
+    // that this server cannot ask may stay, as long as some member is connected to it. If its name
+    // is still unknown once the DNS caches have expired, the cluster's records have been deleted.
+    let is_heard = |id| id == own.id() || other_voters(survey).any(|peer| peer.id() == id);
     let is_hidden = |id| {
         !is_heard(id)
             && survey
                 .side_of(own)
-                .any(|it| it.report.connected.contains(&id))
+                .any(|peer| peer.report.connected.contains(&id))
     };
     if successor(survey).is_none()
         && (are_names_fresh || !own.cluster.voters().any(|it| is_hidden(it.id)))
     {
         return true;
     }
-    let is_current = |it: &Peer<'_>| it.report.has_leader && it.report.applied >= Some(since);
+
+    // Otherwise one of the remaining voters must be linked to a quorum of them, in both directions.
+    let is_current = |peer: &Peer<'_>| peer.report.has_leader && peer.report.applied >= Some(since);
     // This server may not have applied a removal yet.
-    let is_listed = |id| (survey.side_of(own)).all(|it| it.cluster.members.contains_key(&id));
+    let is_listed = |id| (survey.side_of(own)).all(|peer| peer.cluster.members.contains_key(&id));
     let remaining = other_voters(survey)
-        .filter(|it| !it.report.is_leaving && is_listed(it.id()))
+        .filter(|peer| !peer.report.is_leaving && is_listed(peer.id()))
         .filter(is_current);
     remaining.clone().any(|candidate| {
-        let is_linked = |it: &Peer<'_>| reaches(candidate, it.id()) && reaches(*it, candidate.id());
+        let is_linked =
+            |peer: &Peer<'_>| reaches(candidate, peer.id()) && reaches(*peer, candidate.id());
         remaining.clone().filter(is_linked).count() >= quorum(voters)
     })
 }
 
 /// Returns whether the leader can remove the running voter `id`, although servers may be about to exit.
 pub(super) fn may_remove(survey: &Survey<'_>, id: u64) -> bool {
-    let others = other_voters(survey).filter(|it| it.id() != id && !it.report.is_leaving);
+    let others = other_voters(survey).filter(|peer| peer.id() != id && !peer.report.is_leaving);
     let staying = others.count() + usize::from(!survey.own.report.is_stopping);
     staying >= quorum(survey.own.cluster.voters().count() - 1)
 }
@@ -72,7 +79,7 @@ pub(super) fn may_remove(survey: &Survey<'_>, id: u64) -> bool {
 /// the next one that stops. Cached DNS records can delay a connection.
 pub(in crate::server) fn is_connected(survey: &Survey<'_>) -> bool {
     survey.own.cluster.voters().all(|voter| {
-        let is_up = other_voters(survey).any(|it| reaches(it, voter.id));
+        let is_up = other_voters(survey).any(|peer| reaches(peer, voter.id));
         !is_up || survey.own.report.connected.contains(&voter.id)
     })
 }

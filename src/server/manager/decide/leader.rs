@@ -35,18 +35,27 @@ impl Leader<'_> {
     /// Returns the next member to remove. Those that are down go first, because each of them counts
     /// against the quorum.
     fn surplus(&self) -> Option<&Member> {
-        let is_desired = |it: &Member| self.keeps_all || self.desired.iter().any(|s| s.hosts(it));
-        let surplus = self.cluster.members.values().filter(|it| !is_desired(it));
-        surplus.min_by_key(|it| (it.id == self.id, self.connected.contains(&it.id)))
+        let is_desired = |member: &Member| {
+            self.keeps_all || self.desired.iter().any(|server| server.hosts(member))
+        };
+        let surplus = self
+            .cluster
+            .members
+            .values()
+            .filter(|member| !is_desired(member));
+        surplus.min_by_key(|member| (member.id == self.id, self.connected.contains(&member.id)))
     }
 
     fn voter_at(&self, server: &Server) -> Option<&Member> {
-        server.member_in(self.cluster).filter(|it| !it.is_learner)
+        server
+            .member_in(self.cluster)
+            .filter(|member| !member.is_learner)
     }
 
     /// Returns whether this round depends on the reply of `server`.
     pub(in crate::server) fn must_ask(&self, server: &Server) -> bool {
-        let is_settled = (self.voter_at(server)).is_some_and(|it| self.connected.contains(&it.id));
+        let is_settled =
+            (self.voter_at(server)).is_some_and(|voter| self.connected.contains(&voter.id));
         match self.surplus() {
             Some(_) => self.desired.contains(server) || server.member_in(self.cluster).is_some(),
             None => self.desired.contains(server) && !is_settled,
@@ -61,8 +70,8 @@ impl Leader<'_> {
     ) -> Vec<(&'s Server, Vec<Change>)> {
         let desired = survey
             .others()
-            .filter(|it| self.desired.contains(it.server));
-        Vec::from_iter(desired.map(|it| (it.server, self.advance(it))))
+            .filter(|peer| self.desired.contains(peer.server));
+        Vec::from_iter(desired.map(|peer| (peer.server, self.advance(peer))))
     }
 
     fn advance(&self, peer: Peer<'_>) -> Vec<Change> {
@@ -84,7 +93,7 @@ impl Leader<'_> {
                     && !own.name.is_empty()
                     && own.id == peer.id()
                     && !peer.is_out()
-                    && report.applied.is_none_or(|it| it >= self.earlier) =>
+                    && report.applied.is_none_or(|applied| applied >= self.earlier) =>
             {
                 vec![Change::Promote(own.id)]
             }
@@ -93,28 +102,31 @@ impl Leader<'_> {
     }
 
     pub(in crate::server) fn removal(&self, survey: &Survey<'_>) -> Removal {
-        let voters = self.desired.iter().map(|it| self.voter_at(it));
+        let voters = self.desired.iter().map(|server| self.voter_at(server));
         let Some((surplus, voters)) = self.surplus().zip(voters.collect::<Option<Vec<_>>>()) else {
             return Removal::None;
         };
+
         // While a new size spreads, the leader may still have the old one, or a mistyped one. All
         // servers that stay must therefore agree, and so must a quorum of the present voters.
         // A server that is being stopped consents, since it may never learn the new size.
-        let consents = |it: &Peer<'_>| it.report.is_stopping && !self.desired.contains(it.server);
-        let agrees = |it: &Peer<'_>| {
-            it.waiting().is_none()
-                && (it.report.desired == survey.own.report.desired || consents(it))
+        let consents =
+            |peer: &Peer<'_>| peer.report.is_stopping && !self.desired.contains(peer.server);
+        let agrees = |peer: &Peer<'_>| {
+            peer.waiting().is_none()
+                && (peer.report.desired == survey.own.report.desired || consents(peer))
         };
         let agreeing = || survey.responding().filter(agrees);
-        let votes = agreeing().filter(|it| self.voter_at(it.server).is_some());
+        let votes = agreeing().filter(|peer| self.voter_at(peer.server).is_some());
         let has_quorum = votes.count() >= quorum(self.cluster.voters().count());
+
         let is_awaited = |server: &&Server| {
-            !agreeing().any(|it| it.server == *server)
+            !agreeing().any(|peer| peer.server == *server)
                 && (self.desired.contains(server) || !has_quorum)
         };
-        let asked = survey.others().map(|it| it.server);
+        let asked = survey.others().map(|peer| peer.server);
         let asked = asked.chain(survey.silent.iter().map(|it| it.0));
-        let awaited = Vec::from_iter(asked.filter(is_awaited).map(|it| it.name.as_str()));
+        let awaited = Vec::from_iter(asked.filter(is_awaited).map(|server| server.name.as_str()));
         if !awaited.is_empty() || !has_quorum {
             let others = match awaited.is_empty() {
                 true => "a quorum of the members".to_owned(),
@@ -125,9 +137,11 @@ impl Leader<'_> {
                  --restore-from are in effect on {others}"
             ));
         }
+
         if surplus.id == self.id {
             return Removal::TransferTo(voters[0].id);
         }
+
         let is_live_voter = !surplus.is_learner && self.connected.contains(&surplus.id);
         if is_live_voter && !may_remove(survey, surplus.id) {
             let name = &surplus.name;
@@ -150,7 +164,7 @@ pub(in crate::server) struct Shortfall {
 /// Returns the most urgent shortfall, given the replies of all listed servers.
 pub(in crate::server) fn shortfall(survey: &Survey<'_>, desired: &[Server]) -> Option<Shortfall> {
     let own = survey.own;
-    let is_rival = |it: &Peer<'_>| !it.is_on_side_of(own) || it.report.is_forked;
+    let is_rival = |peer: &Peer<'_>| !peer.is_on_side_of(own) || peer.report.is_forked;
     if let Some(rivals) = names(survey.survivors().filter(is_rival)) {
         return Some(Shortfall {
             text: format!(
@@ -160,6 +174,7 @@ pub(in crate::server) fn shortfall(survey: &Survey<'_>, desired: &[Server]) -> O
             is_joining: false,
         });
     }
+
     let member = |server: &Server| server.member_in(&own.cluster);
     let missing = (desired.iter()).filter(|it| member(it).is_none_or(|it| it.is_learner));
     let explain = |server: &Server| {
@@ -177,10 +192,12 @@ pub(in crate::server) fn shortfall(survey: &Survey<'_>, desired: &[Server]) -> O
             is_joining,
         }
     };
-    missing.map(explain).min_by_key(|it| it.is_joining)
+    missing
+        .map(explain)
+        .min_by_key(|shortfall| shortfall.is_joining)
 }
 
-/// Also returns whether the server is joining.
+/// Returns why the server is not a voter, and whether it is joining.
 fn why_not_a_voter(peer: Peer<'_>, is_learner: bool) -> (String, bool) {
     if let Some(cause) = &peer.report.no_space {
         return (
@@ -188,6 +205,7 @@ fn why_not_a_voter(peer: Peer<'_>, is_learner: bool) -> (String, bool) {
             false,
         );
     }
+
     let (reason, is_joining) = match peer.waiting() {
         Some(_) if peer.report.has_data => (
             "it has restored data: stop it and move its data directory aside",

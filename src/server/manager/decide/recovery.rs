@@ -104,6 +104,7 @@ fn by_age(survey: &Survey<'_>, one: &Peer<'_>, other: &Peer<'_>) -> Ordering {
         let has_lost = members.all(|one| one.report.is_forked);
         (is_at_home, !has_lost, started, it.cluster.cluster_id)
     };
+
     match one.has_generation_of(*other) {
         true => one.last().cmp(&other.last()),
         false => generation(one).cmp(&generation(other)),
@@ -128,8 +129,8 @@ pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
 /// log has what `other` has committed. Old copies can elect a leader that lacks those entries, so
 /// they are certain to be there only if that end continues a term which both members have recorded.
 pub(super) fn may_lack(keeper: Peer<'_>, other: Peer<'_>) -> bool {
-    let is_one_term = keeper.report.history.as_ref().is_some_and(|it| {
-        it.has_batch_of_term() && [keeper.last().0, other.committed().0] == [it.term(); 2]
+    let is_one_term = keeper.report.history.as_ref().is_some_and(|history| {
+        history.has_batch_of_term() && [keeper.last().0, other.committed().0] == [history.term(); 2]
     });
     keeper.compare(other) == Relation::Behind
         && !(is_one_term || lacks(keeper, other) || keeper.abandons(other))
@@ -137,8 +138,8 @@ pub(super) fn may_lack(keeper: Peer<'_>, other: Peer<'_>) -> bool {
 
 /// Returns the survivors of the same cluster that have committed entries which `keeper` may lack.
 pub(super) fn forks<'a>(survey: &Survey<'a>, keeper: Peer<'a>) -> impl Iterator<Item = Peer<'a>> {
-    let is_related = move |it: &Peer<'_>| it.cluster.cluster_id == keeper.cluster.cluster_id;
-    let is_ahead = move |it: &Peer<'_>| lacks(keeper, *it) || may_lack(keeper, *it);
+    let is_related = move |peer: &Peer<'_>| peer.cluster.cluster_id == keeper.cluster.cluster_id;
+    let is_ahead = move |peer: &Peer<'_>| lacks(keeper, *peer) || may_lack(keeper, *peer);
     survey.survivors().filter(is_related).filter(is_ahead)
 }
 
@@ -154,18 +155,24 @@ pub(super) fn is_in_quorum(survey: &Survey<'_>) -> bool {
     let own = survey.own;
     // A cluster that an earlier release has forced or restored has no generation of its own.
     let includes =
-        |it: Peer<'_>| !it.report.has_leader || it.cluster.members.contains_key(&own.id());
-    !own.is_out() && (survey.working()).any(|it| it.is_on_side_of(own) && includes(it))
+        |peer: Peer<'_>| !peer.report.has_leader || peer.cluster.members.contains_key(&own.id());
+    !own.is_out() && (survey.working()).any(|peer| peer.is_on_side_of(own) && includes(peer))
 }
 
 /// Returns whether any responding server is, or has just been, in contact with one that is silent.
 pub(in crate::server) fn has_recent_contact(survey: &Survey<'_>) -> bool {
-    let responding = Vec::from_iter(survey.responding().flat_map(|it| [it.caller_id(), it.id()]));
+    let responding = Vec::from_iter(
+        survey
+            .responding()
+            .flat_map(|peer| [peer.caller_id(), peer.id()]),
+    );
     let is_missing = |id: &u64| *id == 0 || !responding.contains(id);
-    let has_contact = |it: Peer<'_>| {
-        let connected = (it.cluster.members.keys()).filter(|id| it.report.connected.contains(id));
-        it.report.contacts.iter().chain(connected).any(is_missing)
+    let has_contact = |peer: Peer<'_>| {
+        let connected =
+            (peer.cluster.members.keys()).filter(|id| peer.report.connected.contains(id));
+        peer.report.contacts.iter().chain(connected).any(is_missing)
     };
+
     !survey.silent.is_empty() && survey.responding().any(has_contact)
 }
 
@@ -183,19 +190,31 @@ pub(super) fn sign_of_life<'a>(survey: &Survey<'a>) -> Option<Sign<'a>> {
 /// working cluster since.
 fn would_go_back(survey: &Survey<'_>) -> bool {
     let own = survey.own;
-    let raised = own.generation().filter(|it| !it.ancestors.is_empty());
-    let raised_ms = raised.map_or(0, |it| it.started_ms);
+    let raised = own
+        .generation()
+        .filter(|generation| !generation.ancestors.is_empty());
+    let raised_ms = raised.map_or(0, |generation| generation.started_ms);
     let is_earlier = |it: &Peer<'_>| {
         it.cluster.cluster_id == own.cluster.cluster_id
             && it.generation().is_some_and(|it| it.started_ms < raised_ms)
     };
+
     let earlier = survey.working().filter(is_earlier);
-    let revision = earlier.filter_map(|it| it.report.revision).max();
-    revision.is_some_and(|it| it < clock_revision(it, raised_ms))
+    let revision = earlier.filter_map(|peer| peer.report.revision).max();
+    revision.is_some_and(|revision| revision < clock_revision(revision, raised_ms))
 }
 
 /// Decides what `force-new-cluster --online` does on this server, or why it refuses. At most one of
 /// the servers that can reach each other agrees, unless the operator insists on `Keep::Own`.
+///
+/// The rules apply in this order:
+///
+/// 1. A server without a state, or one that is part of a quorum, has nothing to recover.
+/// 2. `Keep::Cluster` joins the cluster that works on other servers, unless that has lower revisions.
+/// 3. If no such cluster responds, any sign of life refuses, unless the operator overrides it.
+/// 4. `Keep::Own` then gives up the data of all other servers.
+/// 5. Otherwise only the newest survivor acts, and only if no other server has a quorum.
+/// 6. It continues with its own log or with the archive.
 pub(in crate::server) fn plan<'a>(
     survey: &Survey<'a>,
     request: Request,

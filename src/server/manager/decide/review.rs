@@ -30,7 +30,15 @@ pub(in crate::server) enum Reason {
     Abandoned,
 }
 
-/// `is_complete` is whether all desired servers have responded.
+/// Decides what becomes of the server's member. `is_complete` is whether all desired servers have
+/// responded.
+///
+/// 1. A member without a state has nothing to lose, and is set aside if no cluster wants it.
+/// 2. A member stops if another side outranks its own.
+/// 3. A member stops if it was removed, has forked or is an outdated copy.
+///
+/// A member that stops is set aside only if it knows of its own removal, another server has its
+/// entries, or the operator has given them up. Otherwise it waits.
 pub(in crate::server) fn review(survey: &Survey<'_>, is_complete: bool) -> Verdict {
     let own = survey.own;
     let is_removed = survey
@@ -116,27 +124,38 @@ fn outranks(survey: &Survey<'_>, other: Peer<'_>, own: Peer<'_>) -> bool {
 /// Returns whether the side of `old` has gone on serving although `forced` has taken it for lost.
 fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
     let side = || survey.side_of(old);
+
     // 0.4.0 lacks this rule, and both sides must agree on which of them stops.
     let is_shared = side()
         .chain([forced])
-        .all(|it| it.report.served_ms.is_some());
+        .all(|peer| peer.report.served_ms.is_some());
+
     let can_elect = survey.can_elect(old);
     let lag_ms = if can_elect && survey.has_leader(old) {
         SERVED_LAG_MS
     } else {
         0
     };
-    let forced_ms = forced.generation().map(|it| it.started_ms - lag_ms);
-    let has_served = side().any(|it| it.report.served_ms > forced_ms);
+    let forced_ms = forced
+        .generation()
+        .map(|generation| generation.started_ms - lag_ms);
+    let has_served = side().any(|peer| peer.report.served_ms > forced_ms);
+
     // A quorum may commit at any moment, so what it has now must not decide.
-    let has_a_stake = survey.has_leader(old) || side().any(|it| !forced.can_replace(it));
+    let has_a_stake = survey.has_leader(old) || side().any(|peer| !forced.can_replace(peer));
+
     // An old copy has no claim once the servers of its quorum belong to the new generation.
-    let has_left = |it: &Member| {
+    let has_left = |voter: &Member| {
         let mut members = forced.cluster.members.values();
-        members.any(|new| new.peer_urls == it.peer_urls && !(new.is_learner && can_elect))
+        members.any(|new| new.peer_urls == voter.peer_urls && !(new.is_learner && can_elect))
     };
-    let remaining = old.cluster.voters().filter(|it| !has_left(it)).count();
+    let remaining = old
+        .cluster
+        .voters()
+        .filter(|voter| !has_left(voter))
+        .count();
     let is_intact = remaining >= quorum(old.cluster.voters().count());
+
     is_shared && forced.succeeds(old) && has_served && has_a_stake && is_intact
 }
 

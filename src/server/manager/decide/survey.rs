@@ -18,8 +18,8 @@ impl<'a> Reply<'a> {
     /// Takes what has come from the URLs of `server`. It counts only if that server has sent it.
     pub(in crate::server) fn new(server: &'a Server, outcome: Result<Described, String>) -> Self {
         let outcome = outcome.and_then(|described| {
-            // Of 0.3.0, only a server that waits names its URLs.
-            let waiting = described.waiting().map(|it| &it.peer_urls);
+            // A server of 0.3.0 names its URLs only while it waits to become a member.
+            let waiting = described.waiting().map(|member| &member.peer_urls);
             let urls = waiting.unwrap_or(&described.report.urls);
             match urls.is_empty() || urls.iter().any(|url| server.urls.contains(url)) {
                 true => Ok(described),
@@ -81,7 +81,10 @@ impl<'a> Peer<'a> {
     /// Returns the member ID. A server of 0.3.0 does not report it.
     pub(super) fn id(self) -> u64 {
         match self.report.id {
-            0 => self.server.member_in(&self.cluster).map_or(0, |it| it.id),
+            0 => self
+                .server
+                .member_in(&self.cluster)
+                .map_or(0, |member| member.id),
             id => id,
         }
     }
@@ -119,7 +122,8 @@ impl<'a> Peer<'a> {
     pub(super) fn abandons(self, other: Self) -> bool {
         let generations = self.generation().zip(other.generation());
         generations.is_some_and(|(own, theirs)| {
-            (own.abandoned.iter()).any(|it| it.covers(theirs.id, other.id(), other.committed().1))
+            (own.abandoned.iter())
+                .any(|given_up| given_up.covers(theirs.id, other.id(), other.committed().1))
         })
     }
 
@@ -153,7 +157,8 @@ impl<'a> Survey<'a> {
                 Err(reason) => silent.push((*server, reason.as_str())),
             }
         }
-        responding.sort_by_key(|it| &it.server.name);
+
+        responding.sort_by_key(|peer| &peer.server.name);
         Self {
             own,
             responding,
@@ -167,25 +172,26 @@ impl<'a> Survey<'a> {
     }
 
     pub(in crate::server) fn others(&self) -> impl Iterator<Item = Peer<'a>> + Clone {
-        self.responding().filter(|it| it.server != self.own.server)
+        self.responding()
+            .filter(|peer| peer.server != self.own.server)
     }
 
     pub(in crate::server) fn get(&self, server: &Server) -> Option<Peer<'a>> {
-        self.responding().find(|it| it.server == server)
+        self.responding().find(|peer| peer.server == server)
     }
 
     /// Returns the members that have a state.
     pub(super) fn survivors(&self) -> impl Iterator<Item = Peer<'a>> + Clone {
-        self.responding().filter(|it| it.has_state())
+        self.responding().filter(|peer| peer.has_state())
     }
 
     /// Returns the members on the side of `peer` that may run.
     pub(super) fn side_of(&self, peer: Peer<'a>) -> impl Iterator<Item = Peer<'a>> + Clone {
-        (self.survivors()).filter(move |it| !it.is_out() && it.is_on_side_of(peer))
+        (self.survivors()).filter(move |member| !member.is_out() && member.is_on_side_of(peer))
     }
 
     pub(super) fn has_leader(&self, peer: Peer<'a>) -> bool {
-        self.side_of(peer).any(|it| it.report.has_leader)
+        self.side_of(peer).any(|member| member.report.has_leader)
     }
 
     /// Returns whether the side of `peer` has a leader, or the votes to elect one.
@@ -195,7 +201,7 @@ impl<'a> Survey<'a> {
 
     /// Returns the members that may run and have a quorum.
     pub(super) fn working(&self) -> impl Iterator<Item = Peer<'a>> + Clone {
-        (self.survivors()).filter(|it| !it.is_out() && self.has_quorum(*it))
+        (self.survivors()).filter(|member| !member.is_out() && self.has_quorum(*member))
     }
 
     /// Returns the peer and client URLs of the silent servers, if the survivors have no quorum.
@@ -220,12 +226,12 @@ impl<'a> Survey<'a> {
         let side = Vec::from_iter(self.side_of(peer));
         let can_win = |candidate: &Peer<'_>| {
             let would_vote = |id| {
-                side.iter().any(|it| {
-                    let least = (it.report.least_term, it.report.least_index);
-                    it.id() == id && it.last().max(least) <= candidate.last()
+                side.iter().any(|member| {
+                    let least = (member.report.least_term, member.report.least_index);
+                    member.id() == id && member.last().max(least) <= candidate.last()
                 })
             };
-            let voters = || candidate.cluster.voters().map(|it| it.id);
+            let voters = || candidate.cluster.voters().map(|voter| voter.id);
             voters().any(|id| id == candidate.id() && would_vote(id))
                 && voters().filter(|id| would_vote(*id)).count() >= quorum(voters().count())
         };
@@ -235,6 +241,6 @@ impl<'a> Survey<'a> {
 
 /// Returns the names of these servers, or `None` if there are none.
 pub(super) fn names<'a>(peers: impl Iterator<Item = Peer<'a>>) -> Option<String> {
-    let names = Vec::from_iter(peers.map(|it| it.server.name.as_str()));
+    let names = Vec::from_iter(peers.map(|peer| peer.server.name.as_str()));
     (!names.is_empty()).then(|| names.join(", "))
 }
