@@ -50,7 +50,7 @@ impl Contents {
     /// that concerns the server's own instance, this fails. A tenant is marked as damaged instead.
     fn refuse_rollbacks(&mut self) -> Result<()> {
         for part in &mut self.instances {
-            let Some(rollback) = part.backup.as_ref().and_then(|it| it.1.rollback) else {
+            let Some(rollback) = part.end().and_then(|end| end.rollback) else {
                 continue;
             };
 
@@ -60,7 +60,8 @@ impl Contents {
                  one, add --restore-at latest",
                 rollback.time
             );
-            (part.backup, part.damage) = (None, Some(rollback.into()));
+            part.backup = None;
+            part.damage = Some(rollback.into());
         }
         Ok(())
     }
@@ -84,6 +85,13 @@ pub(super) struct Part {
     pub(super) backup: Option<(Archive, Latest)>,
     /// Why the archive of a tenant has no usable state.
     pub(super) damage: Option<anyhow::Error>,
+}
+
+impl Part {
+    /// Returns where the instance's backup ends, if it has one.
+    pub(super) fn end(&self) -> Option<&Latest> {
+        self.backup.as_ref().map(|(_, end)| end)
+    }
 }
 
 pub(super) fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
@@ -114,7 +122,7 @@ async fn newest(archives: Vec<Archive>) -> Result<Option<(Archive, Latest)>, Bac
     for archive in archives {
         found.extend(latest(&archive).await?.map(|end| (archive, end)));
     }
-    Ok(found.into_iter().max_by_key(|it| it.1.time))
+    Ok(found.into_iter().max_by_key(|(_, end)| end.time))
 }
 
 pub(super) async fn within<T>(wait: Duration, read: impl Future<Output = T>) -> Result<T> {
@@ -152,8 +160,10 @@ impl Manager {
             }));
         };
 
-        let (mut instances, mut origin) = (Vec::new(), manifest.origin);
-        let (mut skipped, mut tenancy) = (Vec::new(), Some(manifest.tenancy));
+        let mut instances = Vec::new();
+        let mut skipped = Vec::new();
+        let mut origin = manifest.origin;
+        let mut tenancy = Some(manifest.tenancy);
         for (name, recorded) in manifest.tenants {
             if !is_wanted(&recorded) {
                 skipped.push(name);
@@ -162,19 +172,21 @@ impl Manager {
 
             let mut candidates = vec![root.of_tenant(Some(&name))];
             // While tenants are turned off, the backup writes the server's instance to the root.
-            candidates.extend(recorded.is_own.then(|| root.clone()));
+            if recorded.is_own {
+                candidates.push(root.clone());
+            }
             let (backup, damage) = match within(wait, newest(candidates)).await? {
                 Err(error) if error.lacks_state() && !recorded.is_own => (None, Some(error.into())),
                 found => {
                     let about = || format!("the instance {}", some_of(&[&name]));
-                    (
-                        found.map_err(anyhow::Error::from).with_context(about)?,
-                        None,
-                    )
+                    let backup = found.map_err(anyhow::Error::from).with_context(about)?;
+                    (backup, None)
                 }
             };
 
-            if let Some((_, end)) = backup.as_ref().filter(|it| it.0.url == root.url) {
+            if let Some((archive, end)) = &backup
+                && archive.url == root.url
+            {
                 origin.clone_from(&end.origin);
                 tenancy = None;
             }
@@ -206,12 +218,13 @@ impl Manager {
         let Some(options) = &self.membership.restore else {
             return Ok(false);
         };
-        let ((pending, abandoned), mut source) = (replaced.unzip(), None);
+        let (pending, abandoned) = replaced.unzip();
         let known = match pending {
             Some(_) => self.on_disk(|path| Stopped::open(path)?.states()).await?,
             None => States::new(),
         };
 
+        let mut source = None;
         if snapshot_of(options).is_none() {
             let (archive, identities) = open(options)?;
             let time_ms = match options.at {
@@ -240,7 +253,9 @@ impl Manager {
             source = Some((archive, identities, contents));
         }
 
-        let url = source.as_ref().map_or(&options.url, |it| &it.0.url);
+        let url = source
+            .as_ref()
+            .map_or(&options.url, |(archive, ..)| &archive.url);
         *self.status.problem.lock() = Some(format!("this server restores {url}"));
         tracing::warn!(archive = url, "restoring --restore-from");
 
@@ -260,32 +275,43 @@ impl Manager {
                 .map_err(|error| Error::from(error).into()),
         )?;
 
-        // The cluster keeps its ID, so that its backup can continue the archive. A snapshot and the
-        // archive of a kine have none.
-        let (cluster, mut generation) = match source.map(|it| it.2).filter(|it| it.cluster != 0) {
-            Some(Contents {
-                cluster, origin, ..
-            }) => {
-                let origin = origin.unwrap_or(Origin::of_cluster(cluster));
-                (
-                    cluster,
-                    origin.restored(now_ms(), self.status.site, options.at.is_none()),
-                )
-            }
-            None => (
-                cluster_id([own.id]),
-                Generation::first(cluster_id([own.id]), now_ms()),
-            ),
-        };
+        let contents = source.map(|(.., contents)| contents);
+        let (cluster, mut generation) = self.restored_generation(own, contents, options);
         generation.abandoned = abandoned.unwrap_or_default();
 
-        let (id, members) = (own.id, Members::initial(cluster, std::slice::from_ref(own)));
+        let id = own.id;
+        let members = Members::initial(cluster, std::slice::from_ref(own));
         self.on_disk(move |_| {
             record_generation(&path, generation)?;
             bootstrap_in_term(&path, id, members, recovery_term())
         })
         .await?;
         Ok(true)
+    }
+
+    /// Returns the ID and the generation of the cluster that a restore starts. `contents` is `None`
+    /// for a snapshot.
+    ///
+    /// The cluster keeps its ID, so that its backup can continue the archive. A snapshot and the
+    /// archive of a kine have no cluster ID, so they start a new cluster.
+    fn restored_generation(
+        &self,
+        own: &Member,
+        contents: Option<Contents>,
+        options: &Restore,
+    ) -> (u64, Generation) {
+        let Some(contents) = contents.filter(|contents| contents.cluster != 0) else {
+            let cluster = cluster_id([own.id]);
+            return (cluster, Generation::first(cluster, now_ms()));
+        };
+
+        let cluster = contents.cluster;
+        let origin = contents.origin.unwrap_or(Origin::of_cluster(cluster));
+        let is_latest = options.at.is_none();
+        (
+            cluster,
+            origin.restored(now_ms(), self.status.site, is_latest),
+        )
     }
 
     /// Restores all instances of an archive into `store`, whose directory is `path`. Clients may
@@ -351,14 +377,16 @@ async fn load_part(
     let why_empty = match (&part.backup, &part.damage) {
         (Some((archive, _)), _) => {
             let file = tempfile::tempfile_in(path).context("cannot create a temporary file")?;
-            let (keys, output) = (identities.load()?, file.try_clone()?);
+            let keys = identities.load()?;
+            let output = file.try_clone()?;
             match restore(archive.clone(), keys, None, target, output).await {
                 Err(error) if is_tenant && error.lacks_state() => {
                     Some(format!("{:#}", anyhow::Error::from(error)))
                 }
                 state => {
                     let state = state?;
-                    let (data, shown) = (database(&file)?.0, state.to_string());
+                    let data = database(&file)?.0;
+                    let shown = state.to_string();
                     let highest = state.revision + state.bump_revision - BUMP_MARGIN;
                     load_instance(store, name, data, highest.max(seen), &shown).await?;
                     None
@@ -405,9 +433,8 @@ async fn load_instance(
     highest: i64,
     shown: &str,
 ) -> Result<()> {
-    let (bump, next) = (Bump::COMPACTED, |newest: i64| {
-        revision_after(newest.max(highest), BUMP_MARGIN, now_ms())
-    });
+    let bump = Bump::COMPACTED;
+    let next = |newest: i64| revision_after(newest.max(highest), BUMP_MARGIN, now_ms());
     let loaded = restore_with_progress(store, name, Arc::new(data), bump, true, next, |_, _| {});
     let revision = loaded.await?.revision;
 

@@ -1,6 +1,6 @@
 //! Compares `--restore-from` with the server's member.
 
-use super::archive::{Contents, open, snapshot_of, state_of, within};
+use super::archive::{Contents, Part, open, snapshot_of, state_of, within};
 use super::decide::recovery::{Archived, Backup};
 use super::request::{Pending, while_awaited};
 use super::{Manager, Subject};
@@ -42,6 +42,7 @@ fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Back
         ..Backup::default()
     };
 
+    // The time and the revision of the backup that ends last, and the member's revision there.
     let mut last = None;
     for part in &contents.instances {
         // The damaged archive may have had writes that this server lacks.
@@ -50,16 +51,21 @@ fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Back
         }
 
         let state = state_of(states, &part.name)?;
-        let own = state.as_ref().map_or(1, |it| it.revision);
-        let end = part.backup.as_ref().map(|it| &it.1);
-        backup.is_ahead |= end.is_some_and(|it| it.revision > own);
-        backup.is_behind |= end.map_or(1, |it| it.revision) < own;
-        if let Some((end, state)) = end.zip(state) {
+        // An instance without a state or a backup counts as empty, which is revision 1.
+        let own_revision = state.as_ref().map_or(1, |state| state.revision);
+        let Some(end) = part.end() else {
+            backup.is_behind |= own_revision > 1;
+            continue;
+        };
+
+        backup.is_ahead |= end.revision > own_revision;
+        backup.is_behind |= end.revision < own_revision;
+        if let Some(state) = state {
             backup.is_ahead |= end.auth.is_after(state.auth);
             backup.is_behind |= state.auth.is_after(end.auth);
             backup.has_later_index |= end.raft_index > last_index;
         }
-        last = last.max(end.map(|it| (it.time, it.revision, own)));
+        last = last.max(Some((end.time, end.revision, own_revision)));
     }
 
     if let Some((time, revision, own)) = last {
@@ -76,6 +82,18 @@ async fn applied(raft: &Raft) -> Result<States> {
     Ok(directory::states(&view).await?)
 }
 
+/// Waits for `pause`. The cluster's first tenant ends the wait early, because the backup may run
+/// without `--all-tenants`.
+async fn wait_for_next_check(raft: &Raft, pause: Duration, had_tenants: bool) {
+    let due = Instant::now() + pause;
+    while Instant::now() < due {
+        if !had_tenants && applied(raft).await.unwrap_or_default().len() > 1 {
+            return;
+        }
+        sleep(CHECK_PAUSE_MIN).await;
+    }
+}
+
 impl Manager {
     /// Compares the archive with the end of a stopped member's log, or with the state of a running
     /// one. The archive counts as unreadable if a read takes longer than `wait`.
@@ -85,32 +103,57 @@ impl Manager {
         wait: Duration,
         pending: Option<&Pending>,
     ) -> Archived {
-        let compare = async |options: &Restore| {
-            let ((archive, _), own) = (open(options)?, self.describe(subject).await?);
-            let contents = self.contents(&archive, wait, |it| it.deleted_ms.is_none());
-            let contents = match pending {
-                Some(_) => while_awaited(pending, contents).await?,
-                // A server that starts must not wait for each of many tenants.
-                None => within(wait, contents).await??,
-            };
-            let Some(contents) = contents.filter(|it| it.cluster == own.cluster.cluster_id) else {
-                return anyhow::Ok(Archived::Nothing);
-            };
-            let states = match subject {
-                Subject::Running(raft) => applied(raft).await?,
-                Subject::Stopped(_) => self.on_disk(|it| Stopped::open(it)?.states()).await?,
-            };
-            let mut backup = compare(&contents, &states, own.report.last_index)?;
-            let origin = contents.origin.filter(|it| it.site == self.status.site);
-            backup.ancestors = origin.map(|it| it.ancestors).unwrap_or_default();
-            self.note_archived(backup.time_ms);
-            Ok(Archived::Found(backup))
+        let Some(options) = self.own_archive() else {
+            return Archived::Nothing;
         };
-        match self.own_archive() {
-            Some(options) => (compare(options).await)
-                .unwrap_or_else(|error| Archived::Unreadable(format!("{error:#}"))),
-            None => Archived::Nothing,
+
+        match self.read_and_compare(options, subject, wait, pending).await {
+            Ok(Some(backup)) => Archived::Found(backup),
+            Ok(None) => Archived::Nothing,
+            Err(error) => Archived::Unreadable(format!("{error:#}")),
         }
+    }
+
+    /// Returns `None` if the archive has no backup of the member's cluster.
+    async fn read_and_compare(
+        &self,
+        options: &Restore,
+        subject: Subject<'_>,
+        wait: Duration,
+        pending: Option<&Pending>,
+    ) -> Result<Option<Backup>> {
+        let (archive, _) = open(options)?;
+        let member = self.describe(subject).await?;
+
+        let reading = self.contents(&archive, wait, |tenant| tenant.deleted_ms.is_none());
+        let contents = match pending {
+            Some(_) => while_awaited(pending, reading).await?,
+            // A server that starts must not wait for each of many tenants, so the limit also
+            // applies to all reads together.
+            None => within(wait, reading).await??,
+        };
+        let Some(contents) = contents else {
+            return Ok(None);
+        };
+        if contents.cluster != member.cluster.cluster_id {
+            return Ok(None);
+        }
+
+        let states = match subject {
+            Subject::Running(raft) => applied(raft).await?,
+            Subject::Stopped(_) => self.on_disk(|path| Stopped::open(path)?.states()).await?,
+        };
+        let mut backup = compare(&contents, &states, member.report.last_index)?;
+
+        // A copy that ran on other servers descends from this cluster, but has not replaced it.
+        if let Some(origin) = contents.origin
+            && origin.site == self.status.site
+        {
+            backup.ancestors = origin.ancestors;
+        }
+
+        self.note_archived(backup.time_ms);
+        Ok(Some(backup))
     }
 
     /// Follows the time of the archive's latest state, whenever the member has no leader.
@@ -118,19 +161,37 @@ impl Manager {
         loop {
             sleep(CHECK_PAUSE_MIN).await;
             // An archive that cannot be read is no sign of life, and the command reports it.
-            self.note_archived(self.archive_time(subject).await.unwrap_or(0));
+            self.note_archived(self.last_archived_ms(subject).await.unwrap_or(0));
         }
     }
 
-    async fn archive_time(&self, subject: Subject<'_>) -> Option<i64> {
-        let (options, own) = (self.own_archive()?, self.describe(subject).await.ok()?);
-        let (root, _) = (!own.report.has_leader).then(|| open(options))?.ok()?;
-        let contents = self.contents(&root, CHECK_WAIT, |it| it.is_own).await;
-        let contents = (contents.ok()?).filter(|it| it.cluster == own.cluster.cluster_id)?;
-        let idle = within(CHECK_WAIT, root.idle()).await.ok()?;
-        let ends = contents.instances.iter().flat_map(|it| &it.backup);
-        let times = ends.map(|it| it.1.time).chain(idle.map(|it| it.time));
-        times.max().map(|it| it.millis())
+    /// Returns when this cluster's backup last wrote to its archive. Returns `None` if that is
+    /// unknown, or if the member has a leader.
+    async fn last_archived_ms(&self, subject: Subject<'_>) -> Option<i64> {
+        let options = self.own_archive()?;
+        let member = self.describe(subject).await.ok()?;
+
+        // Only a member without a leader needs this sign that the others are alive.
+        if member.report.has_leader {
+            return None;
+        }
+
+        let (root, _) = open(options).ok()?;
+        let contents = self
+            .contents(&root, CHECK_WAIT, |tenant| tenant.is_own)
+            .await;
+        let contents = contents.ok().flatten()?;
+        if contents.cluster != member.cluster.cluster_id {
+            return None;
+        }
+
+        // The backup of an idle cluster has no changes to store, and writes only a marker. If that
+        // marker is missing or unreadable, the changes alone count.
+        let idle_marker = within(CHECK_WAIT, root.idle()).await.ok()?;
+        let idle_time = idle_marker.ok().map(|marker| marker.time);
+        let ends = contents.instances.iter().filter_map(Part::end);
+        let latest = ends.map(|end| end.time).chain(idle_time).max()?;
+        Some(latest.millis())
     }
 
     fn note_archived(&self, time_ms: i64) {
@@ -158,12 +219,13 @@ impl Manager {
             };
 
             let states = applied(raft).await.unwrap_or_default();
-            if states.len() > 1 {
+            let has_tenants = states.len() > 1;
+            if has_tenants {
                 // The backup needs a moment to record a new tenant.
                 sleep(CHECK_PAUSE_MIN).await;
             }
 
-            let checked = self.check(options, raft.cluster_id(), &generation, &states);
+            let checked = self.check_restorable(options, raft.cluster_id(), &generation, &states);
             let problem = checked.await.err().map(|error| {
                 format!("--restore-from would not bring this cluster back: {error:#}")
             });
@@ -181,17 +243,16 @@ impl Manager {
                 (Some(_), Some(_)) => CHECK_PAUSE_MAX.min(pause * 3 / 2),
                 (None, _) => CHECK_PAUSE_MAX,
             };
-            // The first tenant ends the pause, because the backup may lack --all-tenants.
-            let due = Instant::now() + pause;
-            while Instant::now() < due
-                && (states.len() > 1 || applied(raft).await.unwrap_or_default().len() <= 1)
-            {
-                sleep(CHECK_PAUSE_MIN).await;
-            }
+            wait_for_next_check(raft, pause, has_tenants).await;
         }
     }
 
-    async fn check(
+    /// Fails, with the reason, unless a restore would bring this cluster back. That requires that:
+    ///
+    /// 1. The archive holds a backup of this cluster, and of this generation if it names one.
+    /// 2. The backup of the server's own instance has not gone back, and can be decrypted.
+    /// 3. The archive has a record of every instance in `states`.
+    async fn check_restorable(
         &self,
         options: &Restore,
         cluster: u64,
@@ -212,11 +273,13 @@ impl Manager {
             );
         }
 
-        let missing = contents.missing(states);
-        if let Some(origin) = contents.origin.filter(|it| it.generation != generation.id) {
-            let age = match origin.ancestors.contains(&generation.id) {
-                true => "a later generation, whose writes this cluster lacks",
-                false => "another generation",
+        if let Some(origin) = &contents.origin
+            && origin.generation != generation.id
+        {
+            let age = if origin.ancestors.contains(&generation.id) {
+                "a later generation, whose writes this cluster lacks"
+            } else {
+                "another generation"
             };
             bail!(
                 "{} holds a backup of {age} ({:x})",
@@ -232,6 +295,7 @@ impl Manager {
             within(CHECK_WAIT, end.check_keys(archive, &identities.load()?)).await??;
         }
 
+        let missing = contents.missing(states);
         ensure!(
             missing.is_empty(),
             "{} lacks the tenants {}: run the backup with --all-tenants",

@@ -16,6 +16,10 @@ const PAIR_WAIT_MAX: Duration = Duration::from_secs(150);
 /// How long a name may lead to the address that a server had before its restart.
 const DNS_CACHE_TIME: Duration = Duration::from_secs(60);
 
+fn leads(raft: &Raft) -> bool {
+    raft.leadership().borrow().leads()
+}
+
 impl Manager {
     /// Completes when the server may exit, after it has got a signal.
     pub(in crate::server) async fn spared(&self) {
@@ -42,7 +46,8 @@ impl Manager {
                 .get()
                 .into_iter()
                 .filter(|(_, peer)| peer.is_connected());
-            *self.status.connected.lock() = connected.map(|it| it.0).chain([raft.id()]).collect();
+            *self.status.connected.lock() =
+                connected.map(|(id, _)| id).chain([raft.id()]).collect();
             sleep(POLL_INTERVAL).await;
         }
     }
@@ -53,8 +58,9 @@ impl Manager {
             sleep(POLL_INTERVAL).await;
         }
 
-        let (begin, since, mut warnings) =
-            (Instant::now(), raft.progress().applied, Warnings::default());
+        let begin = Instant::now();
+        let since = raft.progress().applied;
+        let mut warnings = Warnings::default();
         let mut pair_since = None;
         loop {
             self.status.is_leaving.store(true, SeqCst);
@@ -62,11 +68,11 @@ impl Manager {
                 // A cluster that has just shrunk to two is about to remove this member too.
                 let is_pair = survey.own.cluster.voters().count() == 2;
                 pair_since = is_pair.then(|| pair_since.unwrap_or(Instant::now()));
-                (
-                    may_leave(survey, since, begin.elapsed() > DNS_CACHE_TIME)
-                        || pair_since.is_some_and(|it| it.elapsed() > PAIR_WAIT_MAX),
-                    successor(survey),
-                )
+
+                let are_names_fresh = begin.elapsed() > DNS_CACHE_TIME;
+                let is_spared = may_leave(survey, since, are_names_fresh)
+                    || pair_since.is_some_and(|start| start.elapsed() > PAIR_WAIT_MAX);
+                (is_spared, successor(survey))
             };
             let Some((false, successor)) = self.decide_among_members(raft, decide).await else {
                 self.advance(Event::Spared);
@@ -75,11 +81,15 @@ impl Manager {
 
             self.status.is_leaving.store(false, SeqCst);
             // Only a leader that stays is sure to learn a new size.
-            if let Some(id) = successor.filter(|_| raft.leadership().borrow().leads()) {
+            if let Some(id) = successor
+                && leads(raft)
+            {
                 let _ = raft.transfer_to_healthy(id).await;
             }
 
-            warnings.note(Some("this server keeps running until the other members have a quorum without it, or until they have removed it".to_owned()));
+            let problem = "this server keeps running until the other members have a quorum without \
+                 it, or until they have removed it";
+            warnings.note(Some(problem.to_owned()));
             // Servers that ask at the same time see each other leave, and all wait. A random pause
             // lets one of them go first in the next round.
             sleep(POLL_INTERVAL.mul_f64(rand::random_range(1.0..8.0))).await;

@@ -147,7 +147,10 @@ impl Manager {
     /// Moves to the next phase, and returns the previous one.
     fn advance(&self, event: Event) -> Phase {
         let mut before = Phase::default();
-        (self.phase).send_modify(|it| (before, *it) = (*it, it.after(event)));
+        self.phase.send_modify(|phase| {
+            before = *phase;
+            *phase = phase.after(event);
+        });
         before
     }
 
@@ -181,7 +184,10 @@ impl Manager {
             let identity = match contents {
                 Contents::Member if !self.restarts_itself() => Some(member::Identity::default()),
                 Contents::Member => self.review_member(&listeners).await?,
-                _ => (self.find_cluster(&listeners, contents == Contents::Data)).await?,
+                _ => {
+                    let has_data = contents == Contents::Data;
+                    self.find_cluster(&listeners, has_data).await?
+                }
             };
             if let Some(identity) = identity {
                 break identity;
@@ -213,7 +219,9 @@ impl Manager {
             return Err(error.into());
         }
 
-        let (manager, member, traffic) = (self.clone(), raft.clone(), port.traffic());
+        let manager = self.clone();
+        let member = raft.clone();
+        let traffic = port.traffic();
         self.advance(Event::Started);
         crate::task::spawn(async move {
             tokio::select! {
@@ -305,10 +313,13 @@ impl Manager {
     /// Finds out whether one of the silent servers accepts connections.
     async fn probe(&self, survey: &mut Survey<'_>) {
         let urls = survey.missing_urls();
-        let probes =
-            (urls.iter()).map(|it| timeout(SURVEY_TIMEOUT, self.dialer.is_listening(it.1)));
+        let probes = urls
+            .iter()
+            .map(|missing| timeout(SURVEY_TIMEOUT, self.dialer.is_listening(missing.1)));
         let results = join_all(Vec::from_iter(probes)).await;
-        survey.listening = (results.iter().position(|it| *it == Ok(true))).map(|at| urls[at]);
+
+        let first_listening = results.iter().position(|result| *result == Ok(true));
+        survey.listening = first_listening.map(|index| urls[index]);
     }
 
     fn note_committed(&self, entry: (u64, u64)) {
@@ -400,9 +411,10 @@ impl Manager {
 
     /// Stops the member, so that the server can decide what becomes of it.
     async fn stop(&self, raft: &Raft) -> Infallible {
-        match self.restarts_itself() {
-            true => _ = self.advance(Event::MustStop),
-            false => raft.expel().await,
+        if self.restarts_itself() {
+            self.advance(Event::MustStop);
+        } else {
+            raft.expel().await;
         }
         pending().await
     }
@@ -418,10 +430,11 @@ impl Manager {
     pub(super) fn stopped(&self, raft: &Raft) {
         self.status.connected.lock().clear();
         let is_marked = marker::is_forked(&self.path) || marker::is_rolled_back(&self.path);
-        match self.restarts_itself() && (is_marked || raft.was_removed()) {
-            true => self.advance(Event::Excluded),
-            false => self.advance(Event::Stopped),
-        };
+        if self.restarts_itself() && (is_marked || raft.was_removed()) {
+            self.advance(Event::Excluded);
+        } else {
+            self.advance(Event::Stopped);
+        }
     }
 
     /// Returns whether the server should start again.
@@ -478,10 +491,12 @@ pub(super) async fn check_sole_voter(
     dialer: &Dialer,
 ) -> Result<()> {
     let servers = Membership::of_all(config).servers;
-    let own = servers.iter().find(|it| it.name == name);
-    let Some(own) = own.filter(|_| servers.len() > 1 && Stopped::was_sole_voter(path)) else {
+    let Some(own) = servers.iter().find(|server| server.name == name) else {
         return Ok(());
     };
+    if servers.len() <= 1 || !Stopped::was_sole_voter(path) {
+        return Ok(());
+    }
 
     let directory = path.to_owned();
     // Opening the member reports the error.
@@ -489,12 +504,8 @@ pub(super) async fn check_sole_voter(
         return Ok(());
     };
 
-    let (id, described) = (facts.id, Described::of_member(facts, path));
-    let generation = |it: &Described| it.report.history.as_ref().map(|it| it.generation.id);
-    let is_serving_ancestor = |it: &Described| {
-        let both = described.report.history.as_ref().zip(generation(it));
-        it.report.has_leader && both.is_some_and(|(own, id)| own.generation.ancestors.contains(&id))
-    };
+    let id = facts.id;
+    let described = Described::of_member(facts, path);
 
     let mut asking = Vec::new();
     for server in servers.iter().filter(|server| *server != own) {
@@ -505,10 +516,8 @@ pub(super) async fn check_sole_voter(
                 dialer.timeout(),
                 Described::fetch(dialer, &server.urls[0], Some(id)),
             );
-            // force-new-cluster chooses between generations, but not against one that has a leader.
             let reply = reply.await.ok().and_then(Result::ok);
-            let reply = reply
-                .filter(|it| generation(it) == generation(described) || is_serving_ancestor(it));
+            let reply = reply.filter(|other| counts_against_sole_voter(described, other));
             Reply::new(server, reply.ok_or(String::new()))
         });
     }
@@ -526,6 +535,30 @@ pub(super) async fn check_sole_voter(
         ))
     );
     Ok(())
+}
+
+/// Returns whether the reply `other` may show that the sole voter `own` is outdated. A reply from
+/// another generation does not count, because `force-new-cluster` chooses between generations. The
+/// exception is an ancestor of the voter's generation that still has a leader.
+fn counts_against_sole_voter(own: &Described, other: &Described) -> bool {
+    let own_generation = own
+        .report
+        .history
+        .as_ref()
+        .map(|history| &history.generation);
+    let other_id = other
+        .report
+        .history
+        .as_ref()
+        .map(|history| history.generation.id);
+    if own_generation.map(|generation| generation.id) == other_id {
+        return true;
+    }
+
+    let is_ancestor = own_generation
+        .zip(other_id)
+        .is_some_and(|(generation, id)| generation.ancestors.contains(&id));
+    is_ancestor && other.report.has_leader
 }
 
 /// Logs a problem once it has lasted for a while, and then from time to time.

@@ -48,11 +48,12 @@ impl Manager {
     pub(super) async fn respond_while_running(&self, raft: &Raft) -> Infallible {
         loop {
             if let Some(pending) = Pending::receive(&self.path) {
-                let (subject, mut table) = (Subject::Running(raft), Vec::new());
+                let subject = Subject::Running(raft);
+                let mut table = Vec::new();
                 let archived = self.archived(subject, &pending).await;
                 match self.decide(subject, &pending, &archived, &mut table).await {
                     Ok(_) if !pending.request.dry_run => return self.stop(raft).await,
-                    decided => pending.respond(decided.map(|it| it.1), table),
+                    decided => pending.respond(decided.map(|(_, expected)| expected), table),
                 }
             }
             sleep(POLL_INTERVAL).await;
@@ -82,7 +83,8 @@ impl Manager {
         archived: &Archived,
         table: &mut Vec<Choice>,
     ) -> Result<(Plan, Recovered)> {
-        let (begin, id) = (Instant::now(), self.describe(subject).await?.report.id);
+        let begin = Instant::now();
+        let id = self.describe(subject).await?.report.id;
 
         loop {
             let may_wait = begin.elapsed() < CONTACT_TIME;
@@ -118,13 +120,16 @@ impl Manager {
         table: &mut Vec<Choice>,
     ) -> Result<Recovered> {
         const CHANGED: &str = "the data directory has changed during the command";
-        let (subject, directory) = (Subject::Stopped(facts), aside::identity(&self.path));
+        let subject = Subject::Stopped(facts);
+        let directory = aside::identity(&self.path);
         let archived = self.archived(subject, pending).await;
         let (plan, mut recovered) = self.decide(subject, pending, &archived, table).await?;
         ensure!(aside::identity(&self.path) == directory, CHANGED);
+        if pending.request.dry_run {
+            return Ok(recovered);
+        }
 
         match plan {
-            _ if pending.request.dry_run => return Ok(recovered),
             Plan::Force(abandoned) => {
                 let options = Force {
                     dry_run: false,

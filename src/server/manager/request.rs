@@ -166,7 +166,9 @@ pub(super) async fn while_awaited<T>(
 ) -> Result<T> {
     let mut work = Box::pin(work);
     loop {
-        pending.map_or(Ok(()), Pending::check_awaited)?;
+        if let Some(pending) = pending {
+            pending.check_awaited()?;
+        }
         if let Ok(result) = tokio::time::timeout(super::POLL_INTERVAL, &mut work).await {
             return result;
         }

@@ -2,7 +2,7 @@
 //! compares itself with the other servers.
 
 use super::decide::advice::diagnose;
-use super::decide::leader::{Leader, Removal, shortfall};
+use super::decide::leader::{Leader, Removal, Shortfall, shortfall};
 use super::decide::review::{Verdict, committed_elsewhere, review};
 use super::decide::survey::Survey;
 use super::{Manager, POLL_INTERVAL, Warnings};
@@ -26,9 +26,11 @@ const JOIN_GRACE: Duration = Duration::from_secs(600);
 impl Manager {
     /// Runs a round whenever this member is the leader.
     pub(super) async fn lead(&self, raft: &Raft, traffic: &Traffic) -> Infallible {
-        let (mut warnings, mut earlier) = (Warnings::default(), raft.progress().applied);
+        let mut warnings = Warnings::default();
+        let mut earlier = raft.progress().applied;
         loop {
-            let (applied, leadership) = (raft.progress().applied, *raft.leadership().borrow());
+            let applied = raft.progress().applied;
+            let leadership = *raft.leadership().borrow();
             if leadership.leads() {
                 warnings.note(self.change_members(raft, traffic, earlier).await);
             } else {
@@ -42,7 +44,8 @@ impl Manager {
 
     /// Makes the membership changes of one round. Returns what the leader waits for, if anything.
     async fn change_members(&self, raft: &Raft, traffic: &Traffic, earlier: u64) -> Option<String> {
-        let (cluster, peers) = (raft.members().borrow().clone(), traffic.get());
+        let cluster = raft.members().borrow().clone();
+        let peers = traffic.get();
         let connected = peers.iter().filter(|(_, peer)| peer.is_connected());
         let leader = Leader {
             id: raft.id(),
@@ -90,19 +93,19 @@ impl Manager {
                 .err()
                 .map(|error| error.to_string()),
             Removal::Remove(id) => {
-                let (member, done) = (
-                    &cluster.members[&id],
-                    "removed a member that is not desired",
-                );
+                let member = &cluster.members[&id];
+                let done = "removed a member that is not desired";
                 let removed = apply(raft, Change::Remove(id), id, &member.peer_urls, done).await;
-                (removed.err()).map(|it| format!("{} cannot be removed yet: {it}", member.name))
+                let error = removed.err()?;
+                Some(format!("{} cannot be removed yet: {error}", member.name))
             }
         }
     }
 
     /// Reports what is wrong with the cluster, and stops the member if it must not run.
     pub(super) async fn watch(&self, raft: &Raft) -> Infallible {
-        let (mut warnings, mut short_since) = (Warnings::default(), None);
+        let mut warnings = Warnings::default();
+        let mut short_since = None;
         loop {
             let desired = self.desired();
             let replies = self.survey_in_time(raft.id()).await;
@@ -126,31 +129,44 @@ impl Manager {
                 *self.status.replaced.lock() = replaced::not_contained(&self.path, history);
             }
 
-            let no_space = (described.report.no_space.as_ref())
-                .map(|it| format!("the cluster's data does not fit on this server's disk: {it}"));
-            let (problem, short) = match described.report.has_leader {
-                true => (None, shortfall(&survey, desired)),
-                false => (no_space.or_else(|| diagnose(&survey)), None),
-            };
-            short_since = short
-                .as_ref()
-                .map(|_| short_since.unwrap_or(Instant::now()));
-            let overdue = short.as_ref().zip(short_since).filter(|(short, since)| {
-                since.elapsed()
-                    > if short.is_joining {
-                        JOIN_GRACE
-                    } else {
-                        SHORTFALL_GRACE
-                    }
+            let no_space = described.report.no_space.as_ref().map(|cause| {
+                format!("the cluster's data does not fit on this server's disk: {cause}")
             });
-            *self.status.shortfall.lock() = overdue.map(|(short, _)| short.text.clone());
-
+            let (problem, short) = if described.report.has_leader {
+                (None, shortfall(&survey, desired))
+            } else {
+                (no_space.or_else(|| diagnose(&survey)), None)
+            };
+            self.report_shortfall(short.as_ref(), &mut short_since);
             self.status.problem.lock().clone_from(&problem);
+
             let is_settled = described.report.has_leader && short.is_none();
             let is_leader = raft.leadership().borrow().leads();
-            warnings.note(problem.or(short.filter(|_| is_leader).map(|it| it.text)));
+            let shortfall_text = match short {
+                Some(short) if is_leader => Some(short.text),
+                _ => None,
+            };
+            warnings.note(problem.or(shortfall_text));
             self.pause(raft, is_settled).await;
         }
+    }
+
+    /// Puts a shortfall in the status once it has outlasted its grace period. `since` keeps the time
+    /// from which there has been one.
+    fn report_shortfall(&self, short: Option<&Shortfall>, since: &mut Option<Instant>) {
+        let Some(short) = short else {
+            *since = None;
+            *self.status.shortfall.lock() = None;
+            return;
+        };
+
+        let grace = if short.is_joining {
+            JOIN_GRACE
+        } else {
+            SHORTFALL_GRACE
+        };
+        let is_overdue = since.get_or_insert_with(Instant::now).elapsed() > grace;
+        *self.status.shortfall.lock() = is_overdue.then(|| short.text.clone());
     }
 
     /// Records when the member last had a quorum. Only a read proves that, because a process that
@@ -180,17 +196,17 @@ impl Manager {
         let standby = StandbyRecord::load(view, &layout).await.ok()?;
         let state = State::decode(view.get(&layout.state()).await.ok()??).ok()?;
 
-        standby
-            .is_none_or(|it| it.is_promoted())
-            .then_some(state.revision)
+        let follows_source = standby.is_some_and(|record| !record.is_promoted());
+        if follows_source {
+            return None;
+        }
+        Some(state.revision)
     }
 
     /// Waits until the next survey is due.
     async fn pause(&self, raft: &Raft, is_settled: bool) {
-        let (due, size) = (
-            Instant::now() + timers::SURVEY_INTERVAL.get(),
-            self.desired().len(),
-        );
+        let due = Instant::now() + timers::SURVEY_INTERVAL.get();
+        let size = self.desired().len();
         let voters = || raft.members().borrow().voters().count();
         loop {
             self.take_requests();

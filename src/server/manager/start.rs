@@ -31,6 +31,15 @@ enum Restore {
     Built,
 }
 
+/// The result of [`Manager::try_restore`].
+enum Attempt {
+    /// A store has been built. Another server may have got its data back in the meantime, so the
+    /// server must ask the others again before it uses that store.
+    Built,
+    NothingToRestore,
+    Failed(String),
+}
+
 impl Manager {
     /// Announces a new member ID until the leader has added it, or this server may bootstrap. Returns
     /// `None` if the server must look at its data directory again.
@@ -86,26 +95,30 @@ impl Manager {
         own: &Member,
         announced: &watch::Sender<Described>,
     ) -> Result<Option<Identity>> {
-        let (mut warnings, mut restore) = (Warnings::default(), Restore::NotTried);
-        let (has_data, directory) = (
-            announced.borrow().report.has_data,
-            aside::identity(&self.path),
-        );
+        let mut warnings = Warnings::default();
+        let mut restore = Restore::NotTried;
+        let has_data = announced.borrow().report.has_data;
+        let directory = aside::identity(&self.path);
+        let has_directory_changed = || aside::identity(&self.path) != directory;
+
         loop {
-            let (desired, replies) = (self.desired(), self.survey(own.id, |_| true).await);
-            // A volume may be mounted at any time.
-            if aside::identity(&self.path) != directory {
+            let desired = self.desired();
+            let replies = self.survey(own.id, |_| true).await;
+            if has_directory_changed() {
                 tracing::info!("the data directory has changed, so the server reads it again");
                 return Ok(None);
             }
+
             let described = self.describe_waiting(own, has_data);
             announced.send_replace(described.clone());
             let mut survey = Survey::new(&self.server, &described, &replies);
             self.probe(&mut survey).await;
+
             let may_bootstrap = !(self.is_in_memory && self.config.joins);
+            let has_restored = matches!(restore, Restore::Built);
             let problem = match choose(&survey, own.id, desired, may_bootstrap) {
-                // The next round deletes what has been restored.
-                Step::Join(_) if matches!(restore, Restore::Built) => return Ok(None),
+                // The server deletes the restored store when it reads its data directory again.
+                Step::Join(_) if has_restored => return Ok(None),
                 Step::Join(peer_view) => {
                     return Ok(Some(Identity {
                         own: own.id,
@@ -120,59 +133,78 @@ impl Manager {
                 }
                 Step::Wait(_) if self.is_in_memory => WAITING_IN_MEMORY.to_owned(),
                 Step::Wait(problem) => problem,
-                _ if matches!(restore, Restore::Built) => {
+                Step::RestoreOnly(_) | Step::Bootstrap if has_restored => {
                     if self.finish_restore().await? {
                         self.advance(Event::Bootstrapped);
                     }
                     return Ok(None);
                 }
-                step => match (self.try_restore(own, has_data, &mut restore).await, step) {
-                    (Err(problem), _) => problem,
-                    // Another server may have got its data back during the restore.
-                    (Ok(true), _) => continue,
-                    (Ok(false), Step::RestoreOnly(problem)) => problem,
-                    (Ok(false), _) if aside::identity(&self.path) != directory => return Ok(None),
-                    (Ok(false), _) => return self.bootstrap(own.clone()).await.map(Some),
+                Step::RestoreOnly(problem) => {
+                    match self.try_restore(own, has_data, &mut restore).await {
+                        Attempt::Built => continue,
+                        Attempt::Failed(failure) => failure,
+                        Attempt::NothingToRestore => problem,
+                    }
+                }
+                Step::Bootstrap => match self.try_restore(own, has_data, &mut restore).await {
+                    Attempt::Built => continue,
+                    Attempt::Failed(failure) => failure,
+                    Attempt::NothingToRestore if has_directory_changed() => return Ok(None),
+                    Attempt::NothingToRestore => {
+                        return self.bootstrap(own.clone()).await.map(Some);
+                    }
                 },
             };
-            if let Some(pending) = Pending::receive(&self.path) {
-                let refusal = anyhow!("this server has no member: {problem}");
-                pending.respond(Err(refusal), Vec::new());
+
+            self.report_waiting(&problem);
+            match restore {
+                // Each failed attempt logs its own error.
+                Restore::Failed(..) => warnings.note(None),
+                Restore::NotTried | Restore::Built => warnings.note(Some(problem)),
             }
-            self.take_requests();
-            *self.status.problem.lock() = Some(problem.clone());
-            warnings.note(Some(problem).filter(|_| !matches!(restore, Restore::Failed(..))));
             sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Builds a store from `--restore-from`. Returns `false` if there is nothing to restore.
-    async fn try_restore(
-        &self,
-        own: &Member,
-        has_data: bool,
-        restore: &mut Restore,
-    ) -> Result<bool, String> {
-        match restore {
-            _ if has_data => return Ok(false),
-            Restore::Failed(at, problem) if at.elapsed() < timers::RESTORE_PAUSE.get() => {
-                return Err(problem.clone());
-            }
-            _ => {}
+    /// Reports why the server has no member, in its status and to `force-new-cluster --online`.
+    fn report_waiting(&self, problem: &str) {
+        if let Some(pending) = Pending::receive(&self.path) {
+            let refusal = anyhow!("this server has no member: {problem}");
+            pending.respond(Err(refusal), Vec::new());
         }
-        let built = self.restore(own, None).await.map_err(|error| {
-            let problem = "cannot restore --restore-from, so the cluster does not start";
-            format!("{problem}: {error:#}")
-        });
-        *restore = match &built {
-            Ok(true) => Restore::Built,
-            Ok(false) => Restore::NotTried,
-            Err(problem) => {
-                tracing::error!("{problem}");
-                Restore::Failed(Instant::now(), problem.clone())
+        self.take_requests();
+        *self.status.problem.lock() = Some(problem.to_owned());
+    }
+
+    /// Builds a store from `--restore-from`, unless the server has data. For a while after a failure,
+    /// it returns that failure without another attempt.
+    async fn try_restore(&self, own: &Member, has_data: bool, restore: &mut Restore) -> Attempt {
+        if has_data {
+            return Attempt::NothingToRestore;
+        }
+        if let Restore::Failed(at, problem) = restore
+            && at.elapsed() < timers::RESTORE_PAUSE.get()
+        {
+            return Attempt::Failed(problem.clone());
+        }
+
+        match self.restore(own, None).await {
+            Ok(true) => {
+                *restore = Restore::Built;
+                Attempt::Built
             }
-        };
-        built
+            Ok(false) => {
+                *restore = Restore::NotTried;
+                Attempt::NothingToRestore
+            }
+            Err(error) => {
+                let problem = "cannot restore --restore-from, so the cluster does not start";
+                let problem = format!("{problem}: {error:#}");
+                tracing::error!("{problem}");
+                *restore = Restore::Failed(Instant::now(), problem.clone());
+                Attempt::Failed(problem)
+            }
+        }
     }
 
     /// Moves the restored store into place. Returns `false` if another store has appeared there.

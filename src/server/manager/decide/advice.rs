@@ -74,16 +74,18 @@ pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
     let Some(others) = names(survey.working()) else {
         return Some(lost_quorum(survey, newest(survey)?));
     };
-    (own.has_state() && !is_in_quorum(survey)).then(|| {
-        format!(
-            "the data in {} is not from the cluster that runs on {others}, and may have writes \
-             that this cluster lacks. To join it and keep the data in `replaced`, {BUMP_ADVICE}, \
-             and then run {}. To continue with this data instead, run {}",
-            own.report.data_dir,
-            command(own, " --keep cluster"),
-            keep_own(own),
-        )
-    })
+    if !own.has_state() || is_in_quorum(survey) {
+        return None;
+    }
+
+    Some(format!(
+        "the data in {} is not from the cluster that runs on {others}, and may have writes \
+         that this cluster lacks. To join it and keep the data in `replaced`, {BUMP_ADVICE}, \
+         and then run {}. To continue with this data instead, run {}",
+        own.report.data_dir,
+        command(own, " --keep cluster"),
+        keep_own(own),
+    ))
 }
 
 fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
@@ -93,47 +95,42 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
         .side_of(best)
         .filter(|peer| votes(peer.server))
         .count();
-    let mut text = match running < quorum(voters) {
-        true => format!(
-            "the cluster has no quorum, because only {running} of {voters} members are running"
-        ),
-        false => "the cluster has no quorum of members that have all committed entries".to_owned(),
+    let mut text = if running < quorum(voters) {
+        format!("the cluster has no quorum, because only {running} of {voters} members are running")
+    } else {
+        "the cluster has no quorum of members that have all committed entries".to_owned()
     };
 
     let empty = || (survey.responding()).filter(|peer| votes(peer.server) && !peer.has_state());
     let is_other = |peer: &Peer<'_>| peer.is_out() || !peer.is_on_side_of(best);
-    let silent = survey.silent.iter().filter(|it| votes(it.0));
-    let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
-    for (names, phrase) in [
-        (names(empty()), "the data is gone on"),
-        (
-            names(survey.survivors().filter(is_other)),
-            "the data is outdated or has forked on",
-        ),
-        (
-            Some(silent.clone()).filter(|it| !it.is_empty()),
-            "there is no response from",
-        ),
-    ] {
-        text.extend(names.map(|names| format!("; {phrase} {names}")));
+    let silent = survey.silent.iter().filter(|(server, _)| votes(server));
+    let silent = Vec::from_iter(silent.map(|(server, _)| server.name.as_str())).join(", ");
+    if let Some(names) = names(empty()) {
+        text += &format!("; the data is gone on {names}");
+    }
+    if let Some(names) = names(survey.survivors().filter(is_other)) {
+        text += &format!("; the data is outdated or has forked on {names}");
+    }
+    if !silent.is_empty() {
+        text += &format!("; there is no response from {silent}");
     }
 
     // A member that is healthy, but has other certificates, is silent too.
-    let cause = survey.silent.iter().find(|it| votes(it.0));
-    text.extend(cause.map(|(server, cause)| format!(" ({}: {cause})", server.name)));
+    if let Some((server, cause)) = survey.silent.iter().find(|(server, _)| votes(server)) {
+        text += &format!(" ({}: {cause})", server.name);
+    }
 
     if let Some(sign) = sign_of_life(survey).map(explain_sign) {
         return format!("{text}. The other members may still be serving, because {sign}");
     }
-    let advice = match (
-        silent.is_empty(),
-        voters >= quorum(voters) + empty().count(),
-    ) {
-        (false, true) => "Bring those members back. Only if they are lost for good, run",
-        (false, false) => {
-            "A member that does not respond may have newer data. If it cannot be started, run"
-        }
-        (true, _) => "Unless the data can be brought back, run",
+
+    let can_regain_quorum = voters >= quorum(voters) + empty().count();
+    let advice = if silent.is_empty() {
+        "Unless the data can be brought back, run"
+    } else if can_regain_quorum {
+        "Bring those members back. Only if they are lost for good, run"
+    } else {
+        "A member that does not respond may have newer data. If it cannot be started, run"
     };
 
     match names(forks(survey, best)) {
@@ -204,7 +201,8 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
         parts if parts.is_empty() => "nothing that the others have".to_owned(),
         parts => parts.join("; "),
     };
-    let (own, name) = (survey.own, &survey.own.server.name);
+    let own = survey.own;
+    let name = &own.server.name;
     let backup = match archived {
         Archived::Found(backup) => Some((backup, is_newer(backup, own))),
         _ => None,
@@ -215,8 +213,8 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
         let silent = survey
             .silent
             .iter()
-            .filter(|it| it.0.member_in(&peer.cluster).is_some());
-        let silent = Vec::from_iter(silent.map(|it| it.0.name.as_str())).join(", ");
+            .filter(|(server, _)| server.member_in(&peer.cluster).is_some());
+        let silent = Vec::from_iter(silent.map(|(server, _)| server.name.as_str())).join(", ");
         let ahead = survey.survivors().filter(|other| lacks(peer, *other));
         let in_doubt =
             (survey.survivors()).filter(|other| may_lack(peer, *other) || may_lack(*other, peer));

@@ -68,7 +68,9 @@ pub(in crate::server) fn choose(
 fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
     let own = survey.own;
     let members = names(survey.others().filter(|peer| peer.waiting().is_none()));
-    if let Some(members) = members.as_ref().filter(|_| own.report.has_data) {
+    if own.report.has_data
+        && let Some(members) = &members
+    {
         return Some(format!(
             "this server has restored data, but a cluster runs on {members}: to join that cluster, \
              stop this server and move its data directory aside; to serve this data in place of \
@@ -91,7 +93,11 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
         let waiting = || "waiting for the leader to add this server".to_owned();
         return Some(diagnose(survey).or(difference).unwrap_or_else(waiting));
     }
-    if let Some((server, reason)) = survey.silent.iter().find(|it| desired.contains(it.0)) {
+    if let Some((server, reason)) = survey
+        .silent
+        .iter()
+        .find(|(server, _)| desired.contains(server))
+    {
         let name = &server.name;
         return Some(format!(
             "waiting for {name}, which may hold the cluster's data ({reason})"

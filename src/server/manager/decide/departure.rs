@@ -33,8 +33,10 @@ pub(in crate::server) fn successor(survey: &Survey<'_>) -> Option<u64> {
 /// voters count only if they have applied the entry `since`. `are_names_fresh` is whether the DNS
 /// caches have expired since the signal.
 pub(in crate::server) fn may_leave(survey: &Survey<'_>, since: u64, are_names_fresh: bool) -> bool {
-    let (own, voters) = (survey.own, survey.own.cluster.voters().count());
-    if voters < 2 || !own.cluster.voters().any(|it| it.id == own.id()) || !survey.has_quorum(own) {
+    let own = survey.own;
+    let voters = own.cluster.voters().count();
+    let is_voter = own.cluster.voters().any(|voter| voter.id == own.id());
+    if voters < 2 || !is_voter || !survey.has_quorum(own) {
         return true;
     }
 
@@ -48,9 +50,9 @@ pub(in crate::server) fn may_leave(survey: &Survey<'_>, since: u64, are_names_fr
                 .side_of(own)
                 .any(|peer| peer.report.connected.contains(&id))
     };
-    if successor(survey).is_none()
-        && (are_names_fresh || !own.cluster.voters().any(|it| is_hidden(it.id)))
-    {
+    let may_hidden_voter_stay =
+        !are_names_fresh && own.cluster.voters().any(|voter| is_hidden(voter.id));
+    if successor(survey).is_none() && !may_hidden_voter_stay {
         return true;
     }
 

@@ -125,12 +125,13 @@ impl Leader<'_> {
                 && (self.desired.contains(server) || !has_quorum)
         };
         let asked = survey.others().map(|peer| peer.server);
-        let asked = asked.chain(survey.silent.iter().map(|it| it.0));
+        let asked = asked.chain(survey.silent.iter().map(|(server, _)| *server));
         let awaited = Vec::from_iter(asked.filter(is_awaited).map(|server| server.name.as_str()));
         if !awaited.is_empty() || !has_quorum {
-            let others = match awaited.is_empty() {
-                true => "a quorum of the members".to_owned(),
-                false => awaited.join(", "),
+            let others = if awaited.is_empty() {
+                "a quorum of the members".to_owned()
+            } else {
+                awaited.join(", ")
             };
             return Removal::Wait(format!(
                 "no member is removed until the same --cluster-size, --initial-cluster and \
@@ -176,12 +177,14 @@ pub(in crate::server) fn shortfall(survey: &Survey<'_>, desired: &[Server]) -> O
     }
 
     let member = |server: &Server| server.member_in(&own.cluster);
-    let missing = (desired.iter()).filter(|it| member(it).is_none_or(|it| it.is_learner));
+    let missing = desired
+        .iter()
+        .filter(|server| member(server).is_none_or(|member| member.is_learner));
     let explain = |server: &Server| {
         let (reason, is_joining) = match survey.get(server) {
             None => {
-                let cause = survey.silent.iter().find(|it| it.0 == server);
-                let cause = cause.map_or("it was not asked", |it| it.1);
+                let cause = survey.silent.iter().find(|(silent, _)| *silent == server);
+                let cause = cause.map_or("it was not asked", |(_, cause)| *cause);
                 (format!("it does not respond ({cause})"), false)
             }
             Some(peer) => why_not_a_voter(peer, member(server).is_some()),

@@ -96,19 +96,30 @@ pub(in crate::server) enum Sign<'a> {
 
 /// Orders two survivors, so that the one with the newer history is greater.
 fn by_age(survey: &Survey<'_>, one: &Peer<'_>, other: &Peer<'_>) -> Ordering {
-    let generation = |it: &Peer<'_>| {
-        // A volume from another installation has members at other addresses.
-        let is_at_home = (it.server.member_in(&it.cluster)).is_some_and(|own| own.id == it.id());
-        let started = it.generation().map(|it| (it.started_ms, it.id));
-        let mut members = survey.survivors().filter(|one| one.has_generation_of(*it));
-        let has_lost = members.all(|one| one.report.is_forked);
-        (is_at_home, !has_lost, started, it.cluster.cluster_id)
-    };
-
-    match one.has_generation_of(*other) {
-        true => one.last().cmp(&other.last()),
-        false => generation(one).cmp(&generation(other)),
+    if one.has_generation_of(*other) {
+        return one.last().cmp(&other.last());
     }
+
+    // Between generations, the first of these values that differs decides.
+    let rank = |peer: &Peer<'_>| {
+        // A volume from another installation has members at other addresses.
+        let listed = peer.server.member_in(&peer.cluster);
+        let is_at_own_address = listed.is_some_and(|member| member.id == peer.id());
+        let started = peer
+            .generation()
+            .map(|generation| (generation.started_ms, generation.id));
+        let mut members = survey
+            .survivors()
+            .filter(|member| member.has_generation_of(*peer));
+        let have_all_forked = members.all(|member| member.report.is_forked);
+        (
+            is_at_own_address,
+            !have_all_forked,
+            started,
+            peer.cluster.cluster_id,
+        )
+    };
+    rank(one).cmp(&rank(other))
 }
 
 /// Returns whether the log of `keeper` lacks entries that `other` has committed.
@@ -178,12 +189,16 @@ pub(in crate::server) fn has_recent_contact(survey: &Survey<'_>) -> bool {
 
 /// Returns why survivors without a quorum must not take the others for lost.
 pub(super) fn sign_of_life<'a>(survey: &Survey<'a>) -> Option<Sign<'a>> {
-    let is_archive_written = survey.survivors().any(|it| it.report.is_archive_written);
-    match survey.listening {
-        Some((server, url)) => Some(Sign::Listening(&server.name, url)),
-        None if is_archive_written => Some(Sign::ArchiveWritten),
-        None => has_recent_contact(survey).then_some(Sign::RecentContact),
+    if let Some((server, url)) = survey.listening {
+        return Some(Sign::Listening(&server.name, url));
     }
+    if survey
+        .survivors()
+        .any(|peer| peer.report.is_archive_written)
+    {
+        return Some(Sign::ArchiveWritten);
+    }
+    has_recent_contact(survey).then_some(Sign::RecentContact)
 }
 
 /// Returns whether a recovery has raised this server's revision, and nothing has raised that of the
@@ -194,9 +209,11 @@ fn would_go_back(survey: &Survey<'_>) -> bool {
         .generation()
         .filter(|generation| !generation.ancestors.is_empty());
     let raised_ms = raised.map_or(0, |generation| generation.started_ms);
-    let is_earlier = |it: &Peer<'_>| {
-        it.cluster.cluster_id == own.cluster.cluster_id
-            && it.generation().is_some_and(|it| it.started_ms < raised_ms)
+    let is_earlier = |peer: &Peer<'_>| {
+        peer.cluster.cluster_id == own.cluster.cluster_id
+            && peer
+                .generation()
+                .is_some_and(|generation| generation.started_ms < raised_ms)
     };
 
     let earlier = survey.working().filter(is_earlier);
@@ -221,48 +238,82 @@ pub(in crate::server) fn plan<'a>(
     archived: &'a Archived,
 ) -> Result<Plan, Refusal<'a>> {
     let own = survey.own;
-    let others = || survey.others().filter(|it| it.has_state());
-    let has_rival = survey.working().any(|it| it.server != own.server);
-    let sign = sign_of_life(survey).filter(|_| !has_rival && !request.even_if_alive);
-    let is_newest = newest(survey).is_some_and(|it| it.server == own.server);
-    let has_forks = forks(survey, own).next().is_some();
-    let takes_archive = match (request.keep, sign, archived) {
-        _ if !own.has_state() => return Err(Refusal::NotNewest),
-        _ if is_in_quorum(survey) => return Err(Refusal::HasQuorum),
-        (Keep::Cluster, ..) if would_go_back(survey) => return Err(Refusal::RevisionBehind),
-        (Keep::Cluster, ..) if has_rival => return Ok(Plan::Join),
-        (Keep::Cluster, ..) => return Err(Refusal::NothingToJoin),
-        (_, Some(sign), _) => return Err(Refusal::Alive(sign)),
-        (Keep::Own, ..) => return Ok(Plan::Force(abandon(survey, others()))),
-        _ if has_rival => return Err(Refusal::HasQuorum),
-        _ if !is_newest => return Err(Refusal::NotNewest),
-        (Keep::Newest, ..) if has_forks => return Err(Refusal::SurvivorsForked),
-        (.., Archived::Unreadable(cause)) => return Err(Refusal::ArchiveUnreadable(cause)),
-        (Keep::Archive, _, Archived::Nothing) => return Err(Refusal::NoBackup),
-        (Keep::Archive, _, Archived::Found(_)) => true,
-        (Keep::Newest, _, Archived::Nothing) => false,
-        (Keep::Newest, _, Archived::Found(it)) => {
-            is_newer(it, own).ok_or(Refusal::ArchiveForked)?
+    if !own.has_state() {
+        return Err(Refusal::NotNewest);
+    }
+    if is_in_quorum(survey) {
+        return Err(Refusal::HasQuorum);
+    }
+
+    let has_rival = survey.working().any(|peer| peer.server != own.server);
+    if request.keep == Keep::Cluster {
+        if would_go_back(survey) {
+            return Err(Refusal::RevisionBehind);
         }
+        if !has_rival {
+            return Err(Refusal::NothingToJoin);
+        }
+        return Ok(Plan::Join);
+    }
+
+    if !has_rival
+        && !request.even_if_alive
+        && let Some(sign) = sign_of_life(survey)
+    {
+        return Err(Refusal::Alive(sign));
+    }
+
+    let others = survey.others().filter(|peer| peer.has_state());
+    if request.keep == Keep::Own {
+        return Ok(Plan::Force(abandon(survey, others)));
+    }
+
+    if has_rival {
+        return Err(Refusal::HasQuorum);
+    }
+    let is_newest = newest(survey).is_some_and(|peer| peer.server == own.server);
+    if !is_newest {
+        return Err(Refusal::NotNewest);
+    }
+    if request.keep == Keep::Newest && forks(survey, own).next().is_some() {
+        return Err(Refusal::SurvivorsForked);
+    }
+
+    let insists_on_archive = request.keep == Keep::Archive;
+    let takes_archive = match archived {
+        Archived::Unreadable(cause) => return Err(Refusal::ArchiveUnreadable(cause)),
+        Archived::Nothing if insists_on_archive => return Err(Refusal::NoBackup),
+        Archived::Nothing => false,
+        Archived::Found(_) if insists_on_archive => true,
+        Archived::Found(backup) => is_newer(backup, own).ok_or(Refusal::ArchiveForked)?,
     };
-    let related = others().filter(|it| it.cluster.cluster_id == own.cluster.cluster_id);
-    Ok(match takes_archive {
-        true => Plan::Restore(abandon(survey, related)),
-        false => Plan::Force(Vec::new()),
-    })
+    if !takes_archive {
+        return Ok(Plan::Force(Vec::new()));
+    }
+
+    let related = others.filter(|peer| peer.cluster.cluster_id == own.cluster.cluster_id);
+    Ok(Plan::Restore(abandon(survey, related)))
 }
 
-/// Returns `None` if neither history is known to replace the other.
+/// Returns whether the archive is newer than the member `own`, or `None` if neither history is known
+/// to replace the other.
 pub(super) fn is_newer(backup: &Backup, own: Peer<'_>) -> Option<bool> {
-    match backup.generation.zip(own.generation()) {
-        Some((archived, own)) if own.ancestors.contains(&archived) => {
-            let has_gone_on = backup.is_ahead || backup.time_ms > own.started_ms;
-            (!has_gone_on).then_some(false)
+    if let Some((archived, generation)) = backup.generation.zip(own.generation()) {
+        // The member's generation replaces an ancestor, unless that ancestor has gone on.
+        if generation.ancestors.contains(&archived) {
+            let has_gone_on = backup.is_ahead || backup.time_ms > generation.started_ms;
+            return if has_gone_on { None } else { Some(false) };
         }
-        Some((archived, own)) if archived != own.id => None,
-        _ if backup.is_behind || !backup.missing.is_empty() => (!backup.is_ahead).then_some(false),
-        _ => Some(backup.is_ahead || backup.has_later_index),
+        if archived != generation.id {
+            return None;
+        }
     }
+
+    let lacks_writes = backup.is_behind || !backup.missing.is_empty();
+    if lacks_writes {
+        return if backup.is_ahead { None } else { Some(false) };
+    }
+    Some(backup.is_ahead || backup.has_later_index)
 }
 
 /// Returns whether the archive shows that a sole voter is an old copy. Nothing is committed without
@@ -281,14 +332,14 @@ pub(in crate::server) fn is_rolled_back(own: Peer<'_>, archived: &Archived) -> b
 fn abandon<'a>(survey: &Survey<'a>, peers: impl Iterator<Item = Peer<'a>>) -> Vec<Abandoned> {
     let mut abandoned = Vec::new();
     for peer in peers {
-        let generation = peer.generation().map_or(0, |it| it.id);
-        let (members, index) = match !peer.is_out() && survey.has_quorum(peer) {
-            true => (
-                peer.cluster.members.keys().copied().collect(),
-                Abandoned::WHOLE,
-            ),
-            false => (vec![peer.id()], peer.committed().1),
+        let generation = peer.generation().map_or(0, |generation| generation.id);
+        let (members, index) = if !peer.is_out() && survey.has_quorum(peer) {
+            let members = peer.cluster.members.keys().copied().collect();
+            (members, Abandoned::WHOLE)
+        } else {
+            (vec![peer.id()], peer.committed().1)
         };
+
         for member in members {
             let new = Abandoned {
                 generation,

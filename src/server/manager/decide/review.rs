@@ -41,84 +41,141 @@ pub(in crate::server) enum Reason {
 /// entries, or the operator has given them up. Otherwise it waits.
 pub(in crate::server) fn review(survey: &Survey<'_>, is_complete: bool) -> Verdict {
     let own = survey.own;
-    let is_removed = survey
-        .others()
-        .any(|it| it.report.is_caller_removed && !it.is_out() && it.is_on_side_of(own));
     if !own.has_state() {
-        // The member's cluster may have vanished before it has sent its state. Another cluster may
-        // have added the same ID, but the member rejects its messages.
-        let is_known = |it: Peer<'_>| {
-            !it.is_out()
-                && it.cluster.cluster_id == own.cluster.cluster_id
-                && it.cluster.members.contains_key(&own.id())
-        };
-        return match is_removed || own.is_out() || is_complete && !survey.others().any(is_known) {
-            true => Verdict::SetAside(Reason::Removed),
-            false => Verdict::Run,
-        };
+        return review_without_state(survey, is_complete);
     }
-    let rivals = survey.survivors().filter(|it| !it.is_on_side_of(own));
-    let superiors = Vec::from_iter(rivals.filter(|it| outranks(survey, *it, own)));
-    if superiors.iter().any(|it| it.abandons(own)) {
+
+    let rivals = survey.survivors().filter(|peer| !peer.is_on_side_of(own));
+    let superiors = Vec::from_iter(rivals.filter(|rival| outranks(survey, *rival, own)));
+    if !superiors.is_empty() {
+        return review_outranked(own, &superiors);
+    }
+
+    review_within_side(survey)
+}
+
+/// Returns whether a member on this server's side reports that the cluster has removed it.
+fn is_reported_removed(survey: &Survey<'_>) -> bool {
+    survey.others().any(|peer| {
+        peer.report.is_caller_removed && !peer.is_out() && peer.is_on_side_of(survey.own)
+    })
+}
+
+fn review_without_state(survey: &Survey<'_>, is_complete: bool) -> Verdict {
+    let own = survey.own;
+
+    // The member's cluster may have vanished before it has sent its state. Another cluster may
+    // have added the same ID, but the member rejects its messages.
+    let knows_member = |peer: Peer<'_>| {
+        !peer.is_out()
+            && peer.cluster.cluster_id == own.cluster.cluster_id
+            && peer.cluster.members.contains_key(&own.id())
+    };
+    let has_cluster_vanished = is_complete && !survey.others().any(knows_member);
+
+    if is_reported_removed(survey) || own.is_out() || has_cluster_vanished {
+        Verdict::SetAside(Reason::Removed)
+    } else {
+        Verdict::Run
+    }
+}
+
+/// Decides about a member that must stop, because the sides of `superiors` go on.
+fn review_outranked(own: Peer<'_>, superiors: &[Peer<'_>]) -> Verdict {
+    if superiors.iter().any(|peer| peer.abandons(own)) {
         return Verdict::SetAside(Reason::Abandoned);
     }
-    if !superiors.is_empty() {
-        // An earlier generation has lower revisions, which the operator may have to raise.
-        let started = |it: Peer<'_>| it.generation().map(|it| it.started_ms);
-        let is_heir = |it: &Peer<'_>| it.can_replace(own) && started(*it) >= started(own);
-        return match superiors.iter().any(is_heir) {
-            true => Verdict::SetAside(Reason::Contained),
-            false => Verdict::Forked,
-        };
+
+    // An earlier generation has lower revisions, which the operator may have to raise.
+    let started = |peer: Peer<'_>| peer.generation().map(|generation| generation.started_ms);
+    let is_heir = |peer: &Peer<'_>| peer.can_replace(own) && started(*peer) >= started(own);
+    if superiors.iter().any(is_heir) {
+        Verdict::SetAside(Reason::Contained)
+    } else {
+        Verdict::Forked
     }
+}
+
+/// Decides about a member that no other side outranks.
+fn review_within_side(survey: &Survey<'_>) -> Verdict {
+    let own = survey.own;
     if own.cluster.was_removed(own.id()) && !own.report.is_forked {
         return Verdict::SetAside(Reason::Removed);
     }
-    let side = || survey.side_of(own).filter(|it| it.server != own.server);
-    // No entry is committed without a sole voter, so this member has been rolled back.
-    let is_overtaken = own.cluster.voters().map(|it| it.id).eq([own.id()])
-        && side().any(|it| it.committed().1 > own.last().1);
+
+    let side = || survey.side_of(own).filter(|peer| peer.server != own.server);
+    let is_removed = is_reported_removed(survey);
+    // No entry is committed without a sole voter. If another member has committed more than that
+    // voter's log holds, the voter has been rolled back.
+    let is_sole_voter = own.cluster.voters().map(|voter| voter.id).eq([own.id()]);
+    let is_overtaken = is_sole_voter && side().any(|peer| peer.committed().1 > own.last().1);
     if !(own.is_out() || is_removed || is_overtaken) {
         return Verdict::Run;
     }
-    let has_entries = |it: Peer<'_>| match it.compare(own) {
+
+    let has_entries = |peer: Peer<'_>| match peer.compare(own) {
         // Within one generation, only an old copy of a directory can cause a fork.
-        Relation::Unknown => !own.report.is_forked && it.committed().1 >= own.committed().1,
+        Relation::Unknown => !own.report.is_forked && peer.committed().1 >= own.committed().1,
         relation => relation == Relation::Contains,
     };
-    match side().any(|it| has_entries(it) && (it.report.has_leader || it.report.is_caller_removed))
-    {
-        true if is_removed => Verdict::SetAside(Reason::Removed),
-        true => Verdict::SetAside(Reason::OutdatedCopy),
-        false if own.report.is_forked => Verdict::Forked,
-        false => Verdict::Outdated,
+    let is_replaceable = side()
+        .any(|peer| has_entries(peer) && (peer.report.has_leader || peer.report.is_caller_removed));
+    if is_replaceable && is_removed {
+        Verdict::SetAside(Reason::Removed)
+    } else if is_replaceable {
+        Verdict::SetAside(Reason::OutdatedCopy)
+    } else if own.report.is_forked {
+        Verdict::Forked
+    } else {
+        Verdict::Outdated
+    }
+}
+
+/// The claim of one side against another. The first field that differs decides, so the order of the
+/// fields must be the same in all releases.
+#[derive(PartialEq, PartialOrd)]
+struct Rank {
+    may_run: bool,
+    is_chosen_by_operator: bool,
+    has_outlived_rival: bool,
+    /// This comes before descent, because a server that starts must not stop a cluster that works.
+    has_leader: bool,
+    descends_from_rival: bool,
+    has_quorum: bool,
+    voters: usize,
+    /// The start time and the ID of the generation.
+    generation: Option<(i64, u64)>,
+    committed: (u64, u64),
+    name: String,
+}
+
+impl Rank {
+    fn of(survey: &Survey<'_>, one: Peer<'_>, rival: Peer<'_>) -> Self {
+        Self {
+            may_run: !one.is_out(),
+            is_chosen_by_operator: one.abandons(rival),
+            has_outlived_rival: has_outlived(survey, one, rival),
+            has_leader: survey.has_leader(one),
+            descends_from_rival: one.succeeds(rival),
+            has_quorum: survey.has_quorum(one),
+            voters: one.cluster.voters().count(),
+            generation: one
+                .generation()
+                .map(|generation| (generation.started_ms, generation.id)),
+            committed: one.committed(),
+            name: one.server.name.clone(),
+        }
     }
 }
 
 /// Returns whether the side of `other` goes on and that of `own` stops. Both sides use this order,
 /// so one of two sides that can reach each other always stops.
 fn outranks(survey: &Survey<'_>, other: Peer<'_>, own: Peer<'_>) -> bool {
-    let rank = |one: Peer<'_>, rival: Peer<'_>| {
-        let generation = one.generation().map(|it| (it.started_ms, it.id));
-        (
-            !one.is_out(),
-            one.abandons(rival),
-            has_outlived(survey, one, rival),
-            // A server that starts must not stop a cluster that works.
-            survey.has_leader(one),
-            one.succeeds(rival),
-            survey.has_quorum(one),
-            one.cluster.voters().count(),
-            generation,
-            one.committed(),
-            one.server.name.clone(),
-        )
-    };
     let has_claim = survey.has_quorum(other)
         || other.succeeds(own)
         || other.abandons(own)
         || has_outlived(survey, other, own);
-    !other.is_out() && has_claim && rank(other, own) > rank(own, other)
+    !other.is_out() && has_claim && Rank::of(survey, other, own) > Rank::of(survey, own, other)
 }
 
 /// Returns whether the side of `old` has gone on serving although `forced` has taken it for lost.
@@ -161,8 +218,10 @@ fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
 
 /// Returns the newest entry that a server on the member's side has committed.
 pub(in crate::server) fn committed_elsewhere(survey: &Survey<'_>) -> (u64, u64) {
-    let side = survey
-        .side_of(survey.own)
-        .filter(|_| survey.own.has_state());
+    if !survey.own.has_state() {
+        return (0, 0);
+    }
+
+    let side = survey.side_of(survey.own);
     side.map(Peer::committed).max().unwrap_or_default()
 }

@@ -21,9 +21,10 @@ impl<'a> Reply<'a> {
             // A server of 0.3.0 names its URLs only while it waits to become a member.
             let waiting = described.waiting().map(|member| &member.peer_urls);
             let urls = waiting.unwrap_or(&described.report.urls);
-            match urls.is_empty() || urls.iter().any(|url| server.urls.contains(url)) {
-                true => Ok(described),
-                false => Err(format!("its name leads to the server {}", urls.join(","))),
+            if urls.is_empty() || urls.iter().any(|url| server.urls.contains(url)) {
+                Ok(described)
+            } else {
+                Err(format!("its name leads to the server {}", urls.join(",")))
             }
         });
         Self { server, outcome }
@@ -90,15 +91,13 @@ impl<'a> Peer<'a> {
     }
 
     pub(super) fn compare(self, other: Self) -> Relation {
-        match self
-            .report
-            .history
-            .as_ref()
-            .zip(other.report.history.as_ref())
-        {
-            _ if self.cluster.cluster_id != other.cluster.cluster_id => Relation::Forked,
-            Some((own, theirs)) => own.compare(theirs),
-            None => Relation::Unknown,
+        if self.cluster.cluster_id != other.cluster.cluster_id {
+            return Relation::Forked;
+        }
+
+        match (&self.report.history, &other.report.history) {
+            (Some(own), Some(theirs)) => own.compare(theirs),
+            _ => Relation::Unknown,
         }
     }
 
@@ -150,7 +149,8 @@ impl<'a> Survey<'a> {
         replies: &'a [Reply<'_>],
     ) -> Self {
         let own = Peer { server, described };
-        let (mut responding, mut silent) = (vec![own], Vec::new());
+        let mut responding = vec![own];
+        let mut silent = Vec::new();
         for Reply { server, outcome } in replies {
             match outcome {
                 Ok(described) => responding.push(Peer { server, described }),
@@ -206,16 +206,22 @@ impl<'a> Survey<'a> {
 
     /// Returns the peer and client URLs of the silent servers, if the survivors have no quorum.
     pub(in crate::server) fn missing_urls(&self) -> Vec<(&'a Server, &'a str)> {
+        let is_lost = self.survivors().next().is_some() && self.working().next().is_none();
+        if !is_lost {
+            return Vec::new();
+        }
+
         let members = self
             .survivors()
-            .flat_map(|it| it.described.cluster.members.values());
-        let is_lost = self.survivors().next().is_some() && self.working().next().is_none();
+            .flat_map(|peer| peer.described.cluster.members.values());
         let mut missing = Vec::new();
-        for &(server, _) in self.silent.iter().filter(|_| is_lost) {
-            let (own, others): (Vec<_>, Vec<_>) = members.clone().partition(|it| server.hosts(it));
+        for &(server, _) in &self.silent {
+            let (own, others): (Vec<_>, Vec<_>) =
+                members.clone().partition(|member| server.hosts(member));
             // A URL of several members, such as a load balancer's, says nothing about one of them.
-            let mut urls = BTreeSet::from_iter(own.into_iter().flat_map(|it| &it.client_urls));
-            urls.retain(|url| !others.iter().any(|it| it.client_urls.contains(url)));
+            let mut urls =
+                BTreeSet::from_iter(own.into_iter().flat_map(|member| &member.client_urls));
+            urls.retain(|url| !others.iter().any(|member| member.client_urls.contains(url)));
             missing.extend(server.urls.iter().chain(urls).map(|url| (server, &**url)));
         }
         missing
