@@ -76,6 +76,7 @@ impl backend_server::Backend for Backend {
             let message = format!("the revision can be raised by 1 to {BUMP_MAX}");
             return Err(Status::invalid_argument(message));
         }
+
         let line = serde_json::json!({"action": "bump-revision", "revisions": revisions});
         let revision = instance
             .audited(line, instance.bump_revision(revisions))

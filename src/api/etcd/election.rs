@@ -46,12 +46,14 @@ async fn campaign(
     let CampaignRequest { name, lease, value } = request;
     let lease = waiters::lease(instance, lease).await?;
     let key = waiters::key(&name, lease);
+
     let entry = TxnRequest {
         compare: vec![waiters::is_created_at(&key, 0)],
         success: waiters::ops([waiters::put(&key, value.clone(), lease)]),
         failure: waiters::ops([Op::RequestRange(waiters::get(&key))]),
     };
     let entered = instance.txn(entry).await?;
+
     let instance = &instance.long_lived();
     let own = waiters::read(&entered, 0);
     let rev = match own {
@@ -68,6 +70,7 @@ async fn campaign(
     if own.is_some_and(|own| own.value != value) {
         proclaim(instance, &leader, lease, value).await?;
     }
+
     let prefix = waiters::prefix(&leader.name);
     // Unlike etcd, check that the key still exists.
     let elected = waiters::acquire(instance, &prefix, &leader.key, rev, Error::NotElected).await;
@@ -77,6 +80,7 @@ async fn campaign(
         waiter.keep();
     }
     elected?;
+
     Ok(CampaignResponse {
         header: entered.header,
         leader: Some(leader),
@@ -115,6 +119,7 @@ async fn observe(
             .await
             .is_ok()
     };
+
     loop {
         let first = waiters::one(&prefix, SortOrder::Ascend, 0);
         let range_end = first.range_end.clone();
@@ -135,6 +140,7 @@ async fn observe(
                 (header, kv)
             }
         };
+
         let from = WatchCreateRequest {
             key: kv.key.clone(),
             start_revision: waiters::revision(header.as_ref()) + 1,
@@ -143,6 +149,7 @@ async fn observe(
         if !send(header, kv).await {
             return Ok(());
         }
+
         let mut responses = Box::pin(waiters::watch(&instance, from));
         'leader: while let Some(response) = responses.next().await {
             let response = response?;
@@ -245,6 +252,7 @@ impl election_server::Election for Election {
                 tracing::debug!(%error, "election observe stream ended with an error");
             }
         });
+
         let stopped = self.stopping.clone();
         let end = async move {
             stopped.wait().await;

@@ -38,6 +38,7 @@ async fn lock(
         waiters::key(&request.name, lease),
         waiters::prefix(&request.name),
     );
+
     let owner = || Op::RequestRange(waiters::one(&prefix, SortOrder::Ascend, 0));
     let entry = TxnRequest {
         compare: vec![waiters::is_created_at(&key, 0)],
@@ -45,6 +46,7 @@ async fn lock(
         failure: waiters::ops([Op::RequestRange(waiters::get(&key)), owner()]),
     };
     let entered = instance.txn(entry).await?;
+
     let created = match waiters::read(&entered, 0) {
         Some(own) => own.create_revision,
         None => waiters::revision(entered.header.as_ref()),

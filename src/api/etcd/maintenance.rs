@@ -77,6 +77,7 @@ fn messages(
             let hash = Bytes::copy_from_slice(hash.finish().as_ref());
             return Ok(Some(((hash, 0), None)));
         }
+
         let Part {
             bytes,
             remaining_bytes,
@@ -85,6 +86,7 @@ fn messages(
         let state = (parts, hash, remaining_bytes == 0);
         Ok::<_, Error>(Some(((bytes, remaining_bytes), Some(state))))
     });
+
     Box::pin(blobs.map(move |blob| {
         let (blob, remaining_bytes) = blob?;
         Ok(SnapshotResponse {
@@ -133,6 +135,7 @@ impl maintenance_server::Maintenance for Maintenance {
                 })??,
             _ => instance.status().await?,
         };
+
         let member_id = status.header.member_id;
         let others = |leader: &u64| *leader != member_id;
         let leader = if status.leadership.leads() {
@@ -141,14 +144,15 @@ impl maintenance_server::Maintenance for Maintenance {
             // Do not report this server as the leader if its leadership has expired unnoticed.
             status.leadership.leader.filter(others).unwrap_or(0)
         };
+
         let no_leader = (leader == 0).then(|| Error::NoLeader.to_string());
         let is_hung = instance
             .store()
             .member()
-            .is_some_and(|it| it.is_disk_hung());
-        let management = instance.store().member().and_then(|it| it.management());
-        let problem = management.and_then(|it| it.problem.lock().clone());
-        let shortfall = management.and_then(|it| it.shortfall.lock().clone());
+            .is_some_and(|raft| raft.is_disk_hung());
+        let management = instance.store().member().and_then(|raft| raft.management());
+        let problem = management.and_then(|management| management.problem.lock().clone());
+        let shortfall = management.and_then(|management| management.shortfall.lock().clone());
         let mut response = Response::new(StatusResponse {
             version: self.version.to_string(),
             storage_version: self.version.cluster_during(&status.downgrade).to_string(),
@@ -172,8 +176,9 @@ impl maintenance_server::Maintenance for Maintenance {
             downgrade_info: Some(status.downgrade),
             header: Some(status.header),
         });
+
         if request.metadata().contains_key(Summary::HEADER)
-            && let Some(mut summary) = instance.store().member().and_then(|it| it.summary())
+            && let Some(mut summary) = instance.store().member().and_then(|raft| raft.summary())
         {
             summary
                 .warnings
@@ -224,6 +229,7 @@ impl maintenance_server::Maintenance for Maintenance {
         {
             check_no_tenants(&instance).await?;
         }
+
         let version = self.version.cluster_during(&instance.downgrade().await?);
         let starting = instance.stream_snapshot(version.storage().to_string());
         let line = json!({"action": "snapshot"});
@@ -261,6 +267,7 @@ impl maintenance_server::Maintenance for Maintenance {
             Ok(DowngradeAction::Cancel) => Ok(String::new()),
             _ => downgrade_target(cluster, &version),
         };
+
         // Pass validation errors along so that the permission check comes first.
         instance.change_downgrade(action, target).await?;
         Ok(Response::new(DowngradeResponse {

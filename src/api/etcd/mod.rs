@@ -91,6 +91,7 @@ pub(crate) fn routes_with(
                 .accept_compressed(CompressionEncoding::Gzip)
         };
     }
+
     let authenticator = Authenticator::new(instance.clone());
     let watch = watch::Watch::new(authenticator.clone(), stopping.clone(), decode_bytes_max);
     Routes::new(watch)
@@ -131,6 +132,7 @@ fn termination(
         // Clients take this error as final, so it must come no earlier than in etcd.
         let cut_off = authenticator.cut_off(election_timeout);
         let limit = LEADERLESS_MAX.max(3 * election_timeout);
+
         // Use a separate task, because the returned future is polled for every response of the
         // stream.
         crate::task::spawn(async move {
@@ -143,6 +145,7 @@ fn termination(
             let _ = lost.send(());
         });
     }
+
     let stopping = stopping.clone();
     async move {
         tokio::select! {

@@ -21,9 +21,9 @@ use tonic::Status;
 const LEASE_TTL_SECONDS: i64 = 60;
 
 /// Returns the contender's lease, granting a new one if it supplied none.
-pub(crate) async fn lease(instance: &Instance, brought: i64) -> Result<i64> {
-    if brought != 0 {
-        return Ok(brought);
+pub(crate) async fn lease(instance: &Instance, supplied: i64) -> Result<i64> {
+    if supplied != 0 {
+        return Ok(supplied);
     }
     let request = LeaseGrantRequest {
         ttl: LEASE_TTL_SECONDS,
@@ -153,6 +153,7 @@ async fn wait(instance: &Instance, prefix: &Bytes, up_to: i64) -> Result<()> {
         let Some(before) = found.kvs.first() else {
             return Ok(());
         };
+
         let from = WatchCreateRequest {
             key: before.key.clone(),
             start_revision: revision(found.header.as_ref()) + 1,
@@ -186,6 +187,7 @@ pub(crate) fn watch(
     };
     let requests = stream::once(async { request }).chain(stream::pending());
     let ended = stream::once(async { Err(Error::Stopped) });
+
     let responses = instance.watch(None, requests).map(|response| {
         let response = match response.map(|response| response.into_response()) {
             Ok(Ok(response)) => response,

@@ -56,6 +56,7 @@ impl Watch {
         let (requests, broken) = until_broken(request.into_inner());
         let responses = self.authenticator.watch(credentials, account, requests);
         let responses = responses.map(|response| Ok(response?));
+
         let authenticator = self.authenticator.clone();
         let end = async move {
             tokio::select! {
@@ -96,6 +97,7 @@ where
             Ok(encoding) => encoding,
             Err(status) => return future::ready(Ok(status.into_http())),
         };
+
         let buffer = BufferSettings::new(REQUEST_BUFFER_BYTES, REQUEST_BUFFER_BYTES);
         let (decoder, bytes_max) = (ProstDecoder::new(buffer), Some(self.decode_bytes_max));
         let request =
@@ -129,6 +131,7 @@ fn until_broken<T: Send + 'static>(
             }
         }
     });
+
     let status = async move {
         match status.await {
             Ok(status) => status,

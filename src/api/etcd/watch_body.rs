@@ -78,6 +78,7 @@ impl WatchBody {
                 }
             }
         }
+
         let own_bytes = mark.len() + own.encoded_len();
         chunk.reserve(INITIAL_BYTES.max(PREFIX_BYTES + own_bytes));
         if let Some(rest_bytes) = rest_bytes {
@@ -88,6 +89,7 @@ impl WatchBody {
             chunk.put_u8(0);
             chunk.put_u32(bytes as u32);
         }
+
         chunk.put_slice(&mark);
         own.encode_raw(chunk);
         match shared.len() < SHARED_BYTES_MIN {
@@ -109,6 +111,7 @@ impl Body for WatchBody {
         if let Some(shared) = self.shared.take() {
             return Poll::Ready(Some(Ok(Frame::data(shared))));
         }
+
         let mut chunk = BytesMut::new();
         while chunk.len() < CHUNK_BYTES
             && self.shared.is_none()
@@ -120,6 +123,7 @@ impl Body for WatchBody {
                 self.state = State::Ending(status);
             }
         }
+
         let frame = match &self.state {
             _ if !chunk.is_empty() => Frame::data(chunk.freeze()),
             State::Open(_) => return Poll::Pending,

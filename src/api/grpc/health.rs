@@ -62,6 +62,7 @@ impl health_server::Health for Health {
             SERVER => ServingStatus::Serving,
             _ => ServingStatus::ServiceUnknown,
         };
+
         let stopping = self.stopping.clone();
         let end = stream::once(async move {
             stopping.wait().await;

@@ -36,6 +36,7 @@ impl<T> Reply<T> {
             memory.admit_response(bytes)?;
             return Ok(Self::Whole(response));
         }
+
         let mut body = PairsBody::new(response)?;
         match reserved {
             Some(reserved) => body.hold(reserved),
@@ -62,7 +63,8 @@ impl<T> Reply<T> {
             // A user of the library may serve the service without the router.
             Self::Pairs(body) if unfolds.is_none() => {
                 let message = body.into_message();
-                *response.get_mut() = message.map_err(|it| Status::internal(it.to_string()))?;
+                *response.get_mut() =
+                    message.map_err(|error| Status::internal(error.to_string()))?;
             }
             Self::Pairs(body) => drop(response.extensions_mut().insert(*body)),
         }

@@ -135,6 +135,7 @@ where
             }
             Err(status) => Err(status),
         };
+
         match result {
             Ok(reply) => {
                 if let Some(call) = &mut call {
@@ -217,6 +218,7 @@ pub(crate) fn encode(message: &impl Message) -> Result<UnaryBody, Status> {
         };
         return Err(error.into());
     }
+
     let mut bytes = BytesMut::with_capacity(PREFIX_BYTES + length);
     bytes.put_u8(0);
     bytes.put_u32(length as u32);
@@ -245,6 +247,7 @@ where
         let Some(chunk) = frame.into_data().ok().filter(|_| !is_read) else {
             continue;
         };
+
         if first.is_empty() {
             announced = announced_bytes(&chunk, bytes_max)?;
             first = chunk;
@@ -257,6 +260,7 @@ where
         announced = announced_bytes(&all, bytes_max)?;
         all.reserve(announced.unwrap_or_default().saturating_sub(all.len()));
     }
+
     let mut bytes = if all.is_empty() { first } else { all.freeze() };
     if bytes.is_empty() {
         return Err(Status::internal("Missing request message."));

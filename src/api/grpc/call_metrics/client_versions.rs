@@ -31,9 +31,10 @@ impl Versions {
         if version == UNKNOWN || version.len() > VERSION_BYTES_MAX {
             return &self.unknown;
         }
+
         // A new version claims the first free slot.
-        let place = || (Box::from(version), Counts::default());
-        let mut known = self.known.iter().map(|known| known.get_or_init(place));
+        let new_slot = || (Box::from(version), Counts::default());
+        let mut known = self.known.iter().map(|known| known.get_or_init(new_slot));
         let found = known.find(|(known, _)| **known == *version);
         found.map_or(&self.unknown, |(_, counts)| counts)
     }

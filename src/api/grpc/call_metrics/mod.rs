@@ -182,6 +182,7 @@ impl Calls {
     pub fn begin(self: &Arc<Self>, path: &str, client: Option<SocketAddr>) -> Option<Call> {
         let is_asked = |(_, method): &(usize, &Method)| method.path == path;
         let (index, method) = METHODS.iter().enumerate().find(is_asked)?;
+
         let call = Call {
             method,
             index,
@@ -203,7 +204,7 @@ impl Calls {
         origin: Option<&Arc<Origin>>,
         request: &Request<B>,
     ) -> Option<Call> {
-        let mut call = self.begin(request.uri().path(), origin.and_then(|it| it.peer))?;
+        let mut call = self.begin(request.uri().path(), origin.and_then(|origin| origin.peer))?;
         let origin = origin.filter(|_| !call.method.is_internal());
         call.sender = origin.map(|origin| Sender::new(origin, request.headers()));
         Some(call)
@@ -236,13 +237,13 @@ impl Calls {
             let sum = |number: fn(&CounterStripe) -> &AtomicU64| {
                 lines
                     .iter()
-                    .map(|it| number(it).load(Ordering::Relaxed))
+                    .map(|line| number(line).load(Ordering::Relaxed))
                     .sum()
             };
             (
                 method,
-                sum(|it| &it.received_messages),
-                sum(|it| &it.sent_messages),
+                sum(|line| &line.received_messages),
+                sum(|line| &line.sent_messages),
             )
         })
     }
@@ -349,11 +350,13 @@ impl Call {
         if std::mem::replace(&mut self.is_ended, true) {
             return;
         }
+
         let now = Instant::now();
         let time = now.duration_since(self.began);
         let line = self.line();
         line.handled[code as usize].fetch_add(1, Ordering::Relaxed);
         line.times.note_time(time);
+
         let is_unary = self.method.kind == UNARY;
         if let Some(sender) = &self.sender {
             let nanoseconds = if is_unary { time.as_nanos() as u64 } else { 0 };
@@ -362,6 +365,7 @@ impl Call {
                 usage.nanoseconds.fetch_add(nanoseconds, Ordering::Relaxed);
             });
         }
+
         if is_unary {
             self.calls.slow.check(self, code, now);
         }
@@ -494,7 +498,7 @@ impl http_body::Body for CountedResponseBody {
                 Some(Ok(frame)) => match frame.trailers_ref().and_then(code) {
                     Some(code) => call.end(code),
                     None => {
-                        let data = frame.data_ref().map_or(&[][..], |it| it);
+                        let data = frame.data_ref().map_or(&[][..], |data| data);
                         call.sent(data.len() as u64, this.messages.count(data));
                     }
                 },

@@ -20,7 +20,7 @@ pub(super) fn find<'a>(method: &str, request: &'a [u8]) -> Option<(&'a [u8], Opt
         "Txn" => match field(request, COMPARE) {
             Some(compare) => Some((field(compare, COMPARE_KEY)?, None)),
             None => {
-                let op = BRANCHES.iter().find_map(|it| field(request, *it))?;
+                let op = BRANCHES.iter().find_map(|branch| field(request, *branch))?;
                 let of_method = |(number, method): &(u32, &str)| find(method, field(op, *number)?);
                 OPS.iter().find_map(of_method)
             }

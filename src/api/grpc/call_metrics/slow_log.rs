@@ -46,8 +46,9 @@ impl SlowCallLog {
         let Some(suppressed) = (time > self.after).then(|| self.admit(now)).flatten() else {
             return;
         };
+
         let request = call.request.start();
-        let keys = request.and_then(|it| request_key::find(call.method.name, it));
+        let keys = request.and_then(|start| request_key::find(call.method.name, start));
         let user = call.sender.as_ref().and_then(|sender| sender.user());
         // The message is etcd's.
         tracing::warn!(
