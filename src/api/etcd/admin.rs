@@ -71,7 +71,8 @@ impl backend_server::Backend for Backend {
         &self,
         request: Request<BumpRevisionRequest>,
     ) -> Result<Response<BumpRevisionResponse>, Status> {
-        let (instance, revisions) = (self.0.open(&request).await?, request.get_ref().revisions);
+        let instance = self.0.open(&request).await?;
+        let revisions = request.get_ref().revisions;
         if !(1..=BUMP_MAX).contains(&revisions) {
             let message = format!("the revision can be raised by 1 to {BUMP_MAX}");
             return Err(Status::invalid_argument(message));
@@ -96,7 +97,8 @@ impl backend_server::Backend for Backend {
         &self,
         request: Request<EnableCompressionRequest>,
     ) -> Result<Response<EnableCompressionResponse>, Status> {
-        let (instance, dry_run) = (self.0.open(&request).await?, request.get_ref().dry_run);
+        let instance = self.0.open(&request).await?;
+        let dry_run = request.get_ref().dry_run;
         let line = serde_json::json!({"action": "enable-compression", "dry_run": dry_run});
         let enabling = instance.enable_compression(dry_run);
         let was_enabled = instance.audited(line, enabling).await?;

@@ -99,10 +99,10 @@ async fn proclaim(
         failure: Vec::new(),
     };
     let response = instance.txn(request).await?;
-    match response.succeeded {
-        true => Ok(response.header),
-        false => Err(Error::NotElected),
+    if !response.succeeded {
+        return Err(Error::NotElected);
     }
+    Ok(response.header)
 }
 
 /// Sends each leader and its proclaimed values until the receiver is dropped.

@@ -34,10 +34,8 @@ async fn lock(
     request: LockRequest,
 ) -> Result<LockResponse> {
     let lease = waiters::lease(instance, request.lease).await?;
-    let (key, prefix) = (
-        waiters::key(&request.name, lease),
-        waiters::prefix(&request.name),
-    );
+    let key = waiters::key(&request.name, lease);
+    let prefix = waiters::prefix(&request.name);
 
     let owner = || Op::RequestRange(waiters::one(&prefix, SortOrder::Ascend, 0));
     let entry = TxnRequest {

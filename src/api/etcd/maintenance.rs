@@ -153,6 +153,22 @@ impl maintenance_server::Maintenance for Maintenance {
         let management = instance.store().member().and_then(|raft| raft.management());
         let problem = management.and_then(|management| management.problem.lock().clone());
         let shortfall = management.and_then(|management| management.shortfall.lock().clone());
+
+        let lacks_vote_or_leader = leader == 0 || status.progress.is_learner;
+        let mut errors = Vec::from_iter(no_leader);
+        if lacks_vote_or_leader {
+            errors.extend(problem);
+        }
+        if !instance.is_tenant() {
+            errors.extend(shortfall);
+        }
+        errors.extend(status.alarms.iter().map(alarm_text));
+        errors.extend(instance.store().corruption());
+        if is_hung {
+            errors.push("this member has a stalled disk".to_owned());
+        }
+        errors.extend(instance.standby_quota_error(&status));
+
         let mut response = Response::new(StatusResponse {
             version: self.version.to_string(),
             storage_version: self.version.cluster_during(&status.downgrade).to_string(),
@@ -163,15 +179,7 @@ impl maintenance_server::Maintenance for Maintenance {
             raft_index: status.progress.committed,
             raft_applied_index: status.progress.applied,
             raft_term: status.header.raft_term,
-            errors: no_leader
-                .into_iter()
-                .chain(problem.filter(|_| leader == 0 || status.progress.is_learner))
-                .chain(shortfall.filter(|_| !instance.is_tenant()))
-                .chain(status.alarms.iter().map(alarm_text))
-                .chain(instance.store().corruption())
-                .chain(is_hung.then(|| "this member has a stalled disk".to_owned()))
-                .chain(instance.standby_quota_error(&status))
-                .collect(),
+            errors,
             is_learner: status.progress.is_learner,
             downgrade_info: Some(status.downgrade),
             header: Some(status.header),
@@ -183,7 +191,9 @@ impl maintenance_server::Maintenance for Maintenance {
             summary
                 .warnings
                 .extend(clock_warning(instance.state().revision, now_ms()));
-            summary.warnings.retain(|_| !instance.is_tenant());
+            if instance.is_tenant() {
+                summary.warnings.clear();
+            }
             let header = MetadataValue::from_bytes(&summary.encode_to_vec());
             response.metadata_mut().insert_bin(Summary::HEADER, header);
         }
@@ -225,8 +235,8 @@ impl maintenance_server::Maintenance for Maintenance {
             .open_even_without_leader(&request)
             .await?;
         let origin = request.extensions().get::<Arc<Origin>>();
-        if self.authenticator.is_for_operators() && origin.is_some_and(|it| it.selected().is_none())
-        {
+        let has_selected_none = origin.is_some_and(|origin| origin.selected().is_none());
+        if self.authenticator.is_for_operators() && has_selected_none {
             check_no_tenants(&instance).await?;
         }
 
@@ -280,24 +290,18 @@ impl maintenance_server::Maintenance for Maintenance {
 /// Refuses a snapshot of the operators' instance if all keys are in tenants, and warns if some are.
 async fn check_no_tenants(own: &Instance) -> Result<(), Status> {
     const FIX: &str = "use `kvtool snapshot save --all-tenants`";
-    match own
-        .store()
-        .known_instances()
-        .await
-        .map_err(Error::from)?
-        .len()
-    {
-        0 | 1 => {}
-        _ if own.state().revision > 1 => {
-            tracing::warn!("the snapshot leaves out the tenants: {FIX}");
-        }
-        _ => {
-            return Err(Status::failed_precondition(format!(
-                "kvtool: the server's own instance is empty, and the snapshot would leave out the \
-                 tenants: {FIX}"
-            )));
-        }
+    let instances = own.store().known_instances().await.map_err(Error::from)?;
+    if instances.len() <= 1 {
+        return Ok(());
     }
+
+    if own.state().revision <= 1 {
+        return Err(Status::failed_precondition(format!(
+            "kvtool: the server's own instance is empty, and the snapshot would leave out the \
+             tenants: {FIX}"
+        )));
+    }
+    tracing::warn!("the snapshot leaves out the tenants: {FIX}");
     Ok(())
 }
 

@@ -139,10 +139,10 @@ pub(crate) async fn acquire(
 ) -> Result<RangeResponse> {
     wait(instance, prefix, created - 1).await?;
     let own = instance.range(get(key)).await?;
-    match own.kvs.iter().any(|kv| kv.create_revision == created) {
-        true => Ok(own),
-        false => Err(gone),
+    if !own.kvs.iter().any(|kv| kv.create_revision == created) {
+        return Err(gone);
     }
+    Ok(own)
 }
 
 /// Waits until all keys under `prefix` that were created at or before `up_to` are deleted.
@@ -196,12 +196,14 @@ pub(crate) fn watch(
             // this process did the encoding.
             _ => return Err(Error::Stopped),
         };
-        match (response.canceled, response.compact_revision) {
-            (false, _) => Ok(response),
+        if !response.canceled {
+            return Ok(response);
+        }
+        match response.compact_revision {
             // These watchers can only be rejected for lack of capacity.
-            (true, 0) if response.created => Err(Error::TooManyRequests),
-            (true, 0) => Err(Error::Stopped),
-            (true, _) => Err(Error::Compacted),
+            0 if response.created => Err(Error::TooManyRequests),
+            0 => Err(Error::Stopped),
+            _ => Err(Error::Compacted),
         }
     });
     responses.chain(ended)

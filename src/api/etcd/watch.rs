@@ -99,7 +99,8 @@ where
         };
 
         let buffer = BufferSettings::new(REQUEST_BUFFER_BYTES, REQUEST_BUFFER_BYTES);
-        let (decoder, bytes_max) = (ProstDecoder::new(buffer), Some(self.decode_bytes_max));
+        let decoder = ProstDecoder::new(buffer);
+        let bytes_max = Some(self.decode_bytes_max);
         let request =
             request.map(|body| Streaming::new_request(decoder, body, encoding, bytes_max));
         let is_split = request.extensions().get::<SplitMessages>().is_some();

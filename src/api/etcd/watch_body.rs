@@ -44,31 +44,37 @@ enum State {
 
 impl WatchBody {
     pub(super) fn new(pieces: BoxStream<WatchPiece>, is_split: bool) -> Self {
-        let (state, shared) = (State::Open(pieces), None);
         Self {
-            state,
-            shared,
+            state: State::Open(pieces),
+            shared: None,
             is_split,
         }
     }
 
     /// Appends a piece to `chunk`, or leaves `chunk` unchanged and fails.
     fn append(&mut self, piece: WatchPiece, chunk: &mut BytesMut) -> Result<(), Error> {
-        let (mut own, mut shared, mut mark) = (WatchResponse::default(), Bytes::new(), Vec::new());
+        let mut own = WatchResponse::default();
+        let mut shared = Bytes::new();
+        let mut mark = Vec::new();
         // The rest of the message, or `None` if the piece continues a message.
         let mut rest_bytes = Some(0);
         match piece {
             WatchPiece::Whole(WatchOutput::Own(response)) => own = response,
             // Protobuf fields may appear in any order.
             WatchPiece::Whole(WatchOutput::Shared { watch_id, response }) => {
-                (own.watch_id, rest_bytes, shared) = (watch_id, Some(response.len()), response);
+                own.watch_id = watch_id;
+                rest_bytes = Some(response.len());
+                shared = response;
             }
             WatchPiece::Head(head, bytes) if self.is_split => {
                 own = head;
                 mark.push(SplitMessages::HEAD);
                 mark.put_u64(bytes as u64);
             }
-            WatchPiece::Head(head, bytes) => (own, rest_bytes) = (head, Some(bytes)),
+            WatchPiece::Head(head, bytes) => {
+                own = head;
+                rest_bytes = Some(bytes);
+            }
             WatchPiece::Events { events, is_last } => {
                 own.events = events;
                 match (self.is_split, is_last) {
@@ -82,8 +88,9 @@ impl WatchBody {
         let own_bytes = mark.len() + own.encoded_len();
         chunk.reserve(INITIAL_BYTES.max(PREFIX_BYTES + own_bytes));
         if let Some(rest_bytes) = rest_bytes {
-            let (bytes, max) = (own_bytes + rest_bytes, RESPONSE_BYTES_MAX);
-            if bytes > max {
+            let bytes = own_bytes + rest_bytes;
+            if bytes > RESPONSE_BYTES_MAX {
+                let max = RESPONSE_BYTES_MAX;
                 return Err(Error::AnswerTooLarge { bytes, max });
             }
             chunk.put_u8(0);
@@ -92,9 +99,10 @@ impl WatchBody {
 
         chunk.put_slice(&mark);
         own.encode_raw(chunk);
-        match shared.len() < SHARED_BYTES_MIN {
-            true => chunk.put_slice(&shared),
-            false => self.shared = Some(shared),
+        if shared.len() < SHARED_BYTES_MIN {
+            chunk.put_slice(&shared);
+        } else {
+            self.shared = Some(shared);
         }
         Ok(())
     }

@@ -244,7 +244,10 @@ where
         let read_bytes = first.len().max(all.len());
         // Data after the first message is ignored.
         let is_read = announced.is_some_and(|announced| announced <= read_bytes);
-        let Some(chunk) = frame.into_data().ok().filter(|_| !is_read) else {
+        if is_read {
+            continue;
+        }
+        let Ok(chunk) = frame.into_data() else {
             continue;
         };
 

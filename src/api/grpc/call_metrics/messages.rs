@@ -17,7 +17,8 @@ impl MessageCounter {
     pub(super) fn count(&mut self, mut data: &[u8]) -> u64 {
         let mut messages = 0;
         while let Some([byte, rest @ ..]) = data.get(self.left_bytes..) {
-            (data, self.left_bytes) = (rest, 0);
+            data = rest;
+            self.left_bytes = 0;
             self.length = self.length << 8 | u32::from(*byte);
             self.prefix_bytes = (self.prefix_bytes + 1) % PREFIX_BYTES;
             if self.prefix_bytes == 0 {

@@ -93,9 +93,10 @@ impl Method {
     /// Returns the `grpc_type` label of the method's durations. etcd's alert on slow requests takes
     /// every `unary` method but `Defragment` for a quick one.
     pub(crate) fn duration_kind(&self) -> &'static str {
-        match LONG_RUNNING.contains(&self.name) {
-            true => "long_unary",
-            false => self.kind,
+        if LONG_RUNNING.contains(&self.name) {
+            "long_unary"
+        } else {
+            self.kind
         }
     }
 }
@@ -205,8 +206,11 @@ impl Calls {
         request: &Request<B>,
     ) -> Option<Call> {
         let mut call = self.begin(request.uri().path(), origin.and_then(|origin| origin.peer))?;
-        let origin = origin.filter(|_| !call.method.is_internal());
-        call.sender = origin.map(|origin| Sender::new(origin, request.headers()));
+        if let Some(origin) = origin
+            && !call.method.is_internal()
+        {
+            call.sender = Some(Sender::new(origin, request.headers()));
+        }
         Some(call)
     }
 

@@ -43,7 +43,10 @@ impl SlowCallLog {
     /// Logs a unary call that has ended at `now`, if it was slow.
     pub(super) fn check(&self, call: &Call, code: Code, now: Instant) {
         let time = now.duration_since(call.began);
-        let Some(suppressed) = (time > self.after).then(|| self.admit(now)).flatten() else {
+        if time <= self.after {
+            return;
+        }
+        let Some(suppressed) = self.admit(now) else {
             return;
         };
 
@@ -70,7 +73,8 @@ impl SlowCallLog {
     fn admit(&self, now: Instant) -> Option<u64> {
         let mut window = self.window.lock();
         if now.duration_since(window.since) >= SECOND {
-            (window.since, window.calls) = (now, 0);
+            window.since = now;
+            window.calls = 0;
         }
         if window.calls == LOGS_PER_SECOND {
             window.suppressed += 1;
