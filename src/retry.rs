@@ -149,7 +149,7 @@ pub(crate) fn timed_out(status: &Status) -> bool {
     let mut cause = status.source();
     while let Some(error) = cause {
         let http2 = error.downcast_ref::<h2::Error>();
-        let is_cancelled = http2.is_some_and(|it| it.reason() == Some(h2::Reason::CANCEL));
+        let is_cancelled = http2.is_some_and(|error| error.reason() == Some(h2::Reason::CANCEL));
         if error.is::<TimeoutExpired>() || is_cancelled {
             return true;
         }

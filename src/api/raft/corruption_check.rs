@@ -48,10 +48,12 @@ impl PeerHashClient {
             from: self.id,
             to: member.id,
         };
+
         for url in &member.peer_urls {
             let Ok(channel) = self.dialer.open(url).await else {
                 continue;
             };
+
             let mut request = Request::new(HashRequest { revision });
             route.write(request.metadata_mut());
             request.set_timeout(self.timeout);

@@ -30,7 +30,7 @@ impl Drop for OpenStream {
     fn drop(&mut self) {
         let Self(IncomingStreams(senders), from) = self;
         senders.send_modify(|senders| {
-            if let Some(index) = senders.iter().position(|it| it == from) {
+            if let Some(index) = senders.iter().position(|sender| sender == from) {
                 senders.swap_remove(index);
             }
         });
@@ -54,7 +54,7 @@ impl Connections {
     }
 }
 
-/// Reports each leader whose connections have closed and who refuses new ones.
+/// Reports each leader whose connections have closed and that refuses new ones.
 pub(super) async fn report_dead_leaders(
     raft: Raft,
     network: Weak<Network>,
@@ -68,14 +68,18 @@ pub(super) async fn report_dead_leaders(
         else {
             continue;
         };
+
         let (closed, members) = (Instant::now(), raft.members().borrow().members.clone());
-        let voters = || members.values().filter(|it| !it.is_learner);
-        let urls = members.get(&leader).map_or(&[][..], |it| &it.peer_urls);
+        let voters = || members.values().filter(|member| !member.is_learner);
+        let urls = members
+            .get(&leader)
+            .map_or(&[][..], |member| &member.peer_urls);
         let mut report = LeaderDown {
             leader,
             term: leadership.term,
             repeats: 0,
         };
+
         for _ in 0..CHECKS_MAX {
             tokio::time::sleep(PAUSE).await;
             let refusals = join_all(urls.iter().map(|url| network.dialer.is_refused(url))).await;
@@ -84,10 +88,11 @@ pub(super) async fn report_dead_leaders(
                 has_leader: senders.borrow().contains(&leader)
                     || !network.connected_for(leader).is_zero(),
                 steady: voters()
-                    .filter(|it| network.connected_for(it.id) > since)
+                    .filter(|voter| network.connected_for(voter.id) > since)
                     .count(),
                 voters: voters().count(),
             };
+
             if urls.is_empty()
                 || refusals.contains(&false)
                 || raft.leadership().borrow().term != report.term

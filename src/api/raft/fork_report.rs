@@ -21,7 +21,11 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub(crate) async fn report_fork(raft: &Raft, dialer: &Dialer) {
     let cluster = raft.members().borrow().clone();
     loop {
-        for member in cluster.members.values().filter(|it| it.id != raft.id()) {
+        for member in cluster
+            .members
+            .values()
+            .filter(|member| member.id != raft.id())
+        {
             let route = Route {
                 cluster_id: cluster.cluster_id,
                 from: raft.id(),
@@ -47,6 +51,7 @@ async fn report_to(dialer: &Dialer, route: Route, url: &str) -> Result<(), Strin
     route.write(request.metadata_mut());
     let yes = MetadataValue::from_static("yes");
     request.metadata_mut().insert(FORKED, yes);
+
     let response = client.carry(request).await;
     let response = response.map_err(|status| failure(&status))?;
     match response.metadata().contains_key(peer_version::HEADER) {

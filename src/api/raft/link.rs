@@ -29,7 +29,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// Interval between round-trip time probes.
 const ROUND_TRIP_INTERVAL: Duration = Duration::from_secs(2);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
-/// If a link has sent this much since the last probe, the next measures its queue and not its length.
+/// If a link has sent this much since the last probe, the next probe measures the wait behind that
+/// data and not the distance to the peer.
 const BUSY_BYTES: u64 = 1 << 20;
 /// How long a peer's disk space report stays valid. This outlasts a restart, so a peer that is
 /// silent for longer may be gone permanently.
@@ -88,6 +89,7 @@ impl Link {
             disk: Mutex::new((Instant::now(), false)),
             version: Mutex::default(),
         });
+
         let calling = LinkTask {
             caller,
             urls: known_urls,
@@ -208,6 +210,7 @@ impl LinkTask {
                 );
                 connected = self.send_back(&offer, &mut offers).await;
             }
+
             let reason = match connected {
                 Ok(streams) => {
                     // This is etcd's log message, which scripts wait for.
@@ -224,6 +227,7 @@ impl LinkTask {
                 }
                 Err(reason) => reason,
             };
+
             self.load.set_open(false);
             self.queues.clear(&self.load.exchange);
             if reason != logged && reason.contains(OTHER_CLUSTER) {
@@ -238,6 +242,7 @@ impl LinkTask {
                 tracing::warn!(member, reason, "peer is unreachable; retrying");
                 logged = reason;
             }
+
             tokio::select! {
                 () = sleep(pause) => {}
                 _ = offers.changed() => {}
@@ -258,6 +263,7 @@ impl LinkTask {
         // attempts fail merely because the member is not running yet.
         let earlier = offers.borrow_and_update().clone().filter(Offer::is_open);
         let urls = self.urls.borrow_and_update().clone();
+
         // A name can take much longer to resolve than an offer should go unused.
         let mut waiting = self.offer.subscribe();
         let overdue = async {
@@ -278,12 +284,14 @@ impl LinkTask {
     async fn send(&mut self, streams: Streams) -> String {
         *self.load.version.lock() = Some(streams.version);
         self.load.set_open(true);
+
         let channel = streams.channel.clone();
         let mut sending = pin!(streams.send(&mut self.queues, &self.load.exchange));
         let (route, exchange) = (self.caller.route, &self.load.exchange);
         let mut pulling = pin!(pull::receive(channel.clone(), route, &self.inbox, exchange));
         let mut probes = tokio::time::interval(ROUND_TRIP_INTERVAL);
         let mut sent = exchange.sent_bytes.get();
+
         loop {
             tokio::select! {
                 reason = &mut sending => return reason,
@@ -312,6 +320,7 @@ impl LinkTask {
     ) -> Result<Streams, String> {
         *self.load.version.lock() = Some(offer.version);
         self.load.set_open(true);
+
         let connecting = async {
             loop {
                 sleep(PAUSE_MAX).await;

@@ -56,6 +56,7 @@ impl PeerPort {
         let inbox = Arc::new(raft.clone());
         network.inbox.get_or_init(|| Arc::downgrade(&inbox));
         let streams = IncomingStreams::default();
+
         let routes =
             service::routes(raft, &receiver, network, &traffic, &streams).into_axum_router();
         let routes = routes.merge(forward::routes(&receiver, &stopping));
@@ -63,11 +64,13 @@ impl PeerPort {
         let routes = Routes::from(routes.reset_fallback().fallback(probes::not_found));
         let connections = connections(listeners, LIMITS.max_connections);
         let serving = Transport::new(&LIMITS).serve(routes.prepare(), connections, pending());
+
         let lagging = use_peers_while_lagging(raft.clone(), network.dialer.clone());
         let reporting = report_dead_leaders(raft.clone(), Arc::downgrade(network), streams);
         let serving = crate::task::spawn(async {
             tokio::join!(serving, lagging, reporting);
         });
+
         Self {
             receiver,
             traffic,

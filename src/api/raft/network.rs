@@ -64,6 +64,7 @@ impl Network {
                 false => &known,
             };
             self.connect(id, cluster, &members);
+
             tokio::select! {
                 changed = members.changed() => if changed.is_err() {
                     return false;
@@ -98,6 +99,7 @@ impl Network {
         let members = cluster.members.values();
         let known = members.map(|member| (member.id, member.peer_urls.clone()));
         let mut others: HashMap<_, _> = known.collect();
+
         let mut introduced = self.introduced.lock();
         introduced.retain(|id, urls| !cluster.was_removed(*id) && others.get(id) != Some(&*urls));
         for (id, urls) in &*introduced {
@@ -110,6 +112,7 @@ impl Network {
     fn connect(&self, id: u64, cluster: &Members, members: &watch::Receiver<Members>) {
         let others = self.others(id, cluster);
         let mut links = self.links.lock();
+
         let gone = links.extract_if(|id, _| !others.contains_key(id));
         let gone: Vec<_> = gone.collect();
         for (id, _) in &gone {
@@ -122,6 +125,7 @@ impl Network {
                 drop(gone);
             });
         }
+
         for (to, urls) in others {
             let route = Route {
                 cluster_id: cluster.cluster_id,

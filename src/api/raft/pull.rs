@@ -90,6 +90,7 @@ async fn receive_once(
             .await
             .map_err(Status::failed_precondition)?;
     }
+
     let back = Route {
         from: route.to,
         to: route.from,

@@ -121,9 +121,16 @@ impl Described {
     pub(crate) fn of_member(facts: Facts, path: &Path) -> Self {
         let own = facts.members.members.get(&facts.id);
         let report = Report {
-            urls: own.map(|it| it.peer_urls.clone()).unwrap_or_default(),
+            urls: own
+                .map(|member| member.peer_urls.clone())
+                .unwrap_or_default(),
             id: facts.id,
-            applied: Some(facts.history.as_ref().map_or(0, |it| it.committed)),
+            applied: Some(
+                facts
+                    .history
+                    .as_ref()
+                    .map_or(0, |history| history.committed),
+            ),
             history: facts.history,
             last_term: facts.last.0,
             last_index: facts.last.1,
@@ -157,10 +164,11 @@ impl Described {
         if let Some(id) = caller.and_then(|id| format!("{id:x}").parse().ok()) {
             request.metadata_mut().insert(FROM, id);
         }
+
         let response = client.describe(request).await;
         let response = response.map_err(|status| failure(&status))?;
         let report = response.metadata().get_bin(REPORT);
-        let report = report.and_then(|it| Report::decode(it.to_bytes().ok()?).ok());
+        let report = report.and_then(|header| Report::decode(header.to_bytes().ok()?).ok());
         Ok(Self {
             report: report.unwrap_or_default(),
             cluster: wire::membership(response.into_inner()),
@@ -178,7 +186,7 @@ impl Described {
 
     /// Returns the member ID with which the server asks the others.
     pub(crate) fn caller_id(&self) -> u64 {
-        self.waiting().map_or(self.report.id, |it| it.id)
+        self.waiting().map_or(self.report.id, |member| member.id)
     }
 
     /// Returns the member that the server wants to become, if it belongs to no cluster.

@@ -74,6 +74,7 @@ impl Service {
             from,
             to,
         } = route;
+
         let refusal = if cluster_id != members.cluster_id {
             let own = members.cluster_id;
             format!("{OTHER_CLUSTER} {own:x}, and {cluster_id:x} was meant")
@@ -87,6 +88,7 @@ impl Service {
         } else {
             return Ok(route);
         };
+
         tracing::warn!(
             from = format!("{from:x}"),
             "rejected peer request: {refusal}"
@@ -126,12 +128,14 @@ impl raft_server::Raft for Service {
             self.raise_alarm(route.from).await?;
             return Ok(with_version(Box::pin(stream::empty())));
         }
+
         if request.metadata().get(STARTED).is_some() {
             // Check this before the first message, since a member that has lost its vote record
             // must not vote.
             let remembered = self.raft.handle_started_before().await;
             remembered.map_err(Status::failed_precondition)?;
         }
+
         if let Some(network) = self.network.upgrade()
             && let Some(urls) = request.metadata().get(PEER_URLS)
             && let Ok(urls) = urls.to_str()
@@ -140,6 +144,7 @@ impl raft_server::Raft for Service {
             let urls = urls.split(',').map(str::to_owned).collect();
             network.introduce(route.from, urls);
         }
+
         let (raft, exchange) = (self.raft.clone(), self.traffic.with(route.from));
         let gone = gone(raft.members(), route.from);
         let open = self.streams.open(route.from);
@@ -214,6 +219,7 @@ impl pull_server::Pull for Service {
         if let Some(network) = self.network.upgrade() {
             network.offer(route.from, offer);
         }
+
         let frames: Self::PullStream = Box::pin(ReceiverStream::new(frames).map(Ok));
         let mut response = Response::new(frames);
         let members = self.raft.members();

@@ -94,6 +94,7 @@ impl Caller {
             &self.members.borrow(),
             self.route.to,
         );
+
         match tokio::time::timeout(self.dialer.timeout(), client.carry(request)).await {
             Ok(Ok(end)) => {
                 let version = peer_version::check(end.metadata().as_ref())?;

@@ -58,14 +58,16 @@ pub(in crate::api::raft) async fn use_peers_while_lagging(raft: Raft, dialer: Di
 async fn use_peers(raft: &Raft, dialer: &Dialer) {
     let leader = raft.leadership().borrow().leader;
     let mut voters = Vec::from_iter(raft.members().borrow().voters().cloned());
-    voters.retain(|it| it.id != raft.id());
-    voters.sort_by_key(|it| Some(it.id) != leader);
+    voters.retain(|voter| voter.id != raft.id());
+    voters.sort_by_key(|voter| Some(voter.id) != leader);
+
     for voter in voters {
         for url in &voter.peer_urls {
             let connecting = Peer::connect(raft, dialer, voter.id, url);
             let Ok(Some((peer, reports))) = timeout(SILENCE_MAX, connecting).await else {
                 continue;
             };
+
             let member = &voter.name;
             tracing::info!(
                 member,
@@ -91,6 +93,7 @@ async fn follow(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> bo
         if report.has_changes {
             remote_use.notify((!report.is_incomplete).then_some(report.keys));
         }
+
         if checked_at.elapsed() < REPORT_INTERVAL {
             continue;
         }
@@ -129,6 +132,7 @@ impl Peer {
             },
             is_lost: watch::Sender::new(false),
         };
+
         let request = peer.request(FollowRequest { generation });
         let mut client = peer.client.clone();
         // A member that is behind this one cannot open the view.
@@ -151,7 +155,7 @@ impl Peer {
         let mut is_lost = self.is_lost.subscribe();
         tokio::select! {
             biased;
-            _ = is_lost.wait_for(|it| *it) => None,
+            _ = is_lost.wait_for(|is_lost| *is_lost) => None,
             result = call => result,
         }
     }
@@ -176,6 +180,7 @@ impl RemoteStore for Peer {
                 let _ = awaited.send(reply);
                 ReadRequest { read: Some(read) }
             });
+
             let request = self.request(stream::iter([ReadRequest { read }]).chain(later));
             let mut client = self.client.clone();
             let Ok(opened) = timeout(OPEN_TIMEOUT, client.read(request).boxed()).await else {
@@ -184,6 +189,7 @@ impl RemoteStore for Peer {
             };
             let mut responses = opened.ok()?.into_inner();
             let index = responses.message().await.ok()??.index;
+
             crate::task::spawn(async move {
                 // Reading to the end avoids a reset, of which a connection tolerates only so many.
                 while let Ok(Some(response)) = responses.message().await
@@ -193,6 +199,7 @@ impl RemoteStore for Peer {
                     let _ = reply.send(response);
                 }
             });
+
             let view = PeerView {
                 peer: self.clone(),
                 reads,
@@ -211,7 +218,7 @@ impl RemoteStore for Peer {
             Some((result, response.index))
         };
         let known = self.unless_lost(proposing);
-        Box::pin(known.map(|it| it.unwrap_or((Err(ApplyError::Unknown), 0))))
+        Box::pin(known.map(|result| result.unwrap_or((Err(ApplyError::Unknown), 0))))
     }
 }
 
@@ -258,7 +265,10 @@ impl RemoteView for PeerView {
                 return Ok(Vec::new());
             }
             let items = self.read(Read::Get(Get { keys })).await?.items;
-            Ok(items.into_iter().map(|it| it.value.map(detached)).collect())
+            Ok(items
+                .into_iter()
+                .map(|item| item.value.map(detached))
+                .collect())
         })
     }
 
@@ -278,7 +288,7 @@ impl RemoteView for PeerView {
         });
         Box::pin(async move {
             let ReadResponse { items, more, .. } = self.read(scan).await?;
-            let pair = |it: Item| (detached(it.key), detached(it.value.unwrap_or_default()));
+            let pair = |item: Item| (detached(item.key), detached(item.value.unwrap_or_default()));
             let items = items.into_iter().map(pair).collect();
             Ok(Page { items, more })
         })

@@ -41,6 +41,7 @@ impl remote_server::Remote for Service {
         if generation != generation_of(&self.raft) || !self.raft.can_serve_peers() {
             return Err(unavailable("this member cannot offer its state"));
         }
+
         let start = (
             self.raft.clone(),
             self.raft.applied_changes(),
@@ -58,6 +59,7 @@ impl remote_server::Remote for Service {
                 is_incomplete: changed == Some(None),
                 keys: changed.flatten().unwrap_or_default(),
             };
+
             let goes_on = raft.can_serve_peers()
                 && led_at.elapsed() < LEADERLESS_MAX
                 && !raft.members().borrow().was_removed(from);
@@ -74,22 +76,25 @@ impl remote_server::Remote for Service {
     ) -> Result<Response<Self::ReadStream>, Status> {
         self.admit(&request)?;
         let mut requests = request.into_inner();
-        let Some(Read::Open(open)) = requests.message().await?.and_then(|it| it.read) else {
+        let Some(Read::Open(open)) = requests.message().await?.and_then(|first| first.read) else {
             return Err(Status::invalid_argument("the stream does not open a view"));
         };
+
         let consistency = match open.is_linearizable {
             true => Consistency::Linearizable,
             false => Consistency::Serializable,
         };
         let opened = self.raft.view_for_peer(consistency, open.index).await;
         let (view, index) = opened.map_err(unavailable)?;
+
         let first = ReadResponse {
             index,
             ..ReadResponse::default()
         };
         let rest = requests.ready_chunks(READS_PER_TASK).then(move |requests| {
             let view = view.clone();
-            let respond = move |it: Result<_, Status>| read(&view, it?).map_err(unavailable);
+            let respond =
+                move |request: Result<_, Status>| read(&view, request?).map_err(unavailable);
             async move {
                 let _permit = READ_TASKS.acquire().await;
                 let all = move || Vec::from_iter(requests.into_iter().map(respond));
@@ -97,6 +102,7 @@ impl remote_server::Remote for Service {
                 stream::iter(responses.unwrap_or_else(|error| vec![Err(unavailable(error))]))
             }
         });
+
         Ok(Response::new(Box::pin(
             stream::iter([Ok(first)]).chain(rest.flatten()),
         )))
