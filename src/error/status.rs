@@ -112,9 +112,12 @@ impl Error {
 
     /// Returns the HTTP status code for this error.
     pub fn http_status(&self) -> u16 {
+        // etcd sends this error as Unknown, so the gRPC code does not identify it.
+        if matches!(self, Self::TooManyRequests) {
+            return 429;
+        }
+
         match self.code() {
-            // etcd sends this error as Unknown, so the gRPC code does not identify it.
-            _ if matches!(self, Self::TooManyRequests) => 429,
             Code::InvalidArgument | Code::FailedPrecondition | Code::OutOfRange => 400,
             Code::Unauthenticated => 401,
             Code::PermissionDenied => 403,

@@ -69,7 +69,8 @@ pub(super) async fn report_dead_leaders(
             continue;
         };
 
-        let (closed, members) = (Instant::now(), raft.members().borrow().members.clone());
+        let closed = Instant::now();
+        let members = raft.members().borrow().members.clone();
         let voters = || members.values().filter(|member| !member.is_learner);
         let urls = members
             .get(&leader)

@@ -54,8 +54,8 @@ async fn report_to(dialer: &Dialer, route: Route, url: &str) -> Result<(), Strin
 
     let response = client.carry(request).await;
     let response = response.map_err(|status| failure(&status))?;
-    match response.metadata().contains_key(peer_version::HEADER) {
-        true => Ok(()),
-        false => Err("the member runs an older kvtool, which ignores the report".to_owned()),
+    if !response.metadata().contains_key(peer_version::HEADER) {
+        return Err("the member runs an older kvtool, which ignores the report".to_owned());
     }
+    Ok(())
 }

@@ -78,7 +78,8 @@ impl Link {
         inbox: Inbox,
         exchange: Arc<PeerStats>,
     ) -> Self {
-        let (dialer, route) = (caller.dialer.clone(), caller.route);
+        let dialer = caller.dialer.clone();
+        let route = caller.route;
         let offer = watch::Sender::new(None);
         let (entries, waiting_entries) = message_queue(WAITING_MESSAGES_MAX);
         let (others, waiting_others) = message_queue(WAITING_MESSAGES_MAX);
@@ -130,9 +131,10 @@ impl Link {
     /// Queues a message. Returns false if it was dropped.
     pub(super) fn send(&self, message: Message) -> bool {
         let exchange = &self.load.exchange;
-        let messages = match follows_entries(&message) {
-            true => &self.entries,
-            false => &self.others,
+        let messages = if follows_entries(&message) {
+            &self.entries
+        } else {
+            &self.others
         };
         let is_taken = exchange.is_connected() && messages.send(message);
         if !is_taken {
@@ -218,7 +220,8 @@ impl LinkTask {
                         member,
                         "established TCP streaming connection with remote peer"
                     );
-                    (pause, logged) = (PAUSE_MIN, String::new());
+                    pause = PAUSE_MIN;
+                    logged = String::new();
                     let reason = self.send(streams).await;
                     // The member's own connection may be dead too. If not, it makes a new offer.
                     self.offer.send_replace(None);
@@ -287,7 +290,8 @@ impl LinkTask {
 
         let channel = streams.channel.clone();
         let mut sending = pin!(streams.send(&mut self.queues, &self.load.exchange));
-        let (route, exchange) = (self.caller.route, &self.load.exchange);
+        let route = self.caller.route;
+        let exchange = &self.load.exchange;
         let mut pulling = pin!(pull::receive(channel.clone(), route, &self.inbox, exchange));
         let mut probes = tokio::time::interval(ROUND_TRIP_INTERVAL);
         let mut sent = exchange.sent_bytes.get();
@@ -301,7 +305,9 @@ impl LinkTask {
                     let probing = probe(RaftClient::new(channel.clone()), self.load.clone());
                     let inbox = self.inbox.clone();
                     crate::task::spawn(async move {
-                        let time = probing.await.filter(|_| sent < before + BUSY_BYTES);
+                        let measured = probing.await;
+                        let is_busy = sent >= before + BUSY_BYTES;
+                        let time = if is_busy { None } else { measured };
                         if let Some(raft) = inbox.get().and_then(Weak::upgrade) {
                             raft.note_round_trip(route.to, time);
                         }

@@ -59,9 +59,10 @@ impl Network {
     ) -> bool {
         loop {
             let known = members.borrow_and_update().clone();
-            let cluster = match known.members.is_empty() {
-                true => &heard,
-                false => &known,
+            let cluster = if known.members.is_empty() {
+                &heard
+            } else {
+                &known
             };
             self.connect(id, cluster, &members);
 

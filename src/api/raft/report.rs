@@ -92,8 +92,10 @@ impl Report {
         self.is_leaving = management.is_leaving.load(SeqCst) || management.is_removing.load(SeqCst);
         (self.least_term, self.least_index) = *management.committed_elsewhere.lock();
         self.revision = *management.revision.lock();
+
         let mut liveness = management.liveness.lock();
-        (self.contacts, self.served_ms) = (liveness.contacts(now_ms()), Some(liveness.served_ms));
+        self.contacts = liveness.contacts(now_ms());
+        self.served_ms = Some(liveness.served_ms);
         self.is_archive_written = liveness.is_archive_written(now_ms());
     }
 }
@@ -191,8 +193,10 @@ impl Described {
 
     /// Returns the member that the server wants to become, if it belongs to no cluster.
     pub(crate) fn waiting(&self) -> Option<&Member> {
-        let member = self.cluster.members.values().next();
-        member.filter(|_| self.cluster.cluster_id == NO_CLUSTER)
+        if self.cluster.cluster_id != NO_CLUSTER {
+            return None;
+        }
+        self.cluster.members.values().next()
     }
 }
 

@@ -145,7 +145,8 @@ impl raft_server::Raft for Service {
             network.introduce(route.from, urls);
         }
 
-        let (raft, exchange) = (self.raft.clone(), self.traffic.with(route.from));
+        let raft = self.raft.clone();
+        let exchange = self.traffic.with(route.from);
         let gone = gone(raft.members(), route.from);
         let open = self.streams.open(route.from);
         let end = async move {

@@ -62,10 +62,11 @@ impl Caller {
                 Err(reason) => reasons.push(format!("{url}: {reason}")),
             }
         }
-        Err(match reasons.is_empty() {
-            true => "no peer URLs are known".to_owned(),
-            false => reasons.join("; "),
-        })
+
+        if reasons.is_empty() {
+            return Err("no peer URLs are known".to_owned());
+        }
+        Err(reasons.join("; "))
     }
 
     async fn connect_to(&self, url: &str) -> Result<Streams, String> {
@@ -184,9 +185,10 @@ async fn frame(waiting: &mut MessageReceiver, exchange: &PeerStats) -> Option<Fr
         bytes += encoded.len();
         exchange.sent_bytes.add(encoded.len() as u64);
         messages.push(Bytes::from(encoded));
-        next = match bytes < FRAME_BYTES {
-            true => waiting.try_recv(),
-            false => None,
+        next = if bytes < FRAME_BYTES {
+            waiting.try_recv()
+        } else {
+            None
         };
     }
     Some(Frame { messages })

@@ -84,14 +84,22 @@ async fn use_peers(raft: &Raft, dialer: &Dialer) {
 /// Uses `peer` until it fails or is no longer needed. Returns whether this member has caught up.
 async fn follow(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> bool {
     let remote_use = raft.use_remote(Arc::new(peer.clone()));
-    let (mut target, mut checked_at, mut behind_at) = (0, Instant::now(), Instant::now());
+    // This member keeps up if it has applied what the peer had reported at the previous check.
+    let mut target = 0;
+    let mut checked_at = Instant::now();
+    let mut behind_at = Instant::now();
     loop {
         let next = peer.unless_lost(async { reports.message().await.ok()? });
         let Ok(Some(report)) = timeout(SILENCE_MAX, next).await else {
             return false;
         };
         if report.has_changes {
-            remote_use.notify((!report.is_incomplete).then_some(report.keys));
+            let keys = if report.is_incomplete {
+                None
+            } else {
+                Some(report.keys)
+            };
+            remote_use.notify(keys);
         }
 
         if checked_at.elapsed() < REPORT_INTERVAL {
@@ -102,7 +110,8 @@ async fn follow(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> bo
         } else if behind_at.elapsed() >= CAUGHT_UP_FOR {
             return true;
         }
-        (target, checked_at) = (report.index, Instant::now());
+        target = report.index;
+        checked_at = Instant::now();
     }
 }
 
@@ -214,7 +223,9 @@ impl RemoteStore for Peer {
             let request = self.request(ProposeRequest { batch });
             let response = self.client.clone().propose(request).await.ok()?;
             let response = response.into_inner();
-            let (_, result) = OUTCOMES.into_iter().find(|it| it.0 == response.outcome())?;
+            let (_, result) = OUTCOMES
+                .into_iter()
+                .find(|(outcome, _)| *outcome == response.outcome())?;
             Some((result, response.index))
         };
         let known = self.unless_lost(proposing);

@@ -80,9 +80,10 @@ impl remote_server::Remote for Service {
             return Err(Status::invalid_argument("the stream does not open a view"));
         };
 
-        let consistency = match open.is_linearizable {
-            true => Consistency::Linearizable,
-            false => Consistency::Serializable,
+        let consistency = if open.is_linearizable {
+            Consistency::Linearizable
+        } else {
+            Consistency::Serializable
         };
         let opened = self.raft.view_for_peer(consistency, open.index).await;
         let (view, index) = opened.map_err(unavailable)?;
@@ -116,9 +117,12 @@ impl remote_server::Remote for Service {
         let batch = decode(request.into_inner().batch, self.raft.limits().batch_bytes);
         let batch = batch.map_err(|error| Status::invalid_argument(error.to_string()))?;
         let result = self.raft.apply(batch).await;
-        let outcome = OUTCOMES.into_iter().find(|it| it.1 == result);
+        let outcome = OUTCOMES.into_iter().find(|(_, known)| *known == result);
         Ok(Response::new(ProposeResponse {
-            outcome: outcome.map(|it| it.0).unwrap_or_default().into(),
+            outcome: outcome
+                .map(|(outcome, _)| outcome)
+                .unwrap_or_default()
+                .into(),
             index: self.raft.progress().applied,
         }))
     }
@@ -129,7 +133,8 @@ fn read(view: &LocalView, request: ReadRequest) -> Result<ReadResponse, StoreErr
     match request.read {
         Some(Read::Get(get)) => {
             for key in get.keys {
-                let (value, key) = (view.get(&key)?, Bytes::new());
+                let value = view.get(&key)?;
+                let key = Bytes::new();
                 response.items.push(Item { key, value });
             }
         }
@@ -138,9 +143,10 @@ fn read(view: &LocalView, request: ReadRequest) -> Result<ReadResponse, StoreErr
                 items: scan.items_max as usize,
                 bytes: scan.bytes_max as usize,
             };
-            let direction = match scan.is_backward {
-                true => Direction::Backward,
-                false => Direction::Forward,
+            let direction = if scan.is_backward {
+                Direction::Backward
+            } else {
+                Direction::Forward
             };
             let page = view.scan(&scan.start, &scan.end, limit, direction)?;
             let item = |(key, value)| Item {
