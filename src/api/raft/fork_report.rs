@@ -21,11 +21,11 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub(crate) async fn report_fork(raft: &Raft, dialer: &Dialer) {
     let cluster = raft.members().borrow().clone();
     loop {
-        for member in cluster
-            .members
-            .values()
-            .filter(|member| member.id != raft.id())
-        {
+        for member in cluster.members.values() {
+            if member.id == raft.id() {
+                continue;
+            }
+
             let route = Route {
                 cluster_id: cluster.cluster_id,
                 from: raft.id(),

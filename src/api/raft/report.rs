@@ -122,17 +122,13 @@ impl Described {
     /// Describes a member that has no leader.
     pub(crate) fn of_member(facts: Facts, path: &Path) -> Self {
         let own = facts.members.members.get(&facts.id);
+        let urls = own.map(|member| member.peer_urls.clone());
+        let committed = facts.history.as_ref().map(|history| history.committed);
+
         let report = Report {
-            urls: own
-                .map(|member| member.peer_urls.clone())
-                .unwrap_or_default(),
+            urls: urls.unwrap_or_default(),
             id: facts.id,
-            applied: Some(
-                facts
-                    .history
-                    .as_ref()
-                    .map_or(0, |history| history.committed),
-            ),
+            applied: Some(committed.unwrap_or(0)),
             history: facts.history,
             last_term: facts.last.0,
             last_index: facts.last.1,

@@ -268,12 +268,9 @@ impl Manager {
             }
             None => self.load_snapshot(&store, options).await,
         };
-        restored.and(
-            store
-                .close()
-                .await
-                .map_err(|error| Error::from(error).into()),
-        )?;
+        let closed = store.close().await;
+        restored?;
+        closed.map_err(Error::from)?;
 
         let contents = source.map(|(.., contents)| contents);
         let (cluster, mut generation) = self.restored_generation(own, contents, options);
@@ -308,10 +305,8 @@ impl Manager {
         let cluster = contents.cluster;
         let origin = contents.origin.unwrap_or(Origin::of_cluster(cluster));
         let is_latest = options.at.is_none();
-        (
-            cluster,
-            origin.restored(now_ms(), self.status.site, is_latest),
-        )
+        let generation = origin.restored(now_ms(), self.status.site, is_latest);
+        (cluster, generation)
     }
 
     /// Restores all instances of an archive into `store`, whose directory is `path`. Clients may

@@ -89,7 +89,7 @@ impl Manager {
     /// 2. If a cluster has added this server, it joins that cluster and gives up its restore.
     /// 3. If it may start a cluster, it first tries `--restore-from`. It uses the restored store only
     ///    if a later round finds that it still may start one.
-    /// 4. It bootstraps only if there is nothing to restore, and never after a failed attempt.
+    /// 4. It bootstraps only if there is nothing to restore. A failed restore is tried again.
     async fn wait(
         &self,
         own: &Member,

@@ -93,11 +93,8 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
         let waiting = || "waiting for the leader to add this server".to_owned();
         return Some(diagnose(survey).or(difference).unwrap_or_else(waiting));
     }
-    if let Some((server, reason)) = survey
-        .silent
-        .iter()
-        .find(|(server, _)| desired.contains(server))
-    {
+    let mut silent = survey.silent.iter();
+    if let Some((server, reason)) = silent.find(|(server, _)| desired.contains(server)) {
         let name = &server.name;
         return Some(format!(
             "waiting for {name}, which may hold the cluster's data ({reason})"

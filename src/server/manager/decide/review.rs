@@ -37,8 +37,8 @@ pub(in crate::server) enum Reason {
 /// 2. A member stops if another side outranks its own.
 /// 3. A member stops if it was removed, has forked or is an outdated copy.
 ///
-/// A member that stops is set aside only if it knows of its own removal, another server has its
-/// entries, or the operator has given them up. Otherwise it waits.
+/// In the last two cases, the member is set aside only if it knows of its own removal, another
+/// server has its entries, or the operator has given them up. Otherwise it waits.
 pub(in crate::server) fn review(survey: &Survey<'_>, is_complete: bool) -> Verdict {
     let own = survey.own;
     if !own.has_state() {
