@@ -98,6 +98,22 @@ fn messages(
     }))
 }
 
+/// Adds the summary of a Raft member to the headers of `response`. A tenant gets no warnings.
+fn add_summary(instance: &Instance, response: &mut Response<StatusResponse>) {
+    let Some(mut summary) = instance.store().member().and_then(|raft| raft.summary()) else {
+        return;
+    };
+
+    let warning = clock_warning(instance.state().revision, now_ms());
+    summary.warnings.extend(warning);
+    if instance.is_tenant() {
+        summary.warnings.clear();
+    }
+
+    let header = MetadataValue::from_bytes(&summary.encode_to_vec());
+    response.metadata_mut().insert_bin(Summary::HEADER, header);
+}
+
 fn alarm_text(alarm: &AlarmMember) -> String {
     format!(
         "memberID:{} alarm:{}",
@@ -185,17 +201,8 @@ impl maintenance_server::Maintenance for Maintenance {
             header: Some(status.header),
         });
 
-        if request.metadata().contains_key(Summary::HEADER)
-            && let Some(mut summary) = instance.store().member().and_then(|raft| raft.summary())
-        {
-            summary
-                .warnings
-                .extend(clock_warning(instance.state().revision, now_ms()));
-            if instance.is_tenant() {
-                summary.warnings.clear();
-            }
-            let header = MetadataValue::from_bytes(&summary.encode_to_vec());
-            response.metadata_mut().insert_bin(Summary::HEADER, header);
+        if request.metadata().contains_key(Summary::HEADER) {
+            add_summary(&instance, &mut response);
         }
         Ok(response)
     }
