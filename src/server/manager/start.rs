@@ -87,8 +87,8 @@ impl Manager {
     /// 1. If the data directory has changed, the server starts over, because a volume with data may
     ///    be mounted at any time.
     /// 2. If a cluster has added this server, it joins that cluster and gives up its restore.
-    /// 3. If it may start a cluster, it first tries `--restore-from`. It uses the restored store only
-    ///    if a later round finds that it still may start one.
+    /// 3. If it may start a cluster, it first tries `--restore-from`. It uses the restored store
+    ///    only if a later round finds that it still may start one.
     /// 4. It bootstraps only if there is nothing to restore. A failed restore is tried again.
     async fn wait(
         &self,
@@ -176,8 +176,8 @@ impl Manager {
         *self.status.problem.lock() = Some(problem.to_owned());
     }
 
-    /// Builds a store from `--restore-from`, unless the server has data. For a while after a failure,
-    /// it returns that failure without another attempt.
+    /// Builds a store from `--restore-from`, unless the server has data. For a while after a
+    /// failure, it returns that failure without another attempt.
     async fn try_restore(&self, own: &Member, has_data: bool, restore: &mut Restore) -> Attempt {
         if has_data {
             return Attempt::NothingToRestore;

@@ -77,18 +77,18 @@ impl Loss {
     /// Returns `None` if nothing shows that writes are missing.
     fn of(
         database: &Database,
-        wal: &Log,
+        etcd_log: &Log,
         unapplied: &Unapplied,
         is_to_be_alone: bool,
     ) -> Result<Option<Self>> {
-        if wal.is_restored() {
+        if etcd_log.is_restored() {
             let bump = restored::bump_in(database)?;
             if bump > 0 {
                 return Ok(Some(Self::Bumped(bump)));
             }
         }
 
-        if is_to_be_alone && check_alone(database, wal, unapplied).is_err() {
+        if is_to_be_alone && check_alone(database, etcd_log, unapplied).is_err() {
             return Ok(Some(Self::Forced));
         }
         Ok(None)
@@ -244,26 +244,26 @@ async fn take_over(
 
     let applied = meta_number(&database, APPLIED)?;
     let separate_log = restored::separate_log(given, log, applied)?;
-    let wal = read_wal(given, separate_log, &database, bytes, applied)?;
-    let unapplied = Unapplied::of(&wal)?;
+    let etcd_log = read_wal(given, separate_log, &database, bytes, applied)?;
+    let unapplied = Unapplied::of(&etcd_log)?;
 
-    let loss = Loss::of(&database, &wal, &unapplied, is_to_be_alone)?;
-    let is_restored_cluster = wal.is_restored() && wal.initial_members.len() > 1;
+    let loss = Loss::of(&database, &etcd_log, &unapplied, is_to_be_alone)?;
+    let is_restored_cluster = etcd_log.is_restored() && etcd_log.initial_members.len() > 1;
     let cluster = if is_to_be_alone {
         alone
     } else if alone.is_some() && is_restored_cluster {
-        Some(restored::cluster(&database, &wal, instance).await?)
+        Some(restored::cluster(&database, &etcd_log, instance).await?)
     } else {
-        check_alone(&database, &wal, &unapplied)?;
+        check_alone(&database, &etcd_log, &unapplied)?;
         alone
     };
     let term = match &cluster {
         // Such a cluster has a new ID, and a member with a later term would disturb its leader.
         Some((_, cluster)) if cluster.members.len() > 1 => 0,
-        _ if wal.is_restored() || is_to_be_alone => wal.term.max(recovery_term()),
-        _ => wal.term,
+        _ if etcd_log.is_restored() || is_to_be_alone => etcd_log.term.max(recovery_term()),
+        _ => etcd_log.term,
     };
-    let progress = progress_of(&wal, separate_log)?;
+    let progress = progress_of(&etcd_log, separate_log)?;
 
     let new = given.join(OWN_NEW);
     if let Err(error) = fs::remove_dir_all(&new)
@@ -333,21 +333,21 @@ fn read_wal(
         );
     }
 
-    let wal = Log::read(directory, applied)?;
-    restored::check_no_replay(database, bytes, &wal, directory)?;
-    if wal.torn.is_some() {
+    let etcd_log = Log::read(directory, applied)?;
+    restored::check_no_replay(database, bytes, &etcd_log, directory)?;
+    if etcd_log.torn.is_some() {
         tracing::warn!(
-            file = %directory.join(&wal.file).display(),
-            offset = wal.bytes,
+            file = %directory.join(&etcd_log.file).display(),
+            offset = etcd_log.bytes,
             "ignoring a torn record at the end of etcd's WAL, as etcd would"
         );
     }
-    Ok(wal)
+    Ok(etcd_log)
 }
 
 /// Returns etcd's position, by which later starts can tell whether it has run again.
-fn progress_of(wal: &Log, separate_log: Option<&Path>) -> Result<Progress> {
-    let mut progress = Progress::of(wal);
+fn progress_of(etcd_log: &Log, separate_log: Option<&Path>) -> Result<Progress> {
+    let mut progress = Progress::of(etcd_log);
     if let Some(directory) = separate_log {
         // Record an absolute path, because every start checks this file, whatever --wal-dir is
         // then.

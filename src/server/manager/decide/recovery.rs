@@ -227,7 +227,7 @@ fn would_go_back(survey: &Survey<'_>) -> bool {
 /// The rules apply in this order:
 ///
 /// 1. A server without a state, or one that is part of a quorum, has nothing to recover.
-/// 2. `Keep::Cluster` joins the cluster that works on other servers, unless that has lower revisions.
+/// 2. `Keep::Cluster` joins a cluster that works on other servers, unless its revision is lower.
 /// 3. If no such cluster responds, any sign of life refuses, unless the operator overrides it.
 /// 4. `Keep::Own` then gives up the data of all other servers.
 /// 5. Otherwise only the newest survivor acts, and only if no other server has a quorum.
