@@ -1,19 +1,27 @@
 //! Finds the members of a standby, whose leader serves `kvtool promote` and `kvtool resync`.
 
+use crate::client::endpoint::Endpoint;
 use crate::client::errors::error_message;
-use crate::client::survey::{self, Problem, Role, Survey};
+use crate::client::survey::{self, Problem, Reached, Role, Survey};
 use crate::client::{Client, ConnectError, Dialer};
 use crate::error::Error;
+use crate::pb::etcdserverpb::MemberListResponse;
 use crate::pb::kvtool::admin::v1::{StandbyRecord, StandbyStatus};
 use crate::retry::{Backoff, may_succeed_later};
 use crate::upstream::SourceError;
 use anyhow::{Context, Result, ensure};
 use futures_util::future::join_all;
-use std::time::Duration;
+use std::iter::repeat_n;
+use std::time::{Duration, Instant};
 use tonic::Status;
 
 /// How long a command waits for the standby to have a leader.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(15);
+/// How many connections for each member are made through a load balancer. One that picks at random
+/// then hides one of three members about once in 700,000 times.
+const BALANCER_ROUNDS: usize = 12;
+/// No further round begins after this time, because each one waits for any member that is frozen.
+const BALANCER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A member of the standby that has responded.
 pub(super) struct Member {
@@ -55,7 +63,8 @@ impl Members {
         }
         let list = survey::list(&client).await?;
         let cluster = list.header.unwrap_or_default().cluster_id;
-        let survey = Survey::take(dialer, list, Duration::MAX).await;
+        let mut survey = Survey::take(dialer, list.clone(), Duration::MAX).await;
+        reach_through_balancers(dialer, &list, &mut survey).await;
         let is_balanced = (survey.given.iter()).all(|it| matches!(it, Err(Problem::Balanced(_))));
         for (server, endpoint) in survey.given.into_iter().zip(dialer.endpoints()) {
             if let Err(Problem::Rejected(_, status)) = server {
@@ -123,9 +132,75 @@ impl Members {
     }
 }
 
+/// Connects again to the URLs that may belong to a TCP load balancer, which passes each connection
+/// to another member, until all members have been reached.
+async fn reach_through_balancers(dialer: &Dialer, list: &MemberListResponse, survey: &mut Survey) {
+    let endpoints = possible_balancers(dialer, list, survey);
+    let connect = async |endpoint: &Endpoint| {
+        let client = dialer.connect_to(endpoint).await.ok()?;
+        let server = Reached::over(client).await.ok()?;
+        // A gRPC proxy picks a member for each request, so its connection stands for none.
+        server.confirm().await.ok()?;
+        Some(server)
+    };
+
+    let begun = Instant::now();
+    for _ in 0..BALANCER_ROUNDS {
+        if !survey.members.iter().any(is_missing) || begun.elapsed() > BALANCER_TIMEOUT {
+            return;
+        }
+
+        // The connections are made together, for a balancer that picks the least busy member.
+        let attempts = endpoints
+            .iter()
+            .flat_map(|endpoint| repeat_n(endpoint, survey.members.len()));
+        let servers = Vec::from_iter(join_all(attempts.map(connect)).await.into_iter().flatten());
+        if servers.is_empty() {
+            return;
+        }
+
+        for member in survey
+            .members
+            .iter_mut()
+            .filter(|member| is_missing(member))
+        {
+            if let Some(server) = servers.iter().find(|server| server.id == member.id) {
+                member.reached = Ok(server.clone());
+            }
+        }
+    }
+}
+
+/// Returns the URLs that several members advertise, and the given ones that none advertises.
+fn possible_balancers(
+    dialer: &Dialer,
+    list: &MemberListResponse,
+    survey: &Survey,
+) -> Vec<Endpoint> {
+    let advertisers = |endpoint: &Endpoint| survey::advertisers(list, endpoint.url()).len();
+    let given = survey.given.iter().flatten();
+    let mut endpoints = Vec::from_iter(given.map(|server| server.client.endpoint().clone()));
+    endpoints.retain(|endpoint| advertisers(endpoint) == 0);
+
+    for member in &list.members {
+        for endpoint in survey::advertised(dialer, &member.client_ur_ls).unwrap_or_default() {
+            let is_new = endpoints.iter().all(|known| known.url() != endpoint.url());
+            if is_new && advertisers(&endpoint) > 1 {
+                endpoints.push(endpoint);
+            }
+        }
+    }
+    endpoints
+}
+
+/// Returns whether the member has started, but has not been reached.
+fn is_missing(member: &survey::Member) -> bool {
+    member.reached.is_err() && !member.listed.client_ur_ls.is_empty()
+}
+
 fn problem_of((member, asked): (&survey::Member, &Result<Member>)) -> Option<String> {
     let name = &member.listed.name;
-    let role = member.reached.as_ref().map(survey::Reached::role).ok();
+    let role = member.reached.as_ref().map(Reached::role).ok();
     let problem = match asked {
         Ok(_) if role == Some(Role::Leaderless) => "knows no leader".to_owned(),
         Ok(asked) => asked.status.errors.first()?.clone(),

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod auth;
+mod balancer;
 mod copy;
 mod drill;
 mod fence;
