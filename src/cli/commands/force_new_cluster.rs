@@ -30,7 +30,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Recover a cluster that has lost its quorum
 ///
 /// The surviving member becomes a single-member cluster. Its revision is raised and marked as
-/// compacted, so that no client sees a revision twice and Kubernetes reads everything again.
+/// compacted, so that no client sees a revision twice and Kubernetes reads everything again. A standby
+/// leaves that to its promotion.
 ///
 /// With --cluster-size, leave the servers running and add --online. The server then compares all
 /// survivors and the archive of --restore-from, and agrees only if it has the newest log. It refuses
@@ -222,7 +223,8 @@ fn draw(report: &Report) -> String {
         &report.recovered,
         "Its former data is kept in the directory `replaced`.",
     );
-    let bump = "The revision is bumped and marked as compacted, so that clients read again.";
+    let verb = if report.dry_run { "would be" } else { "is" };
+    let bump = format!("{verb} bumped and marked as compacted, so that clients read again.");
     let result = match it.kept {
         Keep::Cluster => {
             format!(
@@ -234,14 +236,17 @@ fn draw(report: &Report) -> String {
         Keep::Archive => format!(
             "{name} {has} the archive's latest state, as the only member of the cluster \
              {cluster_id}. {aside}\n\
-             Lost: any writes after that state.\n{bump}"
+             Lost: any writes after that state.\n\
+             The revision {bump}"
         ),
         Keep::Own | Keep::Newest => format!(
             "{} ({name}) {is} the only member of the cluster {cluster_id}.\n\
              Removed: {}.{}\n\
              Kept: all entries up to index {} of term {}; the last {} were not known to be \
              committed.\n\
-             Lost: any later writes that the other members acknowledged.\n{bump}",
+             Lost: any later writes that the other members acknowledged.\n\
+             Unless this is a standby, the revision {bump}\n\
+             A standby keeps its source's revisions until `kvtool promote` raises them.",
             it.member_id,
             if it.removed.is_empty() {
                 "no member".into()
