@@ -44,12 +44,12 @@ const PROBE_BYTES_MAX: usize = 64 << 20;
 const PROBE_OPS_MAX: usize = 100_000;
 
 /// Fails unless both sides are ready for the switch. It adds its findings to `response`, and returns
-/// whether it is certain that no earlier switch has promoted members that were since lost.
-pub(super) async fn check(
-    standby: &Standby<'_>,
+/// its connection to the source.
+pub(super) async fn check<'a>(
+    standby: &Standby<'a>,
     request: &PromoteRequest,
     response: &mut PromoteResponse,
-) -> Result<bool> {
+) -> Result<Upstream<'a>> {
     let source = standby.connect_after(&mut None).await;
     let mut source = source.context(
         "cannot reach the source (if it is lost, see --force, which discards the history and the \
@@ -63,7 +63,6 @@ pub(super) async fn check(
     check_standby(&standby.instance).await?;
     check_lag(standby, &mut source).await?;
     let warnings = &mut response.warnings;
-    let mut is_first = false;
     if source.is_kine() {
         ensure!(
             request.allow_unfenced,
@@ -82,7 +81,7 @@ pub(super) async fn check(
         let survey = survey(standby).await;
         let members = members_of(&source.client).await?;
         let has_all = members.iter().all(|it| survey.reached.contains_key(&it.id));
-        is_first = check_fence(standby, source.clone()).await?;
+        check_fence(standby, source.clone()).await?;
         for problem in problems_of(&standby.options.dialer, &survey, has_all) {
             ensure!(
                 request.allow_unhealthy,
@@ -99,7 +98,7 @@ pub(super) async fn check(
         source.reconnect().await?;
         check_lag(standby, &mut source).await?;
     }
-    Ok(is_first)
+    Ok(source)
 }
 
 /// Fails if the standby would reject writes after the switch.
@@ -139,17 +138,15 @@ async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<(
     Ok(caught_up?)
 }
 
-/// Fails if the source cannot be fenced, or already has the fence of another standby. Returns
-/// whether neither side shows an earlier switch.
-async fn check_fence(standby: &Standby<'_>, source: Upstream<'_>) -> Result<bool> {
+/// Fails if the source cannot be fenced, or already has the fence of another standby.
+async fn check_fence(standby: &Standby<'_>, source: Upstream<'_>) -> Result<()> {
     let (mut sides, record) = (Connected { standby, source }, standby.record());
     fence::remove_aborted(&mut sides, record).await?;
     let mut alarms = sides.alarms().await?;
-    let has_own = alarms.iter().any(|alarm| record.owns(alarm.member_id));
     alarms.retain(|alarm| !record.owns(alarm.member_id));
     check_not_fenced(&alarms)?;
     sides.fence().await?;
-    Ok(!has_own && !record.may_have_fenced())
+    Ok(())
 }
 
 /// Describes the source's unhealthy members. Once it `has_all` of them, an endpoint that does not

@@ -3,12 +3,15 @@
 //! Both sides are never writable together: a promotion is committed only after its fence has been
 //! seen to work, and a fence is removed only after the abort that rules out its promotion has been
 //! committed. Every function may run with an outdated record, as on a former leader.
+//!
+//! A recovery can take the record back to a time before a promotion. A standby that is
+//! [in doubt](Facts::is_in_doubt) about that removes no fence, and its promotion raises the revision.
 
 #[cfg(test)]
 mod simulation;
 
 use crate::api::version::EtcdVersion;
-use crate::mvcc::keyspace::standby::{StandbyRecord, Step};
+use crate::mvcc::keyspace::standby::{Phase, StandbyRecord, Step};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmType};
 use anyhow::{Context, Result, ensure};
@@ -22,6 +25,12 @@ const COMBINES_ALARMS: &str = "3.6.0";
 pub(super) trait Sides {
     /// Commits a step in the standby.
     async fn commit(&mut self, step: Step) -> Result<()>;
+    /// Reads the standby's record linearizably.
+    async fn record(&mut self) -> Result<StandbyRecord>;
+    /// Returns whether the standby has a floor, which is a revision that its promotion must pass.
+    async fn has_floor(&mut self) -> Result<bool>;
+    /// Commits a floor above all revisions that clients have seen until now, and returns it.
+    async fn raise_floor(&mut self) -> Result<i64>;
     /// Waits until the standby has everything that the source has now.
     async fn catch_up(&mut self) -> Result<()>;
     /// Returns the alarms that fence the source, in the order in which they must be raised.
@@ -30,6 +39,72 @@ pub(super) trait Sides {
     async fn set_alarm(&mut self, action: AlarmAction, alarm: AlarmMember) -> Result<()>;
     /// Returns whether the source rejects even the writes that need no space.
     async fn is_fenced(&mut self) -> Result<bool>;
+}
+
+/// What both sides show of the standby's earlier switches.
+pub(super) struct Facts {
+    /// The source's alarms that belong to any switch of this standby.
+    own_alarms: Vec<AlarmMember>,
+    record: StandbyRecord,
+    /// Every recovery leaves a floor, which stays until the promotion.
+    has_floor: bool,
+}
+
+impl Facts {
+    pub(super) async fn read(sides: &mut impl Sides) -> Result<Self> {
+        // A floor is committed before its switch begins, and a switch before its fence is raised.
+        // Reading them in the opposite order never shows an effect without its cause.
+        let mut own_alarms = sides.alarms().await?;
+        let record = sides.record().await?;
+        let has_floor = sides.has_floor().await?;
+
+        own_alarms.retain(|alarm| record.owns(alarm.member_id));
+        Ok(Self {
+            own_alarms,
+            record,
+            has_floor,
+        })
+    }
+
+    /// Returns whether the standby may have been promoted, and have lost its record of that.
+    ///
+    /// A source without a fence does not end the doubt, because a forced promotion needs none.
+    pub(super) fn is_in_doubt(&self) -> bool {
+        // An old copy of the standby's data has no floor, but the source still has the later fence.
+        let is_unknown = |alarm: &AlarmMember| !self.has_begun(alarm.member_id);
+        self.has_floor || self.own_alarms.iter().any(is_unknown)
+    }
+
+    /// Returns whether the record knows of the switch that has this fence.
+    fn has_begun(&self, fence: u64) -> bool {
+        let is_current = fence == self.record.fence && self.record.phase() != Phase::Following;
+        is_current || self.record.aborted_fences().contains(&fence)
+    }
+
+    /// Decides what becomes of the fences of aborted switches.
+    fn cleanup(&self) -> Cleanup {
+        let aborted = self.record.aborted_fences();
+        let mut alarms = self.own_alarms.clone();
+        alarms.retain(|alarm| aborted.contains(&alarm.member_id));
+
+        if alarms.is_empty() {
+            Cleanup::Nothing
+        } else if self.is_in_doubt() {
+            // Lost members may have completed the very switch that this record shows as aborted.
+            Cleanup::Keep
+        } else {
+            Cleanup::Remove(alarms)
+        }
+    }
+}
+
+/// What becomes of the fences of aborted switches.
+#[derive(Debug, PartialEq)]
+pub(super) enum Cleanup {
+    /// The source has none.
+    Nothing,
+    Keep,
+    Remove(Vec<AlarmMember>),
 }
 
 /// Returns the alarms that fence an etcd whose oldest member has `version`. Fails if a fence would do
@@ -48,6 +123,20 @@ pub(super) fn alarms_for(version: &str, has_auth: bool) -> Result<&'static [Alar
         // Only the first alarm of each type changes how etcd 3.5 applies requests.
         false => &[AlarmType::Nospace, AlarmType::Corrupt],
     })
+}
+
+/// Begins a switch. Returns the revision to which its promotion rises, if the standby is in doubt.
+pub(super) async fn begin(sides: &mut impl Sides) -> Result<Option<i64>> {
+    let mut floor = None;
+    if Facts::read(sides).await?.is_in_doubt() {
+        // The floor keeps the doubt on record, because this switch can make an unknown fence look
+        // like its own. An earlier floor is raised again, because a copy of the standby may have
+        // been promoted with it.
+        floor = Some(sides.raise_floor().await?);
+    }
+
+    sides.commit(Step::Switch).await?;
+    Ok(floor)
 }
 
 /// Completes or aborts the switch of `record`.
@@ -76,15 +165,21 @@ pub(super) async fn switch(sides: &mut impl Sides, record: StandbyRecord) -> Res
     sides.commit(Step::Promote { fence }).await
 }
 
-/// Removes the fences of aborted switches, and returns whether the source had any.
-pub(super) async fn remove_aborted(sides: &mut impl Sides, record: StandbyRecord) -> Result<bool> {
-    let aborted = record.aborted_fences();
-    let has_removed =
-        !aborted.is_empty() && remove(sides, |it| aborted.contains(&it.member_id)).await?;
-    if has_removed {
+/// Removes the fences of aborted switches, unless the standby is in doubt. Returns what it has done.
+pub(super) async fn remove_aborted(
+    sides: &mut impl Sides,
+    record: StandbyRecord,
+) -> Result<Cleanup> {
+    if record.aborted_fences().is_empty() {
+        return Ok(Cleanup::Nothing);
+    }
+
+    let cleanup = Facts::read(sides).await?.cleanup();
+    if let Cleanup::Remove(alarms) = &cleanup {
+        remove(sides, alarms).await?;
         tracing::info!("removed the fence of an aborted switch");
     }
-    Ok(has_removed)
+    Ok(cleanup)
 }
 
 /// Fences the source of a promoted standby, and returns whether it was writable.
@@ -94,10 +189,9 @@ pub(super) async fn restore(sides: &mut impl Sides, record: StandbyRecord) -> Re
     }
     let alarms = sides.fence().await?;
     // On etcd 3.5, a CORRUPT alarm that has lost its effect keeps the next one from having any.
-    remove(sides, |it| {
-        it.alarm() == AlarmType::Corrupt && record.owns(it.member_id)
-    })
-    .await?;
+    let mut ineffective = sides.alarms().await?;
+    ineffective.retain(|alarm| alarm.alarm() == AlarmType::Corrupt && record.owns(alarm.member_id));
+    remove(sides, &ineffective).await?;
     raise(sides, alarms, record.fence).await?;
     ensure!(
         sides.is_fenced().await?,
@@ -114,16 +208,11 @@ async fn raise(sides: &mut impl Sides, alarms: &[AlarmType], member_id: u64) -> 
     Ok(())
 }
 
-async fn remove(
-    sides: &mut impl Sides,
-    is_unwanted: impl Fn(&AlarmMember) -> bool,
-) -> Result<bool> {
-    let mut alarms = sides.alarms().await?;
-    alarms.retain(is_unwanted);
-    for alarm in &alarms {
+async fn remove(sides: &mut impl Sides, alarms: &[AlarmMember]) -> Result<()> {
+    for alarm in alarms {
         sides.set_alarm(AlarmAction::Deactivate, *alarm).await?;
     }
-    Ok(!alarms.is_empty())
+    Ok(())
 }
 
 #[cfg(test)]

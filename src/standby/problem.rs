@@ -9,6 +9,14 @@ use tonic::Status;
 /// The flags of a client that a standby has with the prefix `follow-`.
 const FLAGS: [&str; 4] = ["--cacert", "--cert", "--key", "--user"];
 
+/// Why a standby does not remove its fence, and the way out.
+pub(super) const KEPT_FENCE: &str = concat!(
+    "a standby that was recovered or restored keeps the fence, because it may have missed its own \
+     promotion. If no promoted member is left, promote it at a raised revision, which discards its \
+     history, with ",
+    after_snapshot!("kvtool promote --allow-unhealthy")
+);
+
 /// The last error of a task.
 pub(super) struct Problem {
     pub(super) message: String,

@@ -1,14 +1,15 @@
 //! Serves the operator's commands on the leader.
 
 use super::context::{NO_PASSWORD, Standby};
+use super::fence::{Cleanup, Facts};
 use super::link::{Command, Reply};
+use super::problem::KEPT_FENCE;
 use super::resync::Replacer;
-use super::switch::{Connected, commit};
+use super::switch::{Connected, commit, next_floor};
 use super::{checks, describe, fence, former_source};
 use crate::client::Dialer;
 use crate::client::endpoint::Endpoint;
 use crate::error::Error;
-use crate::mvcc::instance::standby::Update;
 use crate::mvcc::keyspace::bump::{BUMP_MARGIN, clock_warning, revision_after, revision_at_least};
 use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::standby::{StandbyRecord, Step};
@@ -25,8 +26,8 @@ use std::io::ErrorKind;
 use tokio::sync::mpsc;
 use tonic::Code;
 
-const RECOVERED: &str = "the standby was recovered, and its lost members may have been promoted: \
-    any writes that they accepted are lost, so the promotion raises the revision";
+const RECOVERED: &str = "the standby was recovered or restored, and may have missed an earlier \
+    promotion: any writes after that are lost, so this promotion raises the revision";
 
 /// Sends the result of `work`, which ends early if the client is gone.
 async fn respond<T>(mut reply: Reply<T>, work: impl Future<Output = Result<T>>) {
@@ -92,82 +93,112 @@ fn plan(request: &PromoteRequest, record: &StandbyRecord) -> Result<Plan> {
 
 async fn promote(standby: &Standby<'_>, request: PromoteRequest) -> Result<PromoteResponse> {
     let mut response = PromoteResponse::default();
-    let step = match plan(&request, &standby.record())? {
-        Plan::Switch => {
-            // The leader is about to abort an expired switch.
-            standby.wait_for(|it| !it.is_switching()).await;
-            let is_first = checks::check(standby, &request, &mut response).await?;
-            match standby.instance.pending_floor().await? {
-                floor if !is_first => announce(floor, &mut response),
-                // Clients have seen only the source's revisions.
-                1.. if !request.dry_run => {
-                    standby.instance.update(vec![Update::ClearFloor]).await?
-                }
-                _ => {}
-            }
-            Some(Step::Switch)
-        }
-        Plan::AlreadySwitching => {
-            announce(standby.instance.pending_floor().await?, &mut response);
-            None
-        }
-        Plan::Abort => abort(standby).await.map(|()| None)?,
-        Plan::EndQuorum => former_source::end_quorum(standby).await.map(|()| None)?,
-        Plan::Force { bump } => {
-            check_source_is_lost(standby).await?;
-            let own = standby.instance.state().revision;
-            let (missing, _) = standby.link.lag.lock().at(own);
-            let now_ms = clock::now_ms();
-            let given = if request.is_default_bump { 0 } else { bump };
-            let above_source = revision_after(own + missing, BUMP_MARGIN, now_ms);
-            let floor = revision_at_least(own, given, now_ms).max(above_source);
-            let floor = floor.max(standby.instance.pending_floor().await?);
-            if bump > 0 {
-                response.new_revision = floor;
-                response.warnings.extend(clock_warning(floor, now_ms));
-            }
-            Some(Step::Force { bump, floor })
-        }
-    };
-    if standby.lacks_password(&standby.instance.state()) {
-        response.warnings.push(NO_PASSWORD.to_owned());
+    match plan(&request, &standby.record())? {
+        Plan::Switch => return switch(standby, &request).await,
+        Plan::Force { bump } => return force(standby, &request, bump).await,
+        Plan::AlreadySwitching => announce(standby.instance.pending_floor().await?, &mut response),
+        Plan::Abort => abort(standby).await?,
+        Plan::EndQuorum => former_source::end_quorum(standby).await?,
     }
-    response.status = Some(standby.instance.standby_status().await?);
-    if let Some(step) = step.filter(|_| !request.dry_run) {
-        let force = matches!(step, Step::Force { .. });
-        tracing::info!(force, "starting the switch");
-        commit(&standby.instance, step).await?;
+
+    add_status(standby, &mut response).await?;
+    Ok(response)
+}
+
+/// Checks both sides, and begins the switch.
+async fn switch(standby: &Standby<'_>, request: &PromoteRequest) -> Result<PromoteResponse> {
+    // The leader is about to abort an expired switch.
+    standby.wait_for(|record| !record.is_switching()).await;
+
+    let mut response = PromoteResponse::default();
+    let source = checks::check(standby, request, &mut response).await?;
+    add_status(standby, &mut response).await?;
+
+    let mut sides = Connected { standby, source };
+    if request.dry_run {
+        if Facts::read(&mut sides).await?.is_in_doubt() {
+            announce(next_floor(&standby.instance).await?, &mut response);
+        }
+        return Ok(response);
+    }
+
+    tracing::info!(force = false, "starting the switch");
+    if let Some(floor) = fence::begin(&mut sides).await? {
+        announce(floor, &mut response);
     }
     Ok(response)
 }
 
+/// Promotes the standby without its source.
+async fn force(
+    standby: &Standby<'_>,
+    request: &PromoteRequest,
+    bump: i64,
+) -> Result<PromoteResponse> {
+    check_source_is_lost(standby).await?;
+
+    let own = standby.instance.state().revision;
+    let (missing, _) = standby.link.lag.lock().at(own);
+    let now_ms = clock::now_ms();
+    let given = if request.is_default_bump { 0 } else { bump };
+    let above_source = revision_after(own + missing, BUMP_MARGIN, now_ms);
+    let floor = revision_at_least(own, given, now_ms).max(above_source);
+    let floor = floor.max(standby.instance.pending_floor().await?);
+
+    let mut response = PromoteResponse::default();
+    if bump > 0 {
+        response.new_revision = floor;
+        response.warnings.extend(clock_warning(floor, now_ms));
+    }
+    add_status(standby, &mut response).await?;
+
+    if !request.dry_run {
+        tracing::info!(force = true, "starting the switch");
+        commit(&standby.instance, Step::Force { bump, floor }).await?;
+    }
+    Ok(response)
+}
+
+/// Adds the standby's status, and the warning that applies to every request.
+async fn add_status(standby: &Standby<'_>, response: &mut PromoteResponse) -> Result<()> {
+    if standby.lacks_password(&standby.instance.state()) {
+        response.warnings.push(NO_PASSWORD.to_owned());
+    }
+    response.status = Some(standby.instance.standby_status().await?);
+    Ok(())
+}
+
 /// Reports that the switch raises the revision to `floor`, unless that is 0.
 fn announce(floor: i64, response: &mut PromoteResponse) {
-    response.new_revision = floor;
-    response
-        .warnings
-        .extend((floor > 0).then(|| RECOVERED.to_owned()));
+    if floor > 0 {
+        response.new_revision = floor;
+        response.warnings.push(RECOVERED.to_owned());
+    }
 }
 
 async fn abort(standby: &Standby<'_>) -> Result<()> {
-    let record = standby.record();
-    let fence = record.fence;
-    let mut has_undone = record.is_switching();
+    let before = standby.record();
+    let fence = before.fence;
     let record = commit(&standby.instance, Step::Abort { fence }).await?;
+
+    let mut cleanup = Cleanup::Nothing;
     if !record.aborted_fences().is_empty() {
         let removal = async {
             let source = standby.connect_after(&mut None).await?;
             fence::remove_aborted(&mut Connected { standby, source }, record).await
         };
-        has_undone |= removal.await.context(
+        cleanup = removal.await.context(
             "the switch is aborted, but the source may stay fenced until the standby reaches it",
         )?;
     }
-    ensure!(
-        has_undone,
-        "no switch is in progress, so there is nothing to abort"
-    );
-    Ok(())
+
+    match cleanup {
+        Cleanup::Keep => bail!("the switch is aborted, but the source stays fenced: {KEPT_FENCE}"),
+        Cleanup::Nothing if !before.is_switching() => {
+            bail!("no switch is in progress, so there is nothing to abort")
+        }
+        Cleanup::Nothing | Cleanup::Remove(_) => Ok(()),
+    }
 }
 
 /// Fails if any member of the source serves linearizable reads, or rejects the standby.

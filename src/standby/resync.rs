@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::standby::StandbyRecord;
-use crate::mvcc::snapshot::Mirror;
+use crate::mvcc::snapshot::{Mirror, set_floor};
 use crate::pb::kvtool::admin::v1::{ResyncRequest, ResyncResponse};
 use crate::timers;
 use crate::upstream::continuity::{Mismatch, check_not_fenced};
@@ -209,6 +209,12 @@ impl<'a> Replacer<'a> {
         drop(feed);
         if let Some(difference) = first_difference(&source, &mirror, mirror.revision()).await? {
             bail!("it differs from the source ({difference}): check the source's members");
+        }
+
+        // A new copy does not end the doubt of a recovered standby.
+        let floor = instance.pending_floor().await?;
+        if floor > mirror.revision() {
+            set_floor(store, &layout, floor).await?;
         }
         Ok(mirror.make_standby(record).await?)
     }

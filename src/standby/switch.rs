@@ -9,6 +9,8 @@ use super::unversioned::{catch_up, copy_compaction, copy_leases};
 use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::mvcc::instance::standby::Update;
+use crate::mvcc::keyspace::bump::{BUMP_MARGIN, revision_after};
+use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::standby::{StandbyRecord, Step};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType, LeaseRevokeRequest};
@@ -72,9 +74,30 @@ pub(super) async fn commit(instance: &Instance, step: Step) -> Result<StandbyRec
     Ok(instance.read_standby_record().await?)
 }
 
+/// Returns a revision above all that an earlier promotion of the standby can have served.
+pub(super) async fn next_floor(instance: &Instance) -> Result<i64> {
+    let by_clock = revision_after(instance.state().revision, BUMP_MARGIN, clock::now_ms());
+    Ok(by_clock.max(instance.pending_floor().await?))
+}
+
 impl Sides for Connected<'_> {
     async fn commit(&mut self, step: Step) -> Result<()> {
         commit(&self.standby.instance, step).await.map(drop)
+    }
+
+    async fn record(&mut self) -> Result<StandbyRecord> {
+        Ok(self.standby.instance.read_standby_record().await?)
+    }
+
+    async fn has_floor(&mut self) -> Result<bool> {
+        Ok(self.standby.instance.pending_floor().await? > 0)
+    }
+
+    async fn raise_floor(&mut self) -> Result<i64> {
+        let instance = &self.standby.instance;
+        let floor = next_floor(instance).await?;
+        instance.update(vec![Update::Floor(floor)]).await?;
+        Ok(floor)
     }
 
     async fn catch_up(&mut self) -> Result<()> {

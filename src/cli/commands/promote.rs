@@ -150,7 +150,14 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
         (_, true) => Outcome::Ready,
         _ => {
             line.set_message("switching");
-            record = await_promotion(&mut members, &dialer, record.fence).await?;
+            let promoted = await_promotion(&mut members, &dialer, record.fence).await;
+            // A switch raises the revision only if the standby is in doubt, and then keeps its fence.
+            let keeps_fence = response.new_revision > 0 && !args.force && record.can_fence();
+            record = if keeps_fence {
+                promoted.context("the source may stay fenced until you run this command again")?
+            } else {
+                promoted?
+            };
             Outcome::Promoted
         }
     };

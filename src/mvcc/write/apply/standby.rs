@@ -45,8 +45,8 @@ pub(crate) enum Update {
     Members(Bytes),
     /// Stops the copying for good.
     Mismatch(Mismatch),
-    /// Keeps an earlier recovery of the standby from raising the revision at the promotion.
-    ClearFloor,
+    /// Makes the promotion raise the revision to at least this one.
+    Floor(i64),
     /// Changes the phase.
     Step(Step),
     /// Records what has become of the source after the promotion.
@@ -135,7 +135,7 @@ impl Update {
             }
             Self::Members(ref urls) => overlay.set_meta(META_MEMBERS, urls.clone()),
             Self::Mismatch(mismatch) => record.set_mismatch(mismatch),
-            Self::ClearFloor => clear_floor(overlay),
+            Self::Floor(floor) => set_floor(overlay, floor),
             Self::Step(step) => {
                 record.take(step, revision);
                 if record.is_promoted() {
@@ -174,15 +174,15 @@ async fn promote(overlay: &mut Overlay, record: &StandbyRecord, step: Step) -> R
         overlay.end_transaction();
     }
     match step {
-        Step::Force { bump: 0, .. } => clear_floor(overlay),
+        Step::Force { bump: 0, .. } => set_floor(overlay, 0),
         Step::Force { floor, .. } => skip_to(overlay, floor.max(recovered)),
         _ => skip_to(overlay, recovered),
     }
     Ok(())
 }
 
-fn clear_floor(overlay: &mut Overlay) {
-    overlay.set_meta(META_FLOOR, Bytes::copy_from_slice(&0_i64.to_be_bytes()));
+fn set_floor(overlay: &mut Overlay, floor: i64) {
+    overlay.set_meta(META_FLOOR, Bytes::copy_from_slice(&floor.to_be_bytes()));
 }
 
 fn skip_to(overlay: &mut Overlay, revision: i64) {
