@@ -7,6 +7,7 @@ use super::task::Task;
 use crate::client::Client;
 use crate::mvcc::Instance;
 use crate::mvcc::keyspace::clock;
+use crate::mvcc::keyspace::standby::Phase;
 use crate::pb::etcdserverpb::AlarmType;
 use crate::timers;
 use crate::upstream::continuity::{check_not_ahead, check_not_fenced};
@@ -97,13 +98,22 @@ pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> 
     }
 }
 
-/// Fails if the source has been restored, or if another standby has fenced it.
+/// Notes the source's alarms. Fails if it has been restored, or if another standby has fenced it.
 async fn check_source(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
     source.check_log().await?;
-    let mut alarms = source.alarms().await?;
-    alarms.retain(|alarm| !standby.record().owns(alarm.member_id));
-    check_not_fenced(&alarms)?;
-    let is_full = alarms.iter().any(|it| it.alarm() == AlarmType::Nospace);
+
+    let alarms = source.alarms().await?;
+    let record = standby.record();
+    let (own, others): (Vec<_>, Vec<_>) = alarms
+        .into_iter()
+        .partition(|alarm| record.owns(alarm.member_id));
+    check_not_fenced(&others)?;
+
+    let is_following = record.phase() == Phase::Following;
+    standby.link.note_fence(is_following && !own.is_empty());
+    let is_full = others
+        .iter()
+        .any(|alarm| alarm.alarm() == AlarmType::Nospace);
     standby.link.is_full.store(is_full, Ordering::Relaxed);
     standby.advance_checkpoint(source.seen);
     Ok(())

@@ -1,7 +1,7 @@
 //! A member's connection to the source, as its instance uses it.
 
 use super::lag::Lag;
-use super::problem::{Problem, Reason};
+use super::problem::{KEPT_FENCE, Problem, Reason};
 use super::requests;
 use super::task::Task;
 use crate::client::Client;
@@ -31,6 +31,9 @@ use tonic::Status;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(7);
 /// A member with more lag reports an error, even if no task has failed.
 const HEALTHY_LAG_MS: i64 = 30_000;
+/// A fence without a switch is reported after this time. Until then, the leader may be removing it,
+/// or this member may not have learned of the switch yet.
+const FENCE_GRACE: Duration = Duration::from_secs(3);
 /// The number of commands that may wait for an earlier one.
 const COMMANDS_MAX: usize = 16;
 
@@ -57,6 +60,10 @@ pub(super) struct Link {
     pub(super) errors: Mutex<BTreeMap<Task, Problem>>,
     /// Whether the source has a NOSPACE alarm that is not part of a fence.
     pub(super) is_full: AtomicBool,
+    /// Whether the source has a fence of this standby that has outlasted its switch.
+    is_left_fenced: AtomicBool,
+    /// When the source was last seen without such a fence.
+    unfenced_at: Mutex<Option<Instant>>,
     /// Whether the copy has not advanced for a long time.
     pub(super) is_stalled: watch::Sender<bool>,
     /// Announces the URL of a member of the source that all tasks should leave.
@@ -89,6 +96,8 @@ impl Link {
             lag: Mutex::default(),
             errors: Mutex::default(),
             is_full: AtomicBool::new(false),
+            is_left_fenced: AtomicBool::new(false),
+            unfenced_at: Mutex::default(),
             is_stalled: watch::Sender::new(false),
             frozen: watch::Sender::default(),
         };
@@ -134,6 +143,20 @@ impl Link {
     pub(super) fn succeeded(&self, task: Task) {
         if self.errors.lock().remove(&task).is_some() {
             tracing::info!("can {task} again");
+        }
+    }
+
+    /// Records whether the source has a fence of this standby although no switch is in progress.
+    pub(super) fn note_fence(&self, has_fence: bool) {
+        let mut unfenced_at = self.unfenced_at.lock();
+        if !has_fence {
+            *unfenced_at = Some(Instant::now());
+        }
+
+        let is_left = has_fence && unfenced_at.is_none_or(|time| time.elapsed() > FENCE_GRACE);
+        let was_left = self.is_left_fenced.swap(is_left, Ordering::Relaxed);
+        if is_left && !was_left {
+            tracing::warn!("the source is fenced, so neither side accepts writes: {KEPT_FENCE}");
         }
     }
 
@@ -282,6 +305,10 @@ impl Source for Link {
         self.is_full.load(Ordering::Relaxed)
     }
 
+    fn is_left_fenced(&self) -> bool {
+        self.is_left_fenced.load(Ordering::Relaxed)
+    }
+
     fn stalled(&self) -> BoxFuture<'static, ()> {
         let mut is_stalled = self.is_stalled.subscribe();
         Box::pin(async move { _ = is_stalled.wait_for(|it| *it).await })
@@ -323,6 +350,10 @@ impl Source for Link {
                 let text = "cannot pass on puts, because the source has a NOSPACE alarm: free \
                             space on the source and disarm the alarm there";
                 status.errors.push(text.to_owned());
+            }
+            if self.is_left_fenced() && !record.is_switching() {
+                let text = format!("has a fenced source, so neither accepts writes: {KEPT_FENCE}");
+                status.errors.push(text);
             }
         }
         status

@@ -1,18 +1,23 @@
-//! The promotion of a standby that `force-new-cluster` has recovered.
+//! A standby that `force-new-cluster` has recovered, or that has started from an old copy, may have
+//! missed its own promotion.
 
 use super::relay::Relay;
-use super::{Node, command, put, report};
+use super::{Node, command, compact, fails, is_fenced, put, report};
 use crate::support;
+use crate::support::client::get;
 use crate::support::keyspace::{everything, revision};
 use crate::support::server::free_port;
+use crate::support::timers::Timers;
+use crate::support::wait::eventually;
 use std::time::Duration;
 
-/// Starts a standby that reaches `source` at `port`. It has a second member for `force-new-cluster` to
+/// Starts a proxy that reaches `source` at `port`. It has a second member for `force-new-cluster` to
 /// remove.
 async fn standby_with_learner(source: &Node, port: u16) -> Node {
     let url = || format!("http://127.0.0.1:{}", free_port());
     let own = url();
     let flags = [
+        "--follow-proxy",
         "--listen-peer-urls",
         &own,
         "--initial-advertise-peer-urls",
@@ -29,33 +34,66 @@ async fn standby_with_learner(source: &Node, port: u16) -> Node {
     standby
 }
 
-async fn force_new_cluster(standby: &mut Node) {
+/// Recovers and restarts the standby, and returns what the command has printed.
+async fn force_new_cluster(standby: &mut Node) -> String {
     standby.server.terminate();
     let mut force = support::kvtool();
-    force.args(["force-new-cluster", "-o", "json", "--data-dir"]);
-    report(
-        force
-            .arg(standby.directory.path().join("data"))
-            .output()
-            .unwrap(),
-    );
+    force.args(["force-new-cluster", "--data-dir"]);
+    force.arg(standby.directory.path().join("data"));
+    let output = force.output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+
     standby.restart().await;
+    String::from_utf8(output.stdout).unwrap()
 }
 
-async fn history_outlasts_a_restart(source_is_lost: bool) {
+/// Promotes the standby, and asserts that it announces and keeps a revision above `seen`.
+async fn promotion_exceeds(standby: &mut Node, seen: i64) {
+    let planned = standby.promote(&["--allow-unhealthy", "--dry-run"]);
+    assert!(planned["new_revision"].as_i64() > Some(seen), "{planned}");
+
+    let promoted = standby.promote(&["--allow-unhealthy"]);
+    let next = put(&standby.client, "next", 0).await.unwrap();
+    assert!(next > seen, "{next} after {seen}");
+    assert_eq!(promoted["new_revision"], next - 1);
+    assert!(promoted["warnings"].to_string().contains("recovered"));
+
+    standby.server.terminate();
+    standby.restart().await;
+    assert_eq!(revision(&standby.client).await, next);
+}
+
+/// Waits until the proxy's status and probes show that it has left its source fenced.
+async fn reports_the_fence(proxy: &Node) {
+    let has_advice = async || {
+        proxy.status()["errors"]
+            .to_string()
+            .contains("keeps the fence")
+    };
+    eventually("the advice", has_advice).await;
+
+    let port = proxy.server.port();
+    assert!(get(port, "/health").await.contains("source is fenced"));
+    assert!(!get(port, "/readyz").await.contains("200 OK"));
+    for liveness in ["/livez", "/health?serializable=true"] {
+        assert!(get(port, liveness).await.contains("200 OK"), "{liveness}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn forced_promotion_without_a_bump_keeps_the_history() {
     let mut source = Node::source().await;
     let first = put(&source.client, "a", 0).await.unwrap();
     let mut standby = standby_with_learner(&source, source.server.port()).await;
-    force_new_cluster(&mut standby).await;
+    let printed = force_new_cluster(&mut standby).await;
+    assert!(printed.contains("standby keeps its source's revisions"));
     standby.matches(&source).await;
-    let promoted = if source_is_lost {
-        source.server.kill();
-        standby.promote(&["--force", "--bump-revision=0"])
-    } else {
-        standby.promote(&[])
-    };
+
+    source.server.kill();
+    let promoted = standby.promote(&["--force", "--bump-revision=0"]);
     assert_eq!(promoted["warnings"].to_string().find("recover"), None);
     assert_eq!(put(&standby.client, "b", 0).await.unwrap(), first + 1);
+
     standby.server.terminate();
     standby.restart().await;
     assert_eq!(revision(&standby.client).await, first + 1);
@@ -63,17 +101,7 @@ async fn history_outlasts_a_restart(source_is_lost: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn first_switch_keeps_the_history() {
-    history_outlasts_a_restart(false).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn forced_promotion_without_a_bump_keeps_the_history() {
-    history_outlasts_a_restart(true).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn survivor_that_has_missed_the_promotion_repeats_no_revision() {
+async fn survivor_that_has_missed_the_promotion_is_unhealthy_and_repeats_no_revision() {
     let source = Node::source().await;
     put(&source.client, "a", 0).await.unwrap();
     let mut standby = standby_with_learner(&source, source.server.port()).await;
@@ -81,45 +109,111 @@ async fn survivor_that_has_missed_the_promotion_repeats_no_revision() {
     standby.matches(&source).await;
     standby.promote(&["--allow-unhealthy"]);
     let seen = put(&standby.client, "lost", 0).await.unwrap();
+
     standby.roll_back(survivor).await;
     force_new_cluster(&mut standby).await;
     standby.matches(&source).await;
-
-    let planned = standby.promote(&["--allow-unhealthy", "--dry-run"]);
-    let promoted = standby.promote(&["--allow-unhealthy"]);
-    let next = put(&standby.client, "b", 0).await.unwrap();
-    assert!(next > seen, "{next} after {seen}");
-    for report in [planned, promoted] {
-        assert!(
-            report["warnings"].to_string().contains("recover"),
-            "{report}"
-        );
-        assert_eq!(report["new_revision"], next - 1);
-    }
-    standby.server.terminate();
-    standby.restart().await;
-    assert_eq!(revision(&standby.client).await, next);
+    reports_the_fence(&standby).await;
+    promotion_exceeds(&mut standby, seen).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn switch_that_the_survivor_has_seen_begin_makes_the_next_one_raise_the_revision() {
+async fn survivor_that_has_missed_a_forced_promotion_repeats_no_revision() {
+    let mut source = Node::source().await;
+    put(&source.client, "a", 0).await.unwrap();
+    let mut standby = standby_with_learner(&source, source.server.port()).await;
+    let survivor = standby.back_up().await;
+    source.server.terminate();
+    standby.promote(&["--force"]);
+    let seen = put(&standby.client, "lost", 0).await.unwrap();
+
+    standby.roll_back(survivor).await;
+    force_new_cluster(&mut standby).await;
+    source.restart().await;
+    standby.matches(&source).await;
+    promotion_exceeds(&mut standby, seen).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn old_copy_of_a_promoted_standby_repeats_no_revision() {
+    let source = Node::source().await;
+    put(&source.client, "a", 0).await.unwrap();
+    let mut standby = Node::standby(&source.url(), &["--follow-proxy"]).await;
+    let old = standby.back_up().await;
+    standby.matches(&source).await;
+    standby.promote(&[]);
+    let seen = put(&standby.client, "lost", 0).await.unwrap();
+
+    standby.roll_back(old).await;
+    standby.matches(&source).await;
+    promotion_exceeds(&mut standby, seen).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn second_promotion_after_one_recovery_exceeds_the_first() {
+    let source = Node::source().await;
+    put(&source.client, "a", 0).await.unwrap();
+    let mut standby = standby_with_learner(&source, source.server.port()).await;
+    force_new_cluster(&mut standby).await;
+    let recovered = standby.back_up().await;
+    standby.matches(&source).await;
+    standby.promote(&[]);
+    let seen = put(&standby.client, "lost", 0).await.unwrap();
+
+    standby.roll_back(recovered).await;
+    standby.matches(&source).await;
+    promotion_exceeds(&mut standby, seen).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn new_copy_of_a_recovered_standby_still_raises_the_revision() {
+    let source = Node::source().await;
+    put(&source.client, "a", 0).await.unwrap();
+    let mut standby = standby_with_learner(&source, source.server.port()).await;
+    force_new_cluster(&mut standby).await;
+
+    standby.server.terminate();
+    for _ in 0..3 {
+        compact(&source.client, put(&source.client, "b", 0).await.unwrap()).await;
+    }
+    standby.restart().await;
+    standby.matches(&source).await;
+    assert_eq!(standby.server.logged("opening the new copy"), 1);
+
+    let copied = revision(&source.client).await;
+    promotion_exceeds(&mut standby, copied + 1).await;
+}
+
+/// The survivor cannot tell whether the lost members have completed the switch.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn survivor_of_a_switch_keeps_the_fence() {
     let source = Node::source().await;
     let copied = put(&source.client, "a", 0).await.unwrap();
     let relay = Relay::to(source.server.port()).await;
     let mut standby = standby_with_learner(&source, relay.port).await;
     let switch = command("promote", &standby.url(), &["--allow-unhealthy"]).spawn();
+    let mut switch = switch.unwrap();
     relay.delay.send_replace(Some(Duration::from_millis(100)));
     assert!(standby.server.wait_for_log("copying the last changes"));
     relay.delay.send_replace(None);
-    let abort = command("promote", &standby.url(), &["--abort"]).spawn();
-    assert!(!switch.unwrap().wait_with_output().unwrap().status.success());
-    relay.delay.send_replace(Some(Duration::ZERO));
-    report(abort.unwrap().wait_with_output().unwrap());
-    force_new_cluster(&mut standby).await;
-    standby.matches(&source).await;
+    switch.kill().unwrap();
+    switch.wait().unwrap();
 
-    let promoted = standby.promote(&[]);
-    let raised = revision(&standby.client).await;
-    assert!(raised > copied + 1, "{promoted}");
-    assert_eq!(promoted["new_revision"], raised);
+    // The relay holds the survivor's requests until the switch has expired.
+    Timers::AllShort.choose();
+    force_new_cluster(&mut standby).await;
+    assert!(standby.server.wait_for_log("because it takes too long"));
+    let has_ended = async || standby.status()["standby"]["switching"] == false;
+    eventually("the end of the switch", has_ended).await;
+
+    Timers::ShortPauses.choose();
+    standby.server.terminate();
+    relay.delay.send_replace(Some(Duration::ZERO));
+    standby.restart().await;
+    standby.matches(&source).await;
+    let abort = command("promote", &standby.url(), &["--abort"]);
+    fails(abort, 4, "the source stays fenced");
+    reports_the_fence(&standby).await;
+    assert!(is_fenced(&source.client).await);
+    promotion_exceeds(&mut standby, copied + 1).await;
 }

@@ -72,6 +72,8 @@ pub(crate) trait Source: Send + Sync {
     fn leases(&self) -> BoxFuture<'_, Result<Vec<LeaseStatus>>>;
     /// Returns whether the source has a NOSPACE alarm that is not part of a fence.
     fn is_full(&self) -> bool;
+    /// Returns whether the source has a fence of this standby that has outlasted its switch.
+    fn is_left_fenced(&self) -> bool;
     /// Completes once the copy has not advanced for so long that watchers should go elsewhere.
     fn stalled(&self) -> BoxFuture<'static, ()>;
     /// Returns the status of a member that has `record` and `revision`.

@@ -61,11 +61,22 @@ impl Instance {
                 READ_TIMEOUT
             };
             match timeout(limit, self.synchronize(standby, self.access())).await {
-                Ok(Ok(())) => Ok(()),
+                Ok(Ok(())) => self.check_probe(),
                 _ if !may_wait => Err(Error::StandbyBehind),
                 failed => failed.unwrap_or(Err(Error::Timeout)),
             }
         })
+    }
+
+    /// Fails the linearizable read of a probe if this server is a proxy whose writes meet a fence.
+    /// Probes of liveness read serializably and still pass, because a restart would not help.
+    fn check_probe(&self) -> Result<()> {
+        let is_fenced = self.proxy().is_some_and(|source| source.is_left_fenced());
+        if is_fenced && self.caller == Caller::Server {
+            let text = "this proxy cannot write, because its source is fenced: see `kvtool status`";
+            return Err(Error::relayed(tonic::Code::Unavailable, text));
+        }
+        Ok(())
     }
 
     /// Returns the source, if this server is a proxy for it.
