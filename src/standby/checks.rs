@@ -60,8 +60,10 @@ pub(super) async fn check<'a>(
         "the source is itself a standby, so a fence would not stop its writes: promote it first"
     );
     refuse_standby_of_tenants(&source.client).await?;
+
     check_standby(&standby.instance).await?;
     check_lag(standby, &mut source).await?;
+
     let warnings = &mut response.warnings;
     if source.is_kine() {
         ensure!(
@@ -80,7 +82,9 @@ pub(super) async fn check<'a>(
     } else {
         let survey = survey(standby).await;
         let members = members_of(&source.client).await?;
-        let has_all = members.iter().all(|it| survey.reached.contains_key(&it.id));
+        let has_all = members
+            .iter()
+            .all(|member| survey.reached.contains_key(&member.id));
         check_fence(standby, source.clone()).await?;
         for problem in problems_of(&standby.options.dialer, &survey, has_all) {
             ensure!(
@@ -89,10 +93,12 @@ pub(super) async fn check<'a>(
             );
             warnings.push(problem);
         }
+
         warnings.extend(check_direct_clients(&survey, has_all, request).await?);
         warnings.extend(higher_limits(&standby.instance, &source.client).await);
         copy_leases(&standby.instance, &mut source).await?;
     }
+
     if !request.skip_hash_check {
         response.comparison = compare(standby, &source).await?.to_owned();
         source.reconnect().await?;
@@ -121,12 +127,14 @@ async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<(
     while !standby.link.errors.lock().is_empty() && Instant::now() < deadline {
         sleep(RECOVERY_POLL).await;
     }
+
     let status = standby.instance.standby_status().await?;
     let has_failed = !standby.link.errors.lock().is_empty();
     // A full source is one more reason to switch.
     if let Some(error) = status.errors.first().filter(|_| has_failed) {
         bail!("the standby {error}");
     }
+
     let Ok(caught_up) = caught_up else {
         bail!(
             "the standby is {} revisions and more than {} s behind its source: wait until \
@@ -155,12 +163,12 @@ fn problems_of(dialer: &Dialer, survey: &Survey, has_all: bool) -> Vec<String> {
     let failures = survey
         .failures
         .iter()
-        .filter(|(it, _)| !has_all && dialer.is_given(it.url()));
+        .filter(|(endpoint, _)| !has_all && dialer.is_given(endpoint.url()));
     let failures = failures.map(|(endpoint, error)| (endpoint, describe(error)));
     let errors = survey
         .reached
         .values()
-        .map(|it| (it.client.endpoint(), it.status.errors.join(", ")));
+        .map(|member| (member.client.endpoint(), member.status.errors.join(", ")));
     let problems = failures
         .chain(errors)
         .filter(|(_, error)| !error.is_empty());
@@ -182,7 +190,9 @@ async fn higher_limits(instance: &Instance, source: &Client) -> Vec<String> {
         count_only: true,
         ..RangeRequest::default()
     };
-    // Only the transport limits the size of a read.
+
+    // A read is not subject to --max-request-bytes, but to the transport's limit, which is larger
+    // by this overhead.
     let bytes = options
         .max_request_bytes
         .saturating_add(REQUEST_OVERHEAD_BYTES);
@@ -198,6 +208,7 @@ async fn higher_limits(instance: &Instance, source: &Client) -> Vec<String> {
         });
         source.kv.clone().txn(request).await.is_ok()
     };
+
     let exceeded = [
         (bytes <= PROBE_BYTES_MAX && large().await)
             .then_some(("request-bytes", options.max_request_bytes)),
@@ -231,6 +242,7 @@ async fn compare_once(
     source: &mut Upstream<'_>,
 ) -> Result<&'static str, SourceError> {
     copy_compaction(instance, source).await?;
+
     let state = instance.state();
     let revision = state.revision;
     // etcd has no hash for the revision at which it has compacted.
@@ -246,6 +258,7 @@ async fn compare_once(
             return Ok("hashes");
         }
     }
+
     // The hashes also differ after a concurrent compaction, or a restore with a revision bump.
     match first_difference(source, &Keyspace { instance, revision }, revision).await? {
         None => Ok("keys"),
@@ -277,7 +290,7 @@ async fn check_direct_clients(
             survey
                 .reached
                 .values()
-                .map(|it| open_streams(it.client.endpoint())),
+                .map(|member| open_streams(member.client.endpoint())),
         )
         .await
         {
@@ -291,12 +304,14 @@ async fn check_direct_clients(
         }
         sleep(COUNT_PAUSE).await;
     }
+
     ensure!(
         keep_alives == 0 || request.allow_direct_clients || request.end_quorum,
         "the source has direct clients, with {keep_alives} keep-alive streams. A fenced source still \
          renews their leases, so they would believe that they hold locks that others have taken: \
          move them to the standby, or add --end-quorum or --allow-direct-clients"
     );
+
     let effect = match request.end_quorum {
         true => "they lose their leases and get no more responses",
         false => "they read stale data and lose their leases without an error",
@@ -313,10 +328,14 @@ async fn open_streams(endpoint: &Endpoint) -> Result<(u64, u64)> {
     let metrics = fetch
         .await
         .with_context(|| format!("cannot fetch {}/metrics", endpoint.url()))?;
+
     let count = |name, method: &str| -> f64 {
         let series = metrics.series(name);
-        let calls =
-            series.filter(|(labels, _)| labels.get("grpc_method").is_some_and(|it| it == method));
+        let calls = series.filter(|(labels, _)| {
+            labels
+                .get("grpc_method")
+                .is_some_and(|label| label == method)
+        });
         calls.map(|(_, value)| value).sum()
     };
     let open = |method| {

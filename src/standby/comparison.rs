@@ -28,11 +28,13 @@ pub(super) async fn compare_regularly<'a>(
     loop {
         standby.await_check(Task::Comparison, &mut source).await?;
         standby.link.succeeded(Task::Comparison);
+
         let (reconnected, begun) = (standby.link.next_change(), Instant::now());
         let compared = match compare_all(&standby.instance, &mut source).await {
             Err(error) if error.mismatch().is_some() => return Err(error),
             compared => compared,
         };
+
         let took = begun.elapsed();
         sleep(RECONNECTION_IDLE_FACTOR * took).await;
         match compared {
@@ -40,6 +42,7 @@ pub(super) async fn compare_regularly<'a>(
             Err(error) if is_overtaken(&error) => {}
             Err(error) => return Err(error),
         }
+
         standby.link.connected().await;
         source = standby.connect_after(&mut None).await?;
     }
@@ -56,6 +59,7 @@ async fn compare_all(instance: &Instance, source: &mut Upstream<'_>) -> Result<(
             return Err(Mismatch::Users.into());
         }
     }
+
     let revision = instance.state().revision;
     match first_difference(source, &Keyspace { instance, revision }, revision).await? {
         Some(difference) => Err(Mismatch::History.because(difference)),

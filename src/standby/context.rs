@@ -40,9 +40,11 @@ impl<'a> Standby<'a> {
         let mut own_data = StandbyRecord::default();
         own_data.set_phase(Phase::Promoted);
         let record = instance.standby_record();
+
         let (link, commands) = Link::new(options.is_proxy);
         instance.follow(link.clone());
         options.dialer.discover(Vec::new());
+
         let standby = Self {
             options,
             instance: instance.clone(),
@@ -76,10 +78,12 @@ impl<'a> Standby<'a> {
     pub(super) async fn warn_without_password(&self) {
         loop {
             self.instance
-                .wait_for_state(|it| self.lacks_password(it))
+                .wait_for_state(|state| self.lacks_password(state))
                 .await;
             tracing::warn!("{NO_PASSWORD}");
-            self.instance.wait_for_state(|it| it.auth.enabled).await;
+            self.instance
+                .wait_for_state(|state| state.auth.enabled)
+                .await;
         }
     }
 
@@ -104,6 +108,7 @@ impl<'a> Standby<'a> {
             Some(last) => dialer.connect_behind(last).await?,
             None => dialer.connect().await?,
         };
+
         let mut source = Upstream::over(dialer, last.insert(client).clone()).await?;
         self.check_identity(&source.client, source.cluster).await?;
         source.seen = self.checkpoint();
@@ -153,6 +158,7 @@ impl<'a> Standby<'a> {
             self.link.connected().await;
             *source = self.connect_after(&mut None).await?;
         }
+
         let state = self.instance.state();
         source.check_continues(state.revision, state.auth).await
     }

@@ -118,6 +118,7 @@ pub(super) fn alarms_for(version: &str, has_auth: bool) -> Result<&'static [Alar
         "etcd {version} stops checking permissions once it is fenced, so any client could make \
          itself root: upgrade all members of the source to {CHECKS_PERMISSIONS} or later"
     );
+
     Ok(match Some(parsed) >= parse(COMBINES_ALARMS) {
         true => &[AlarmType::Corrupt],
         // Only the first alarm of each type changes how etcd 3.5 applies requests.
@@ -144,21 +145,26 @@ pub(super) async fn switch(sides: &mut impl Sides, record: StandbyRecord) -> Res
     let fence = record.fence;
     // What is copied now does not have to be copied while the writes wait.
     sides.catch_up().await?;
+
     if record.can_fence() {
         remove_aborted(sides, record).await?;
         let alarms = sides.fence().await?;
         if record.is_expired() {
             return sides.commit(Step::Abort { fence }).await;
         }
+
         tracing::info!(alarm = format!("{fence:x}"), "fencing the source");
         raise(sides, alarms, fence).await?;
-        let is_foreign =
-            |it: &AlarmMember| it.alarm() == AlarmType::Corrupt && !record.owns(it.member_id);
+
+        let is_foreign = |alarm: &AlarmMember| {
+            alarm.alarm() == AlarmType::Corrupt && !record.owns(alarm.member_id)
+        };
         if sides.alarms().await?.iter().any(is_foreign) || !sides.is_fenced().await? {
             tracing::warn!("aborting the switch, because the source's alarms have changed");
             return sides.commit(Step::Abort { fence }).await;
         }
     }
+
     tracing::info!("copying the last changes");
     sides.catch_up().await?;
     tracing::info!("committing the promotion");
@@ -187,11 +193,13 @@ pub(super) async fn restore(sides: &mut impl Sides, record: StandbyRecord) -> Re
     if sides.is_fenced().await? {
         return Ok(false);
     }
+
     let alarms = sides.fence().await?;
     // On etcd 3.5, a CORRUPT alarm that has lost its effect keeps the next one from having any.
     let mut ineffective = sides.alarms().await?;
     ineffective.retain(|alarm| alarm.alarm() == AlarmType::Corrupt && record.owns(alarm.member_id));
     remove(sides, &ineffective).await?;
+
     raise(sides, alarms, record.fence).await?;
     ensure!(
         sides.is_fenced().await?,

@@ -50,6 +50,7 @@ pub(super) async fn keep_fenced(standby: &Standby<'_>) -> Infallible {
         }
         sleep(POLL).await;
     }
+
     standby.link.errors.lock().remove(&Task::FormerSource);
     pending().await
 }
@@ -57,15 +58,17 @@ pub(super) async fn keep_fenced(standby: &Standby<'_>) -> Infallible {
 async fn guard(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
     let record = standby.record();
     let theirs = source.client.standby_record().await?;
-    if theirs.is_some_and(|it| has_followed(&it, &record)) {
+    if theirs.is_some_and(|theirs| has_followed(&theirs, &record)) {
         tracing::info!("the former source has become a standby, and is left alone from now on");
         return record_source(&standby.instance, FormerSource::Ignored).await;
     }
+
     // This keyspace is fenced itself, so the other side may be the one that should accept
     // writes.
     if standby.instance.newest_state().await?.corrupt {
         return Ok(());
     }
+
     let mut sides = Connected {
         standby,
         source: source.clone(),
@@ -79,6 +82,7 @@ async fn guard(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
             "fenced the former source; its later revisions are not in this keyspace"
         );
     }
+
     match record.former_source() {
         FormerSource::Unfenced => record_source(&standby.instance, FormerSource::Fenced).await,
         _ => Ok(()),
@@ -106,6 +110,7 @@ pub(super) async fn end_quorum(standby: &Standby<'_>) -> Result<()> {
         record.guards_source() && !standby.instance.state().corrupt,
         "this keyspace is not in charge of a former source: stop that source instead"
     );
+
     let mut backoff = Backoff::for_command(MEMBERSHIP_TIMEOUT);
     loop {
         match change_membership(standby).await.map_err(SourceError::from) {
@@ -115,6 +120,7 @@ pub(super) async fn end_quorum(standby: &Standby<'_>) -> Result<()> {
             changed => break changed?,
         }
     }
+
     tracing::info!("ended the quorum of the former source");
     record_source(&standby.instance, FormerSource::WithoutQuorum).await
 }
@@ -124,8 +130,12 @@ async fn change_membership(standby: &Standby<'_>) -> Result<()> {
     let survey = survey(standby).await;
     // Keeping the leader saves an election.
     let members = survey.reached.iter().filter(|it| !it.1.status.is_learner);
-    let Some((&kept, member)) = members.max_by_key(|(id, it)| it.status.leader == **id) else {
-        let failure = survey.failures.first().map(|it| super::describe(&it.1));
+    let Some((&kept, member)) = members.max_by_key(|(id, server)| server.status.leader == **id)
+    else {
+        let failure = survey
+            .failures
+            .first()
+            .map(|failure| super::describe(&failure.1));
         bail!(
             "no member of the source responds: {}",
             failure.unwrap_or_default()
@@ -136,23 +146,29 @@ async fn change_membership(standby: &Standby<'_>) -> Result<()> {
         !is_standby(&client).await?,
         "the source has become a standby"
     );
+
     let mut others = members_of(&client).await?;
-    if others.iter().any(|it| it.peer_ur_ls == [UNREACHABLE_URL]) {
+    if others
+        .iter()
+        .any(|member| member.peer_ur_ls == [UNREACHABLE_URL])
+    {
         return Ok(());
     }
-    others.retain(|it| it.id != kept);
+
+    others.retain(|member| member.id != kept);
     // The members without a leader go first, or the quorum would end before the last removal.
-    others.sort_by_key(|it| {
+    others.sort_by_key(|member| {
         survey
             .reached
-            .get(&it.id)
-            .is_some_and(|it| it.status.leader != 0)
+            .get(&member.id)
+            .is_some_and(|server| server.status.leader != 0)
     });
     for other in others {
         let request = client.request(MemberRemoveRequest { id: other.id });
         let removed = client.cluster.member_remove(request).await;
         removed.with_context(|| format!("cannot remove the member {:?}", other.name))?;
     }
+
     let request = client.request(MemberAddRequest {
         peer_ur_ls: vec![UNREACHABLE_URL.to_owned()],
         is_learner: false,
@@ -164,7 +180,7 @@ async fn change_membership(standby: &Standby<'_>) -> Result<()> {
 /// Returns whether the server is a standby that has not been promoted.
 pub(super) async fn is_standby(client: &Client) -> Result<bool> {
     let record = client.standby_record().await?;
-    Ok(record.is_some_and(|it| !it.is_promoted()))
+    Ok(record.is_some_and(|record| !record.is_promoted()))
 }
 
 /// Returns whether a membership change may succeed later. Old versions of etcd send their refusal

@@ -46,7 +46,8 @@ impl Lag {
     /// Returns how many revisions a copy at `revision` lacks, and the time before which it has all
     /// writes.
     pub(super) fn at(&mut self, revision: i64) -> (i64, i64) {
-        while let Some(&(_, asked_ms)) = self.samples.front().filter(|it| it.0 <= revision) {
+        while let Some(&(_, asked_ms)) = self.samples.front().filter(|sample| sample.0 <= revision)
+        {
             self.complete_ms = asked_ms;
             self.samples.pop_front();
         }
@@ -70,9 +71,11 @@ pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> 
         feed.check(&source, &keyspace).await?;
     }
     drop(feed);
+
     check_source(standby, &mut source).await?;
     sample(instance, link, &mut source).await?;
     link.succeeded(Task::Lag);
+
     let client = source.client.clone();
     let broken = link.connect(client.clone(), standby.options.dialer.anonymous(&client));
     let polling = async {
@@ -82,6 +85,7 @@ pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> 
                 sleep(POLL).await;
                 unless_frozen(standby, &client, sample(instance, link, &mut source)).await?;
             }
+
             let check = async {
                 // A proxy must not accept writes that its copy will never get.
                 if source.has_compacted(had).await? && had == instance.state().revision {
@@ -129,9 +133,10 @@ pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallibl
         if std::mem::replace(&mut last, now) != now {
             advanced_at = Instant::now();
         }
+
         let is_stalled = advanced_at.elapsed() > timers::STANDBY_STALLED_AFTER.get();
         link.is_stalled
-            .send_if_modified(|it| std::mem::replace(it, is_stalled) != is_stalled);
+            .send_if_modified(|known| std::mem::replace(known, is_stalled) != is_stalled);
     }
 }
 
@@ -161,6 +166,7 @@ async fn sample(instance: &Instance, link: &Link, source: &mut Upstream<'_>) -> 
     let (has, asked_ms) = (instance.state().revision, clock::now_ms());
     let revision = source.revision().await?;
     check_not_ahead(has, revision)?;
+
     let mut lag = link.lag.lock();
     lag.add(revision, asked_ms);
     lag.at(has);

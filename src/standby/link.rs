@@ -197,8 +197,7 @@ impl Link {
     }
 
     async fn replacement_of(&self, used: &Arc<Connection>) {
-        let is_used =
-            |state: &State| matches!(state, State::Connected(it) if Arc::ptr_eq(it, used));
+        let is_used = |state: &State| matches!(state, State::Connected(current) if Arc::ptr_eq(current, used));
         // The sender lives as long as `self`.
         let _ = self
             .state
@@ -231,6 +230,7 @@ impl Link {
                 Ok(response) => return Ok(response),
                 Err(status) => status,
             };
+
             let error = match &status {
                 status if broken_connection(status) => Error::LeaderLost,
                 status if timed_out(status) => Error::Timeout,
@@ -243,6 +243,7 @@ impl Link {
             if !needs_login && !is_transient(&status) {
                 return Err(error);
             }
+
             let may_repeat = is_idempotent || needs_login || is_unsent(&status);
             if let Some(broken) = connection.broken.lock().take() {
                 // The receiver is gone if a poll has failed first.
@@ -261,8 +262,11 @@ impl Link {
         if let Some((_, position)) = last.as_ref().filter(|(asked, _)| *asked > arrived) {
             return position.clone();
         }
+
         let asked = Instant::now();
-        let position = self.call(access, true, |it| requests::position(it, access).boxed());
+        let position = self.call(access, true, |client| {
+            requests::position(client, access).boxed()
+        });
         last.insert((asked, position.await)).1.clone()
     }
 }
@@ -281,7 +285,8 @@ impl Source for Link {
     fn position(self: Arc<Self>, access: Access) -> BoxFuture<'static, Result<Position>> {
         // The caller may be a stream that is no longer polled, which must not keep the lock.
         let task = crate::task::spawn(self.shared_position(access));
-        task.map(|it| it.unwrap_or(Err(Error::Stopped))).boxed()
+        task.map(|joined| joined.unwrap_or(Err(Error::Stopped)))
+            .boxed()
     }
 
     fn write(&self, request: Request, access: Access) -> BoxFuture<'_, Result<Response>> {
@@ -292,13 +297,13 @@ impl Source for Link {
     }
 
     fn lease(&self, id: i64) -> BoxFuture<'_, Result<LeaseTimeToLiveResponse>> {
-        Box::pin(self.call(Access::Own, true, move |it| {
-            it.look_up_lease(id, false).boxed()
+        Box::pin(self.call(Access::Own, true, move |client| {
+            client.look_up_lease(id, false).boxed()
         }))
     }
 
     fn leases(&self) -> BoxFuture<'_, Result<Vec<LeaseStatus>>> {
-        Box::pin(self.call(Access::Own, true, |it| requests::leases(it).boxed()))
+        Box::pin(self.call(Access::Own, true, |client| requests::leases(client).boxed()))
     }
 
     fn is_full(&self) -> bool {
@@ -311,36 +316,45 @@ impl Source for Link {
 
     fn stalled(&self) -> BoxFuture<'static, ()> {
         let mut is_stalled = self.is_stalled.subscribe();
-        Box::pin(async move { _ = is_stalled.wait_for(|it| *it).await })
+        Box::pin(async move { _ = is_stalled.wait_for(|is_stalled| *is_stalled).await })
     }
 
     fn status(&self, record: Option<StandbyRecord>, revision: i64) -> StandbyStatus {
         let problems = self.errors.lock();
-        let is_stopped = |it: &StandbyRecord| !it.is_promoted() && it.mismatch() != Mismatch::None;
+        let is_stopped =
+            |record: &StandbyRecord| !record.is_promoted() && record.mismatch() != Mismatch::None;
         let stored = record
             .filter(is_stopped)
-            .map(|it| Problem::of(&it.mismatch().into()));
+            .map(|record| Problem::of(&record.mismatch().into()));
         let cut_off = stored.as_ref().or(problems.get(&Task::Lag));
+
         // While the standby is cut off, the other tasks' errors only repeat that. The exception is
         // a new copy after a compaction, which can fail for its own reasons.
         let others = problems.iter().filter(|(_, problem)| {
-            cut_off
-                .is_none_or(|it| it.reason == Some(Reason::Compacted) && problem.reason.is_none())
+            cut_off.is_none_or(|cut_off| {
+                cut_off.reason == Some(Reason::Compacted) && problem.reason.is_none()
+            })
         });
-        let shown = cut_off.map(|it| (&Task::Lag, it)).into_iter().chain(others);
-        let reason = shown.clone().find_map(|(_, it)| it.reason);
+        let shown = cut_off
+            .map(|problem| (&Task::Lag, problem))
+            .into_iter()
+            .chain(others);
+        let reason = shown.clone().find_map(|(_, problem)| problem.reason);
+
         let mut status = StandbyStatus {
             record,
             errors: shown
-                .map(|(task, it)| format!("cannot {task}: {}", it.message))
+                .map(|(task, problem)| format!("cannot {task}: {}", problem.message))
                 .collect(),
             stopped: reason.map_or("", Reason::name).to_owned(),
             ..StandbyStatus::default()
         };
-        if let Some(record) = record.filter(|it| !it.is_promoted()) {
+
+        if let Some(record) = record.filter(|record| !record.is_promoted()) {
             let (lag_revisions, complete_ms) = self.lag.lock().at(revision);
             (status.proxy, status.lag_revisions) = (self.is_proxy, lag_revisions);
             status.lag_ms = (clock::now_ms() - complete_ms.max(record.complete_ms)).max(0);
+
             if status.errors.is_empty() && status.lag_ms > HEALTHY_LAG_MS {
                 status
                     .errors

@@ -39,6 +39,7 @@ pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Resul
             updates.push(Update::Members(urls.into()));
         }
     }
+
     let (_, complete_ms) = standby.link.lag.lock().at(instance.state().revision);
     if complete_ms - standby.record().complete_ms > CHECKPOINT_MS {
         let seen = standby.checkpoint();
@@ -48,6 +49,7 @@ pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Resul
             revision: seen.revision,
         });
     }
+
     Ok(instance.update(updates).await?)
 }
 
@@ -58,6 +60,7 @@ fn urls_of(members: &[Member], used: &str, is_given: bool) -> String {
     if members.len() == 1 && is_given {
         return String::new();
     }
+
     let urls = members.iter().flat_map(|member| &member.client_ur_ls);
     let urls = urls.filter(|url| may_stand_in(url, used)).take(URLS_MAX);
     let mut urls = Vec::from_iter(urls.map(String::as_str));
@@ -76,6 +79,7 @@ pub(super) async fn survey(standby: &Standby<'_>) -> Survey {
         standby.check_identity(&server.client, cluster).await?;
         Ok::<_, SourceError>(Box::new(server))
     };
+
     let (endpoints, mut survey) = (dialer.all_endpoints(), Survey::default());
     let responses = join_all(endpoints.iter().map(ask)).await;
     for (endpoint, response) in endpoints.into_iter().zip(responses) {
@@ -105,10 +109,12 @@ fn may_stand_in(url: &str, used: &str) -> bool {
     let (Ok(url), Ok(used)) = (url.parse::<HostUrl>(), used.parse::<HostUrl>()) else {
         return false;
     };
-    let is_local = |it: &HostUrl| match &it.place {
+
+    let is_local = |url: &HostUrl| match &url.place {
         ListenAddress::Tcp { host, .. } => {
             let address = host.parse::<IpAddr>();
-            host == "localhost" || address.is_ok_and(|it| it.is_loopback() || it.is_unspecified())
+            host == "localhost"
+                || address.is_ok_and(|address| address.is_loopback() || address.is_unspecified())
         }
         ListenAddress::Unix(_) => true,
     };

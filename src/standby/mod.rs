@@ -60,14 +60,18 @@ pub(crate) async fn start<'a>(
     instance: &Instance,
 ) -> Result<LocalBoxFuture<'a, Infallible>> {
     let record = instance.standby_record();
-    let is_copy = record.as_ref().is_some_and(|it| !it.borrow().is_promoted());
+    let is_copy = record
+        .as_ref()
+        .is_some_and(|record| !record.borrow().is_promoted());
     let Some(options) = options else {
         ensure!(!is_copy, seed::needs_source());
         return Ok(pending().boxed_local());
     };
+
     if record.is_none() {
         resync::check_superseded(options, instance).await?;
     }
+
     let (standby, commands) = Standby::new(options, instance);
     Ok(async move { run(&standby, commands).await }.boxed_local())
 }
@@ -80,10 +84,11 @@ async fn run(standby: &Standby<'_>, commands: mpsc::Receiver<Command>) -> Infall
         tokio::select! {
             biased;
             _ = standby.wait_for(StandbyRecord::is_promoted) => {}
-            _ = Task::Lag.repeat(standby, |it| lag::measure(standby, it)) => {}
+            _ = Task::Lag.repeat(standby, |source| lag::measure(standby, source)) => {}
             _ = lag::notice_stalls(&standby.instance, &standby.link) => {}
             () = while_leader(standby, replacer, copy) => {}
         }
+
         standby.link.close();
         let record = standby.wait_for(StandbyRecord::is_promoted).await;
         if standby.instance.state().corrupt {
@@ -98,9 +103,11 @@ async fn run(standby: &Standby<'_>, commands: mpsc::Receiver<Command>) -> Infall
                 "promoted; this server accepts writes"
             );
         }
+
         let guard = || former_source::keep_fenced(standby).boxed_local();
         while_leader(standby, replacer, guard).await;
     };
+
     let serving = promote::serve_commands(standby, replacer, commands);
     tokio::join!(following, serving, standby.warn_without_password());
     pending().await
@@ -113,16 +120,18 @@ async fn while_leader<'a>(
     work: impl Fn() -> LocalBoxFuture<'a, Infallible>,
 ) {
     let mut leadership = standby.instance.leadership();
-    while leadership.wait_for(|it| it.is_leader).await.is_ok() {
+    while leadership.wait_for(|state| state.is_leader).await.is_ok() {
         tokio::select! {
             _ = async { tokio::join!(replacer.discard_new_copies(), work()) } => {}
-            _ = leadership.wait_for(|it| !it.is_leader) => {}
+            _ = leadership.wait_for(|state| !state.is_leader) => {}
         }
+
         // The election of a replaced keyspace has ended, and its last state may name this server.
         // Returning would close the link, which the requests in flight still need.
         if leadership.has_changed().is_err() {
             return pending().await;
         }
+
         let errors = &standby.link.errors;
         errors.lock().retain(|task, _| *task == Task::Lag);
     }
@@ -131,16 +140,25 @@ async fn while_leader<'a>(
 /// Runs the tasks of the leader.
 async fn copy<'a>(standby: &'a Standby<'a>, replacer: &'a Replacer<'a>) -> Infallible {
     use unversioned::{copy_compaction, copy_leases, copy_users};
+
     tracing::info!("copying the changes of the source");
     let instance = &standby.instance;
     let tasks = select_all([
-        Task::Revisions.repeat(standby, |it| revisions::copy_or_heal(standby, replacer, it)),
-        Task::Leases.poll(standby, async |it| copy_leases(instance, it).await),
-        Task::Compactions.poll(standby, async |it| copy_compaction(instance, it).await),
-        Task::Users.poll(standby, async |it| copy_users(instance, it).await),
-        Task::Members.poll(standby, async |it| members::store(standby, it).await),
-        Task::Comparison.repeat(standby, |it| comparison::compare_regularly(standby, it)),
-        Task::Switch.repeat(standby, |it| switch::await_switch(standby, it)),
+        Task::Revisions.repeat(standby, |source| {
+            revisions::copy_or_heal(standby, replacer, source)
+        }),
+        Task::Leases.poll(standby, async |source| copy_leases(instance, source).await),
+        Task::Compactions.poll(standby, async |source| {
+            copy_compaction(instance, source).await
+        }),
+        Task::Users.poll(standby, async |source| copy_users(instance, source).await),
+        Task::Members.poll(standby, async |source| {
+            members::store(standby, source).await
+        }),
+        Task::Comparison.repeat(standby, |source| {
+            comparison::compare_regularly(standby, source)
+        }),
+        Task::Switch.repeat(standby, |source| switch::await_switch(standby, source)),
         switch::abort_slow_switches(standby).boxed_local(),
     ]);
     tasks.await.0

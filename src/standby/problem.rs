@@ -74,8 +74,9 @@ pub(crate) fn describe(error: &SourceError) -> String {
 }
 
 fn remedy(error: &SourceError) -> &'static str {
-    let is_denied =
-        |it: &Status| Error::relayed(it.code(), it.message()) == Error::PermissionDenied;
+    let is_denied = |status: &Status| {
+        Error::relayed(status.code(), status.message()) == Error::PermissionDenied
+    };
     match Reason::of(error) {
         Some(Reason::Mismatch(Mismatch::Cluster)) => {
             concat!(
@@ -113,7 +114,7 @@ fn remedy(error: &SourceError) -> &'static str {
 /// Returns whether the source or the standby's own store is only unavailable.
 pub(super) fn is_outage(error: &SourceError) -> bool {
     error.is_transient()
-        || matches!(error.root(), SourceError::Local(it) if it.code() == tonic::Code::Unavailable)
+        || matches!(error.root(), SourceError::Local(own) if own.code() == tonic::Code::Unavailable)
 }
 
 #[cfg(test)]

@@ -219,6 +219,7 @@ async fn check_source_is_lost(standby: &Standby<'_>) -> Result<()> {
                 "{} still responds, so first stop the source and any load balancer in front of it", endpoint.url() )).into()),
         }
     };
+
     standby.load_members().await;
     try_join_all(standby.options.dialer.all_endpoints().iter().map(check))
         .await
@@ -231,6 +232,7 @@ async fn is_down(dialer: &Dialer, endpoint: &Endpoint, error: &SourceError) -> b
     if !matches!(error.root(), SourceError::Connect(_)) && !status.is_some_and(broken_connection) {
         return status.is_some_and(is_transient);
     }
+
     // With TLS 1.3, a server rejects a certificate after the client's part of the handshake, and
     // its alert can be lost when it closes the connection. So only a failure to connect counts.
     let is_tls_failure = |error: &std::io::Error| error.kind() == ErrorKind::InvalidData;

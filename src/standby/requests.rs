@@ -23,6 +23,7 @@ pub(super) async fn position(client: &Client, access: Access) -> Result<Position
             revision: status.auth_revision,
         });
     }
+
     let revision = crate::client::header(&mut client, kine::HEALTH_KEY)
         .await?
         .revision;

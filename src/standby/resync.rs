@@ -35,6 +35,7 @@ pub(super) async fn check_superseded(options: &Options, instance: &Instance) -> 
     if instance.state().corrupt {
         return Ok(());
     }
+
     let record = async { Ok(options.dialer.connect().await?.standby_record().await?) };
     match record.await {
         Ok(Some(record)) if record.is_promoted() && record.source == instance.cluster_id() => {
@@ -74,12 +75,14 @@ impl<'a> Replacer<'a> {
             if !is_too_large && !source.has_compacted(revision).await? {
                 return Ok(());
             }
+
             // After a restore with a revision bump, the old copy may be the better one.
             source.check_not_bumped(self.standby.checkpoint()).await?;
             let (old, newest) = (Keyspace { instance, revision }, source.revision().await?);
             if let Some(difference) = first_contradiction(&source, &old, newest).await? {
                 return Err(Mismatch::History.because(difference));
             }
+
             match is_too_large {
                 true => tracing::warn!("{cause}; making a new copy"),
                 false => tracing::warn!(
@@ -90,9 +93,11 @@ impl<'a> Replacer<'a> {
             self.replace(source).await?;
             pending().await
         };
+
         let Err(error) = healing.await else {
             return Ok(());
         };
+
         let error = error.context("the new copy has failed");
         Task::Revisions.report(self.standby, &error).await;
         sleep(
@@ -108,6 +113,7 @@ impl<'a> Replacer<'a> {
     pub(super) async fn resync(&self, request: ResyncRequest) -> Result<ResyncResponse> {
         let instance = &self.standby.instance;
         self.check_replaceable().await?;
+
         let mut source = Upstream::connect(&self.standby.options.dialer).await?;
         let (url, record) = (source.client.url().to_owned(), self.standby.record());
         let mut alarms = source.alarms().await?;
@@ -117,11 +123,13 @@ impl<'a> Replacer<'a> {
             "{url} is fenced or corrupt: restart all members with --follow naming the cluster that \
              accepts writes"
         );
+
         let theirs = source.client.standby_record().await?;
         ensure!(
-            !theirs.is_some_and(|it| is_downstream(&it, &record, instance.cluster_id())),
+            !theirs.is_some_and(|theirs| is_downstream(&theirs, &record, instance.cluster_id())),
             "{url} is this keyspace or a standby of it: check --follow"
         );
+
         let revision = instance.newest_state().await?.revision;
         let source_revision = source.revision().await?;
         let response = ResyncResponse {
@@ -131,6 +139,7 @@ impl<'a> Replacer<'a> {
             revision: source_revision,
             keys: source.scan(source_revision).await?.count().await?,
         };
+
         if !request.dry_run {
             let replaced = self.replace(source).await;
             replaced.context("the old keyspace is kept, because the new copy has failed")?;
@@ -172,6 +181,7 @@ impl<'a> Replacer<'a> {
                 () = is_full => bail!("the disk has no space for a second copy: free some"),
                 made = self.make_copy(source, &name) => made?,
             }
+
             self.check_replaceable().await?;
             ensure!(
                 instance.replace_with(name).await?,
@@ -180,6 +190,7 @@ impl<'a> Replacer<'a> {
             tracing::info!("replaced the keyspace with a new copy of the source");
             Ok(())
         };
+
         let replaced = replaced.await;
         if replaced.is_err() {
             instance.original().discard_copies().await?;
@@ -197,6 +208,7 @@ impl<'a> Replacer<'a> {
         if !old.is_promoted() {
             record.fence = old.fence + u64::from(old.is_switching());
         }
+
         let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
         let mut mirror = Mirror::open(store, &layout, source.cluster).await?;
         source.reconnect().await?;
@@ -207,6 +219,7 @@ impl<'a> Replacer<'a> {
             feed.step(&mut source, &mut mirror, wanted).await?;
         }
         drop(feed);
+
         if let Some(difference) = first_difference(&source, &mirror, mirror.revision()).await? {
             bail!("it differs from the source ({difference}): check the source's members");
         }

@@ -47,12 +47,13 @@ async fn copy_revisions(
     let revision = instance.newest_state().await?.revision;
     let mut keyspace = Keyspace { instance, revision };
     let mut feed = Feed::open(&mut source, &keyspace).await?;
+
     let mut wanted = revision;
     loop {
         let is_idle = !feed.step(&mut source, &mut keyspace, wanted).await?;
         if is_idle {
             // A member of the source that has lost its quorum sends no events and no error.
-            wanted = logged_in(&mut source, async |it| it.revision().await).await?;
+            wanted = logged_in(&mut source, async |source| source.revision().await).await?;
         }
         if keyspace.revision > revision || (is_idle && wanted == revision) {
             standby.link.succeeded(Task::Revisions);
@@ -83,7 +84,10 @@ impl Replica for Keyspace<'_> {
     async fn versions(&self, keys: &[Bytes]) -> Result<Vec<Option<KeyValue>>> {
         let reads = stream::iter(keys).map(|key| self.instance.range(self.read(key.clone())));
         let responses = reads.buffered(KEYS_AT_ONCE);
-        responses.map_ok(|mut it| it.kvs.pop()).try_collect().await
+        responses
+            .map_ok(|mut response| response.kvs.pop())
+            .try_collect()
+            .await
     }
 
     async fn count(&self) -> Result<u64> {
@@ -104,6 +108,7 @@ impl Replica for Keyspace<'_> {
                 _ => updates.push(Update::Revision(vec![kv])),
             }
         }
+
         self.instance.update(updates).await?;
         self.revision = last;
         Ok(())
@@ -124,9 +129,9 @@ impl Replica for Keyspace<'_> {
 }
 
 pub(super) fn lease_updates(leases: Vec<Lease>) -> Vec<Update> {
-    let update = |it: Lease| Update::Lease {
-        id: it.id,
-        ttl_seconds: it.ttl_seconds,
+    let update = |lease: Lease| Update::Lease {
+        id: lease.id,
+        ttl_seconds: lease.ttl_seconds,
     };
     leases.into_iter().map(update).collect()
 }

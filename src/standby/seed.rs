@@ -43,12 +43,13 @@ pub(crate) async fn seed(
             if !is_ready
                 && store
                     .member()
-                    .is_none_or(|it| it.leadership().borrow().leads())
+                    .is_none_or(|raft| raft.leadership().borrow().leads())
             {
                 return copy(options, store, name, temp_dir).await.map(|()| true);
             }
             Ok(is_ready)
         };
+
         let reason = match attempt.await.map_err(SourceError::from) {
             Ok(true) => return Ok(()),
             Ok(false) => "the leader is copying the source".to_owned(),
@@ -57,6 +58,7 @@ pub(crate) async fn seed(
             }
             Err(error) => return Err(anyhow!("cannot copy the source: {}", describe(&error))),
         };
+
         if logged.len() < REASONS_MAX && logged.insert(reason.clone()) {
             tracing::warn!(reason, ?source, "waiting for the standby's keyspace");
         }
@@ -69,6 +71,7 @@ async fn is_ready(store: &Store, name: &str) -> Result<bool, Error> {
     let Some(layout) = store.find_instance(name).await?.map(Layout::new) else {
         return Ok(false);
     };
+
     let view = store.view(Consistency::Linearizable).await?;
     let format = view.get(&layout.meta(identity::META_FORMAT)).await?;
     Ok(match format.map(identity::number).transpose()? {
@@ -82,6 +85,7 @@ async fn is_ready(store: &Store, name: &str) -> Result<bool, Error> {
 async fn copy(options: &Options, store: &Store, name: &str, temp_dir: &Path) -> Result<()> {
     let mut source = Upstream::connect(&options.dialer).await?;
     refuse_standby_of_tenants(&source.client).await?;
+
     let record = match has_copy(store, name).await? {
         // The age of an existing copy is unknown.
         true => StandbyRecord::new(source.cluster, 0),
@@ -90,6 +94,7 @@ async fn copy(options: &Options, store: &Store, name: &str, temp_dir: &Path) -> 
             download(&mut source, store, name, temp_dir, compresses).await?
         }
     };
+
     let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
     let mirror = Mirror::open(store, &layout, source.cluster).await?;
     Ok(mirror.make_standby(record).await?)
@@ -107,16 +112,27 @@ pub(super) async fn download(
         source.auth_state().await?.is_some() || source.is_kine(),
         "a standby needs etcd 3.5 or later: upgrade the source, or use `kvtool migrate`"
     );
+
     tracing::info!(source = source.client.url(), "downloading the keyspace");
     let mut record = StandbyRecord::new(source.cluster, clock::now_ms());
     let theirs = source.client.standby_record().await?;
-    record.source_fence = theirs.map_or(0, |it| it.fence);
+    record.source_fence = theirs.map_or(0, |theirs| theirs.fence);
     source.check_log().await?;
     (record.raft_index, record.raft_revision) = (source.seen.raft_index, source.seen.revision);
+
     let (database, bytes) = source.snapshot(temp_dir).await?;
     tracing::info!(bytes, "restoring the keyspace");
     let bump = Bump::default();
-    restore_with_progress(store, name, database, bump, compresses, |it| it, |_, _| {}).await?;
+    restore_with_progress(
+        store,
+        name,
+        database,
+        bump,
+        compresses,
+        |database| database,
+        |_, _| {},
+    )
+    .await?;
     Ok(record)
 }
 
@@ -136,6 +152,7 @@ async fn has_other_writer(store: &Store, name: &str, error: &SourceError) -> boo
     if !is_refusal || !store.is_shared() {
         return false;
     }
+
     let before = state().await;
     for _ in 0..OTHER_WRITER_PAUSES {
         sleep(PAUSE).await;

@@ -47,6 +47,7 @@ pub(super) async fn await_switch(
                 _ = standby.wait_for(|now| now.fence != record.fence) => {}
             }
         }
+
         fence::remove_aborted(&mut sides, standby.record()).await?;
         standby.link.succeeded(Task::Switch);
         let _ = timeout(POLL, standby.wait_for(StandbyRecord::is_switching)).await;
@@ -103,6 +104,7 @@ impl Sides for Connected<'_> {
     async fn catch_up(&mut self) -> Result<()> {
         let (instance, source) = (&self.standby.instance, &mut self.source);
         catch_up(instance, source).await?;
+
         let (same, mut log) = (source.clone(), source.clone());
         let copied = tokio::try_join!(
             copy_leases(instance, source),
@@ -117,9 +119,14 @@ impl Sides for Connected<'_> {
         if self.source.client.standby_status().await?.is_some() {
             return Ok(&[AlarmType::Corrupt]);
         }
-        let has_auth = self.source.auth_state().await?.is_some_and(|it| it.enabled);
+
+        let has_auth = self
+            .source
+            .auth_state()
+            .await?
+            .is_some_and(|auth| auth.enabled);
         let members = survey(self.standby).await.reached.into_values();
-        let fences = members.map(|it| fence::alarms_for(&it.status.version, has_auth));
+        let fences = members.map(|member| fence::alarms_for(&member.status.version, has_auth));
         let fences = fences.collect::<Result<Vec<_>>>()?;
         let strictest = fences.into_iter().max_by_key(|alarms| alarms.len());
         strictest.context("no member of the source reports its version")

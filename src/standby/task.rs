@@ -59,11 +59,12 @@ impl Task {
         work: impl Fn(Upstream<'a>) -> F + 'a,
     ) -> LocalBoxFuture<'a, Infallible> {
         Box::pin(async move {
-            let stopped = || standby.wait_for(|it| it.mismatch() != Mismatch::None);
+            let stopped = || standby.wait_for(|record| record.mismatch() != Mismatch::None);
             let freezing_of = async |url: String| {
                 let mut frozen = standby.link.frozen.subscribe();
                 while frozen.changed().await.is_ok() && *frozen.borrow() != url {}
             };
+
             let (mut failed, mut backoff) = (None, Backoff::for_standby());
             loop {
                 let connected = standby.connect_after(&mut failed).await;
@@ -87,6 +88,7 @@ impl Task {
                     }
                     Err(error) => Err(error),
                 };
+
                 if self == Self::Lag {
                     standby.link.disconnect();
                 }
@@ -112,6 +114,7 @@ impl Task {
                 let begun = Instant::now();
                 step(&mut source).await?;
                 standby.link.succeeded(self);
+
                 let longest = if self == Self::Leases { POLL_MAX } else { POLL };
                 sleep((IDLE_FACTOR * begun.elapsed()).clamp(POLL, longest)).await;
             }
@@ -124,23 +127,26 @@ impl Task {
         if error.status().is_some_and(needs_reauthentication) {
             return;
         }
+
         if let Some(mismatch) = final_mismatch(error, &standby.record()) {
             let instance = &standby.instance;
             // A member can see new writes just before it learns of the promotion.
             let newest = instance.read_standby_record().await;
-            if newest.is_ok_and(|it| it.is_promoted()) {
+            if newest.is_ok_and(|record| record.is_promoted()) {
                 return;
             }
+
             if instance.leadership().borrow().leads() {
                 tracing::error!(error = describe(error), "the standby stops copying");
                 // If this fails, the next attempt of the task finds the mismatch again.
                 let _ = instance.update(vec![Update::Mismatch(mismatch)]).await;
             }
         }
+
         let problem = Problem::of(error);
         let (message, reason) = (problem.message.clone(), problem.reason);
         let previous = standby.link.errors.lock().insert(self, problem);
-        if previous.is_none_or(|it| it.reason != reason) {
+        if previous.is_none_or(|previous| previous.reason != reason) {
             tracing::warn!(error = message, "cannot {self}; retrying");
         }
     }
@@ -152,7 +158,8 @@ async fn note_revision(standby: &Standby<'_>, source: &mut Upstream<'_>) {
     if let Ok(revision) = source.revision().await
         && revision > standby.instance.state().revision
     {
-        // Another history does not make the copy complete as of any time.
+        // The revision belongs to another history, so it says nothing about how recent the copy is.
+        // The sample therefore has the time 0.
         standby.link.lag.lock().add(revision, 0);
     }
 }

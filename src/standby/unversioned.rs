@@ -16,10 +16,12 @@ pub(super) async fn copy_leases(instance: &Instance, source: &mut Upstream<'_>) 
     if source.is_kine() {
         return Ok(());
     }
+
     // The source's list must be the newer one, or a new lease would seem to have ended.
     let copied = instance.copied_leases().await?;
     let changes = source.lease_changes(&copied).await?;
     let changes = changes.context("the source cannot list its leases")?;
+
     let mut updates = lease_updates(changes.granted);
     updates.extend(changes.ended.into_iter().map(Update::EndLease));
     Ok(instance.update(updates).await?)
@@ -35,6 +37,7 @@ pub(super) async fn copy_compaction(instance: &Instance, source: &Upstream<'_>) 
     if !is_gone(gone).await? || is_gone(kept).await? {
         return Ok(());
     }
+
     while gone + 1 < kept {
         let middle = gone.midpoint(kept);
         match is_gone(middle).await? {
@@ -73,7 +76,9 @@ pub(super) async fn catch_up(instance: &Instance, source: &mut Upstream<'_>) -> 
     let revision = source.revision().await?;
     check_not_ahead(had.revision, revision)?;
     let auth = source.auth_state_after(had.auth).await?.unwrap_or_default();
-    let copied = instance.wait_for_state(|it| it.revision >= revision && !auth.is_after(it.auth));
+
+    let copied =
+        instance.wait_for_state(|state| state.revision >= revision && !auth.is_after(state.auth));
     copied.await;
     Ok(())
 }

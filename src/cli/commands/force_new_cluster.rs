@@ -119,6 +119,7 @@ pub(crate) fn run(args: &ForceArgs) -> Result<()> {
         }
         false => (force_stopped(args)?, Vec::new()),
     };
+
     let report = Report {
         dry_run,
         recovered,
@@ -173,6 +174,7 @@ fn ask(path: &Path, request: Request) -> Result<Response> {
             pending.idle_time()? < IDLE_TIMEOUT,
             "the server has shown no progress for {IDLE_TIMEOUT:?}: see its log"
         );
+
         if started.elapsed() > noted + NOTE_INTERVAL {
             noted += NOTE_INTERVAL;
             let work = "waiting for the server, which asks the others and reads any archive";
@@ -186,6 +188,7 @@ fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
     if let Some(warning) = clock_warning(0, now_ms()) {
         progress::warn(warning);
     }
+
     let options = Force {
         dry_run: args.dry_run,
         // Clients may have seen later revisions than a marked member has.

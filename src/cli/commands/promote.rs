@@ -132,17 +132,23 @@ struct Report {
 pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let mut members = Members::find(&dialer).await?;
-    let is_standby = members.reached.iter().all(|it| it.status.record.is_some());
+    let is_standby = members
+        .reached
+        .iter()
+        .all(|member| member.status.record.is_some());
     ensure!(is_standby, Error::NotStandby);
+
     let ends_quorum = args.end_quorum && !args.dry_run;
     if ends_quorum && !args.yes {
         let action = "remove all members of the source but one, and leave it without a quorum";
         confirm(action, "yes", "yes")?;
     }
+
     let line = progress::status().with_message("checking both sides");
     let was_promoted = members.record().is_promoted();
-    let asked = members.retry(&dialer, async |it| request(&args, it).await);
+    let asked = members.retry(&dialer, async |members| request(&args, members).await);
     let response = asked.await?;
+
     let mut record = (response.status.as_ref()).map_or(members.record(), record_of);
     let outcome = match (args.abort, args.dry_run) {
         _ if was_promoted => Outcome::AlreadyPromoted,
@@ -161,6 +167,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
             Outcome::Promoted
         }
     };
+
     if ends_quorum && record.former_source() != FormerSource::WithoutQuorum {
         line.set_message("ending the source's quorum");
         let ended = members.retry(&dialer, end_quorum).await;
@@ -169,6 +176,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
              run this command again",
         )?;
     }
+
     line.finish_and_clear();
     args.output
         .print(&report(&args, outcome, record, response), draw)
@@ -204,11 +212,13 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
         ensure!(has_bump, Status::failed_precondition(text));
         return Ok(PromoteResponse::default());
     }
+
     let action = match (args.abort, args.force) {
         (true, _) => Action::Abort,
         (_, true) => Action::Force,
         _ => Action::Switch,
     };
+
     let leader = members.leader()?;
     let problems = match action == Action::Switch && !record.is_switching() {
         true => &members.problems[..],
@@ -220,6 +230,7 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
         let text = format!("{problem}; to go on, add --allow-unhealthy");
         bail!(Status::failed_precondition(text));
     }
+
     let request = PromoteRequest {
         action: action.into(),
         dry_run: args.dry_run,
@@ -269,10 +280,11 @@ async fn await_promotion(
              and run the command again",
         )
     })?;
+
     let error = members
         .reached
         .iter()
-        .find_map(|it| it.status.errors.first());
+        .find_map(|member| member.status.errors.first());
     ensure!(
         members.record().is_promoted(),
         "the switch was aborted, and the standby still follows its source: {}",
@@ -304,6 +316,7 @@ fn report(
             warnings.push(text.to_owned());
         }
     }
+
     let is_fenced = match record.former_source() {
         FormerSource::Fenced | FormerSource::WithoutQuorum => true,
         FormerSource::Unfenced => {
@@ -318,15 +331,16 @@ fn report(
         }
         FormerSource::Ignored => record.is_promoted() && record.can_fence() && !record.forced,
     };
+
     if record.is_switching() && args.dry_run {
         warnings.push("a switch is already in progress".to_owned());
     }
     Report {
         outcome,
         revision: record.is_promoted().then_some(record.last_revision),
-        new_revision: Some(response.new_revision).filter(|it| *it > 0),
+        new_revision: Some(response.new_revision).filter(|revision| *revision > 0),
         fence: is_fenced.then(|| format!("{:x}", record.fence)),
-        comparison: Some(response.comparison).filter(|it| !it.is_empty()),
+        comparison: Some(response.comparison).filter(|compared| !compared.is_empty()),
         lag_revisions: status.lag_revisions,
         lag_seconds,
         quorum_ended: record.former_source() == FormerSource::WithoutQuorum,
@@ -347,6 +361,7 @@ fn draw(report: &Report) -> String {
         }
         Outcome::Aborted => "aborted the switch; the source is not fenced".to_owned(),
     };
+
     if let Some(new) = report.new_revision {
         text += &match report.outcome {
             Outcome::Ready => format!(

@@ -64,12 +64,14 @@ pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
     let mut members = Members::find(&dialer).await?;
     let check = async |members: &Members| request(members, true).await;
     let mut report = members.retry(&dialer, check).await?;
+
     if !args.dry_run {
         if !args.yes {
             confirm(&format!("replace {}", both_sides(&report)), "yes", "yes")?;
             // The login may have expired during the prompt.
             members = Members::find(&dialer).await?;
         }
+
         let line = progress::status().with_message(format!("copying {} keys", report.keys));
         report = request(&members, false).await?;
         line.set_message("opening the new copy");
@@ -109,7 +111,7 @@ async fn await_new_copy(dialer: &Dialer) -> Result<()> {
         backoff.pause().await;
         let problem = match Members::find(dialer).await.map_err(SourceError::from) {
             Ok(members) => {
-                let mut statuses = members.reached.into_iter().map(|it| it.status);
+                let mut statuses = members.reached.into_iter().map(|member| member.status);
                 statuses.find_map(|status| match status.record {
                     Some(record) if !record.is_promoted() && status.stopped.is_empty() => None,
                     _ => Some(status.errors.join("; ")),
@@ -119,6 +121,7 @@ async fn await_new_copy(dialer: &Dialer) -> Result<()> {
             Err(error) if error.status().is_some_and(is_refused_login) => None,
             Err(error) => Some(error.message()),
         };
+
         let Some(problem) = problem else {
             return Ok(());
         };

@@ -61,11 +61,14 @@ impl Members {
             Err(status) if may_succeed_later(&status) => {}
             status => ensure!(status?.is_some(), Error::NotStandby),
         }
+
         let list = survey::list(&client).await?;
         let cluster = list.header.unwrap_or_default().cluster_id;
         let mut survey = Survey::take(dialer, list.clone(), Duration::MAX).await;
         reach_through_balancers(dialer, &list, &mut survey).await;
-        let is_balanced = (survey.given.iter()).all(|it| matches!(it, Err(Problem::Balanced(_))));
+
+        let is_balanced =
+            (survey.given.iter()).all(|server| matches!(server, Err(Problem::Balanced(_))));
         for (server, endpoint) in survey.given.into_iter().zip(dialer.endpoints()) {
             if let Err(Problem::Rejected(_, status)) = server {
                 return Err(status).context(endpoint.url().to_owned());
@@ -77,6 +80,7 @@ impl Members {
                 Status::invalid_argument("--endpoints names more than one standby")
             );
         }
+
         let asked = join_all(survey.members.iter().map(Member::ask)).await;
         let problems = Vec::from_iter(survey.members.iter().zip(&asked).filter_map(problem_of));
         let has_any = asked.iter().any(Result::is_ok);
@@ -90,6 +94,7 @@ impl Members {
             }];
             return Ok(Self { reached, problems });
         }
+
         let reached = asked.into_iter().filter(|asked| asked.is_ok() || !has_any);
         let reached = reached.collect::<Result<_>>()?;
         Ok(Self { reached, problems })
@@ -97,7 +102,7 @@ impl Members {
 
     /// Returns the newest record that a member has.
     pub(super) fn record(&self) -> StandbyRecord {
-        let records = self.reached.iter().map(|it| record_of(&it.status));
+        let records = self.reached.iter().map(|member| record_of(&member.status));
         let newest = records.reduce(|one, other| if other.is_after(&one) { other } else { one });
         newest.unwrap_or_default()
     }
@@ -105,7 +110,7 @@ impl Members {
     pub(super) fn leader(&self) -> Result<&Member, Status> {
         let text = "cannot find the standby's leader: check that the standby has a quorum, and name \
                     all of its members in --endpoints";
-        let leader = self.reached.iter().find(|it| it.is_leader);
+        let leader = self.reached.iter().find(|member| member.is_leader);
         leader.ok_or_else(|| Status::unavailable(text))
     }
 

@@ -37,6 +37,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     if !identity::awaits_first_open(&view, layout).await? {
         return Ok(());
     }
+
     let is_standby = StandbyRecord::load(&view, layout).await?.is_some();
     let bump = view.get(&layout.meta(identity::META_PENDING_BUMP)).await?;
     let begun = State {
@@ -50,11 +51,13 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
             return Ok(());
         }
     }
+
     let mut initialized = begun;
     initialized.batch.sequence += 1;
     if is_standby && !initialized.may_be_standby() {
         initialized = initialized.with_format(standby::FORMAT, initialized.batch.writer);
     }
+
     let sequence = initialized.batch.sequence;
     let start = writer_record::start_clock(store, layout, sequence, clock::now_ms());
     let now_ms = start.await?;
@@ -62,6 +65,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     if !is_standby && !start_leases(store, layout, &begun, now_ms).await? {
         return Ok(());
     }
+
     if let Some(record) = bump {
         // The restore has added the bump itself, for an earlier release that ignores this record.
         let by = i64::from_be_bytes(identity::fixed(record, "bump")?);
@@ -69,6 +73,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
         log_clock_warning(revision);
         (initialized.revision, initialized.compacted) = (revision, revision);
     }
+
     let mut last = identity::first_records(store, layout, &initialized);
     last.push(retention::initial_progress(layout));
     // Tokens issued by the source cluster must not be valid here.
@@ -94,6 +99,7 @@ async fn start_leases(store: &Store, layout: &Layout, begun: &State, now_ms: i64
                 dated.push(Op::Set(layout.due(due), Default::default()));
             }
         }
+
         if !dated.is_empty() && !write(store, layout, begun, dated).await? {
             return Ok(false);
         }

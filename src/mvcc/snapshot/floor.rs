@@ -43,7 +43,7 @@ async fn set_number(store: &Store, key: Bytes, number: i64) -> Result<(), Error>
 }
 
 fn floor_of(state: Bytes, known: i64) -> i64 {
-    let stored = State::decode(state).map_or(0, |it| it.revision);
+    let stored = State::decode(state).map_or(0, |state| state.revision);
     let floor = revision_after(stored.max(known), BUMP_MARGIN, clock::now_ms());
     log_clock_warning(floor);
     floor
@@ -62,17 +62,20 @@ pub(crate) fn raise_revision(
     let Some(record) = get(&layout.state())? else {
         return Ok(Vec::new());
     };
+
     let key: Bytes = [layout.prefix(), FLOOR_KEY].concat().into();
     // The lost members may have passed an earlier floor.
-    let earlier = get(&key)?.and_then(|mut it| it.try_get_i64().ok());
+    let earlier = get(&key)?.and_then(|mut bytes| bytes.try_get_i64().ok());
     let floor = floor_of(record.clone(), earlier.unwrap_or(0));
     let mut records = vec![(key, Bytes::copy_from_slice(&floor.to_be_bytes()))];
 
-    let format = get(&layout.meta(META_FORMAT))?.and_then(|mut it| it.try_get_u32().ok());
-    let is_complete = format.is_some_and(|it| check_format(it).is_ok());
+    let format = get(&layout.meta(META_FORMAT))?.and_then(|mut bytes| bytes.try_get_u32().ok());
+    let is_complete = format.is_some_and(|format| check_format(format).is_ok());
     let standby = get(&layout.meta(standby::META))?.map(StandbyRecord::parse);
-    let is_writable = standby.is_none_or(|it| it.is_ok_and(|it| it.is_promoted()));
-    let state = State::decode(record).ok().filter(|it| !it.is_partial());
+    let is_writable = standby.is_none_or(|parsed| parsed.is_ok_and(|record| record.is_promoted()));
+    let state = State::decode(record)
+        .ok()
+        .filter(|state| !state.is_partial());
     if let Some(mut state) = state.filter(|_| is_complete && is_writable) {
         (state.revision, state.compacted) = (floor, floor);
         records.push((layout.state(), state.encode()));

@@ -123,7 +123,7 @@ impl Instance {
     /// Returns the standby's state, unless this server knows that the keyspace accepts writes.
     pub(super) fn standby(&self) -> Option<&Standby> {
         let standby = self.inner.standby.as_ref();
-        standby.filter(|it| !it.is_promoted.load(Ordering::Acquire))
+        standby.filter(|standby| !standby.is_promoted.load(Ordering::Acquire))
     }
 
     /// Subscribes to the record of a keyspace that is or was a standby.
@@ -191,6 +191,7 @@ impl Instance {
         let (key, begun) = (layout.meta(META), Instant::now());
         let (_, stored) = store.view_and_get(&key, Consistency::Linearizable).await?;
         let record = StandbyRecord::parse(stored.ok_or(Error::InstanceDeleted)?)?;
+
         (standby.is_promoted).fetch_or(record.is_promoted(), Ordering::AcqRel);
         standby.record.send_if_modified(|known| {
             let is_newer = record.is_after(known);
@@ -217,6 +218,7 @@ impl Instance {
                 check_key(&kv.key, layout, store.limits().key_bytes)?;
             }
         }
+
         let mut updates = updates.into_iter();
         while updates.len() > 0 {
             let next = updates.by_ref().take(UPDATES_AT_ONCE).collect();
@@ -275,7 +277,10 @@ impl Instance {
     pub(crate) async fn missing_leases(&self, ids: Vec<i64>) -> Result<Vec<i64>> {
         let keys = Vec::from_iter(ids.iter().map(|id| self.inner.layout.lease(*id)));
         let found = self.view(true).await?.0.get_many(&keys).await?;
-        let missing = ids.into_iter().zip(found).filter(|(_, it)| it.is_none());
+        let missing = ids
+            .into_iter()
+            .zip(found)
+            .filter(|(_, lease)| lease.is_none());
         Ok(missing.map(|(id, _)| id).collect())
     }
 
@@ -297,6 +302,7 @@ impl Instance {
                 }
                 read => read.map(drop),
             };
+
             if let Err(error) = result {
                 tracing::debug!(%error, "could not track the standby's phase; retrying");
             }

@@ -48,12 +48,14 @@ impl Instance {
             if self.caller == Caller::Server && (serializable || !is_proxy) {
                 return Ok(());
             }
+
             if serializable {
                 let shown = standby.shown.load(Ordering::Acquire);
                 let copied = self.wait_for_copy(standby, |state| state.revision >= shown);
                 let _ = timeout(OWN_WRITES_TIMEOUT, copied).await;
                 return Ok(());
             }
+
             let may_wait = is_proxy && self.caller != Caller::Server;
             let limit = if may_wait {
                 PROXY_READ_TIMEOUT
@@ -83,7 +85,7 @@ impl Instance {
     pub(in super::super) fn proxy(&self) -> Option<&Arc<dyn Source>> {
         self.standby()
             .and(self.source().ok())
-            .filter(|it| it.is_proxy())
+            .filter(|source| source.is_proxy())
     }
 
     /// Returns whether this server is a proxy whose source rejects puts for lack of space.
@@ -121,6 +123,7 @@ impl Instance {
                 let is_promoted = self.read_standby_record().await?.is_promoted();
                 return is_promoted.then_some(None).ok_or(Error::Standby);
             }
+
             let _reservation = self.inner.sequencer.reserve_backlog(call)?;
             let written = timeout(WRITE_TIMEOUT, self.send_or_hold(standby, call)).await;
             written.unwrap_or(Err(Error::Timeout))
@@ -138,6 +141,7 @@ impl Instance {
                 true => standby.record(),
                 false => self.newest_record().await,
             };
+
             // The fence does not stop changes to users.
             let passes_fence = !record.can_fence() || matches!(call.request, Request::Auth(_));
             if record.is_switching() && (rejected_at.take().is_some() || passes_fence) {
@@ -145,6 +149,7 @@ impl Instance {
             } else if rejected_at.is_some() && !record.is_promoted() {
                 sleep(RETRY_PAUSE).await;
             }
+
             // A compaction must not remove revisions that the copy lacks.
             if access == Access::Own || matches!(call.request, Request::Compact(_)) {
                 self.synchronize(standby, access).await?;
@@ -153,6 +158,7 @@ impl Instance {
             if self.standby().is_none() {
                 return Ok(None);
             }
+
             let response = self.source()?.write(call.request.clone(), access).await;
             let is_fenced = match response {
                 Err(Error::Corrupt) => true,
@@ -179,6 +185,7 @@ impl Instance {
     ) -> Result<Option<Response>> {
         let revision = revision_of(&response);
         standby.shown.fetch_max(revision, Ordering::AcqRel);
+
         let is_effective = match call.request {
             // The fence does not stop keep-alives.
             Request::LeaseKeepAlive(_) => !self.newest_record().await.is_promoted(),
@@ -194,11 +201,12 @@ impl Instance {
             }
             // kine may ignore the request, and no read shows a compaction at revision 1.
             Request::Compact(to @ 2..) if standby.record().can_fence() => {
-                self.wait_for_copy(standby, |it| it.compacted >= to).await;
+                self.wait_for_copy(standby, |state| state.compacted >= to)
+                    .await;
                 true
             }
             _ if !standby.record().can_fence() => {
-                self.wait_for_copy(standby, |it| it.revision >= revision)
+                self.wait_for_copy(standby, |state| state.revision >= revision)
                     .await;
                 let record = self.newest_record().await;
                 !record.is_promoted() || revision <= record.last_revision
@@ -233,6 +241,7 @@ impl Instance {
                 position => position?,
             },
         };
+
         let has_rules = |state: &State| !auth.is_some_and(|auth| auth.is_after(state.auth));
         self.wait_for_copy(standby, |state| {
             state.revision >= revision && has_rules(state)

@@ -90,6 +90,7 @@ impl Update {
             }
             return Ok(());
         }
+
         let before = match overlay.standby {
             Some(record) => record,
             None => StandbyRecord::parse(overlay.meta(META).await?.ok_or(Error::NotStandby)?)?,
@@ -105,6 +106,7 @@ impl Update {
         {
             return Err(Error::Diverged);
         }
+
         let (mut record, revision) = (before, overlay.state.revision);
         match *self {
             Self::Revision(ref changes) => copy_revision(overlay, changes).await?,
@@ -154,6 +156,7 @@ impl Update {
             | Self::Bump { .. }
             | Self::Compress => {}
         }
+
         if record != before {
             record.version += 1;
             overlay.set_meta(META, record.encode_to_vec().into());
@@ -166,6 +169,7 @@ impl Update {
 async fn promote(overlay: &mut Overlay, record: &StandbyRecord, step: Step) -> Result<()> {
     // The members that a recovery has removed may have been promoted, and have served further revisions.
     let recovered = identity::floor(overlay.meta(META_FLOOR).await?)?;
+
     // No copy that is being made may replace a keyspace that accepts writes.
     overlay.set_meta(META_NEW_COPY, Bytes::new());
     // A copy of kine lacks this key, and a kube-apiserver that has seen it panics if it is missing.
@@ -173,6 +177,7 @@ async fn promote(overlay: &mut Overlay, record: &StandbyRecord, step: Step) -> R
         overlay.put("compact_rev_key".into(), "0".into(), 0).await?;
         overlay.end_transaction();
     }
+
     match step {
         Step::Force { bump: 0, .. } => set_floor(overlay, 0),
         Step::Force { floor, .. } => skip_to(overlay, floor.max(recovered)),
@@ -200,11 +205,13 @@ async fn copy_revision(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()
         // The previous revision has failed or was deferred.
         return Err(Error::Timeout);
     }
+
     // A transaction cannot fail after its first change, so only that one is checked.
-    let version = overlay.get(&first.key).await?.map_or(0, |it| it.version);
+    let version = overlay.get(&first.key).await?.map_or(0, |kv| kv.version);
     if first.version != version + 1 && (first.version != 0 || version == 0) {
         return Err(Error::Diverged);
     }
+
     for (index, changes) in changes.chunks(READ_KEYS).enumerate() {
         if overlay.is_too_large() {
             break;
@@ -230,6 +237,7 @@ async fn prefetch(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()> {
     // Reads from memory or a local disk never suspend.
     tokio::task::yield_now().await;
     overlay.check_deadline()?;
+
     let keys = Vec::from_iter(changes.iter().map(|kv| kv.key.clone()));
     if keys.is_sorted() {
         overlay.prefetch_neighbors(&keys).await?;
@@ -245,6 +253,7 @@ async fn copy_change(overlay: &mut Overlay, kv: &KeyValue) -> Result<()> {
         }
         return Ok(());
     }
+
     // Without a lease record, the key would never expire.
     if kv.lease != 0 && overlay.lease(kv.lease).await?.is_none() {
         overlay.set_lease(kv.lease, Some(lease::placeholder()));
