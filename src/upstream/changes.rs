@@ -50,6 +50,7 @@ impl Changes {
         overlap: i64,
     ) -> Result<Self> {
         source.check_continues(revision, auth).await?;
+
         let mut start = (revision - overlap).max(1);
         if start < revision && (source.is_kine() || source.has_compacted(start).await?) {
             start = revision;
@@ -63,6 +64,7 @@ impl Changes {
             source.revision_bytes_max / DECODED_FACTOR,
         )
         .await?;
+
         // kine's watches do not report a compaction.
         if source.has_compacted(revision).await? {
             return Err(SourceError::HistoryGone(revision));
@@ -98,10 +100,12 @@ impl Changes {
         if let Some(error) = self.error.take() {
             return Err(error);
         }
+
         let (mut batch, mut bytes) = (Vec::new(), 0);
         while batch.is_empty() {
             bytes += self.take_revision(&mut batch).await?;
         }
+
         while bytes < BATCH_BYTES
             && self.error.is_none()
             && let Some(taken) = self.take_revision(&mut batch).now_or_never()
@@ -121,6 +125,7 @@ impl Changes {
         if revision > self.revision + 1 && !self.is_kine {
             return Err(SourceError::HistoryGone(self.revision));
         }
+
         let count = (self.received).partition_point(|kv| kv.mod_revision == revision);
         let (is_new, mut bytes) = (revision > self.revision, 0);
         for kv in self.received.drain(..count).filter(|_| is_new) {
@@ -155,13 +160,16 @@ impl Changes {
             {
                 return Ok(first.mod_revision);
             }
+
             self.limit_memory()?;
             let (step, is_fragment) = self.steps.next().await.context("the watch has ended")?;
             match step.map_err(|error| SourceError::WatchFailed(Box::new(error.into())))? {
                 Step::Events(events) => {
-                    let changes = events.into_iter().filter_map(|it| change(it, self.is_kine));
+                    let changes = events
+                        .into_iter()
+                        .filter_map(|event| change(event, self.is_kine));
                     for kv in changes {
-                        let last = self.received.back().map(|it| it.mod_revision);
+                        let last = self.received.back().map(|last| last.mod_revision);
                         if last != Some(kv.mod_revision) && kv.mod_revision > self.revision {
                             self.partial_bytes = 0;
                         }

@@ -40,7 +40,10 @@ pub(crate) fn check_not_ahead(has: i64, wanted: i64) -> Result<()> {
 
 /// Fails if one of the alarms is a CORRUPT alarm.
 pub(crate) fn check_not_fenced(alarms: &[AlarmMember]) -> Result<()> {
-    match alarms.iter().find(|it| it.alarm() == AlarmType::Corrupt) {
+    match alarms
+        .iter()
+        .find(|alarm| alarm.alarm() == AlarmType::Corrupt)
+    {
         Some(alarm) => Err(SourceError::Fenced(alarm.member_id)),
         None => Ok(()),
     }
@@ -52,14 +55,19 @@ impl Upstream<'_> {
         if self.is_kine() {
             return Ok(());
         }
+
         // After a linearizable read, the member knows of every entry that was committed before.
         let member = newest(&mut self.client).await?.member_id;
         let request = self.client.request(StatusRequest {});
         let status =
             if_supported(self.client.maintenance.status(request).await)?.unwrap_or_default();
         let revision = self.revision().await?;
+
         // A gRPC proxy can send each request to another member.
-        if status.header.is_some_and(|it| it.member_id == member) {
+        if status
+            .header
+            .is_some_and(|header| header.member_id == member)
+        {
             let (raft_index, seen) = (status.raft_index, self.seen.raft_index);
             if raft_index < seen {
                 let text = format!("the Raft index has gone back from {seen} to {raft_index}");
@@ -86,6 +94,7 @@ impl Upstream<'_> {
     pub(crate) async fn check_not_bumped(&mut self, earlier: Checkpoint) -> Result<()> {
         /// kvtool puts a batch of writes in one entry, whereas an entry of etcd has one write.
         const KVTOOL_REVISIONS_PER_ENTRY: u64 = 1 << 16;
+
         let revision = self.revision().await?;
         self.check_log().await?;
         let is_kvtool = self.client.standby_status().await?.is_some();
@@ -94,6 +103,7 @@ impl Upstream<'_> {
         } else {
             1
         };
+
         let entries = self.seen.raft_index.saturating_sub(earlier.raft_index);
         let gained = revision.abs_diff(earlier.revision);
         if !self.is_kine() && gained > entries.saturating_mul(per_entry) {
@@ -106,11 +116,11 @@ impl Upstream<'_> {
     /// Fails if the source has been restored, or if it is fenced and a copy at `revision` has all
     /// that it will ever get.
     pub(crate) async fn check_health(&mut self, revision: i64) -> Result<()> {
-        logged_in(self, async |it| {
-            it.check_log().await?;
-            match it.is_kine() || it.revision().await? > revision {
+        logged_in(self, async |source| {
+            source.check_log().await?;
+            match source.is_kine() || source.revision().await? > revision {
                 true => Ok(()),
-                false => check_not_fenced(&it.alarms().await?),
+                false => check_not_fenced(&source.alarms().await?),
             }
         })
         .await

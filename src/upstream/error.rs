@@ -16,7 +16,7 @@ pub(crate) type Result<T, E = SourceError> = std::result::Result<T, E>;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SourceError {
     /// The source does not continue the copy.
-    #[error("{}{kind}", .detail.as_ref().map(|it| format!("{it}: ")).unwrap_or_default())]
+    #[error("{}{kind}", .detail.as_ref().map(|detail| format!("{detail}: ")).unwrap_or_default())]
     Mismatch {
         kind: Mismatch,
         detail: Option<String>,
@@ -123,16 +123,18 @@ impl From<Status> for SourceError {
 /// The public functions of the client return [`anyhow::Error`], so their errors get a type here.
 impl From<anyhow::Error> for SourceError {
     fn from(error: anyhow::Error) -> Self {
-        let contexts = error.chain().take_while(|it| {
-            let is_client = it.is::<Status>() || it.is::<ConnectError>() || it.is::<UsageError>();
-            !(is_client || it.is::<Error>() || it.is::<Self>())
+        let contexts = error.chain().take_while(|cause| {
+            let is_client =
+                cause.is::<Status>() || cause.is::<ConnectError>() || cause.is::<UsageError>();
+            !(is_client || cause.is::<Error>() || cause.is::<Self>())
         });
         let contexts = Vec::from_iter(contexts.map(ToString::to_string));
+
         let root = (error.downcast::<Self>())
-            .or_else(|it| it.downcast().map(Self::Status))
-            .or_else(|it| it.downcast().map(Self::Connect))
-            .or_else(|it| it.downcast().map(Self::Usage))
-            .or_else(|it| it.downcast().map(Self::Local));
+            .or_else(|error| error.downcast().map(Self::Status))
+            .or_else(|error| error.downcast().map(Self::Connect))
+            .or_else(|error| error.downcast().map(Self::Usage))
+            .or_else(|error| error.downcast().map(Self::Local));
         match root {
             Ok(root) => contexts.into_iter().rfold(root, Self::context),
             Err(error) => Self::Other(error),

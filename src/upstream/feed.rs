@@ -72,6 +72,7 @@ impl Feed {
             (self.silence, self.kine_silence) = (Duration::ZERO, KINE_SILENCE);
             return Ok(true);
         }
+
         if has < wanted {
             self.silence += WAIT;
             self.handle_silence(source, replica, wanted).await?;
@@ -91,6 +92,7 @@ impl Feed {
                 anyhow!("the server is at revision {wanted} but has sent no events after {has}");
             return Err(error.into());
         }
+
         // kine's progress notifications are unreliable, so only its keys can show that no event is
         // missing.
         if source.is_kine() && self.silence >= self.kine_silence {
@@ -117,6 +119,7 @@ async fn check(
     if source.is_kine() {
         last.remove(COMPACTION_KEY);
     }
+
     let ours = replica
         .versions(&Vec::from_iter(last.keys().cloned()))
         .await?;
@@ -138,6 +141,7 @@ async fn apply(
 ) -> Result<()> {
     // The copy may have skipped revisions whose events arrive late.
     changes.retain(|kv| kv.mod_revision > replica.revision());
+
     let ids = BTreeSet::from_iter(changes.iter().map(|kv| kv.lease).filter(|id| *id != 0));
     if !ids.is_empty() {
         let missing = replica.missing_leases(Vec::from_iter(ids)).await?;
@@ -145,6 +149,7 @@ async fn apply(
             .add_leases(source.live_leases(&missing).await?)
             .await?;
     }
+
     match source.is_kine() {
         true => kine::append(replica, changes).await,
         false => Ok(replica.append(changes).await?),

@@ -13,6 +13,7 @@ pub async fn append(replica: &mut impl Replica, changes: Vec<KeyValue>) -> Resul
     let keys: Vec<_> = changes.iter().map(|kv| kv.key.clone()).collect();
     let live = replica.versions(&keys).await?.into_iter().flatten();
     let mut versions: HashMap<Bytes, i64> = live.map(|kv| (kv.key, kv.version)).collect();
+
     // Changes without a gap between them, and the revision of the last.
     let (mut run, mut last) = (Vec::new(), replica.revision());
     let mut newest = last;
@@ -24,10 +25,12 @@ pub async fn append(replica: &mut impl Replica, changes: Vec<KeyValue>) -> Resul
         if kv.key == COMPACTION_KEY || (is_deletion && before.is_none()) {
             continue;
         }
+
         if !is_deletion {
             kv.version = before.map_or(kv.version, |version| version + 1);
             versions.insert(kv.key.clone(), kv.version);
         }
+
         if newest > last + 1 {
             replica.append(std::mem::take(&mut run)).await?;
             replica.skip(newest - 1).await?;
@@ -35,6 +38,7 @@ pub async fn append(replica: &mut impl Replica, changes: Vec<KeyValue>) -> Resul
         last = newest;
         run.push(kv);
     }
+
     replica.append(run).await?;
     if newest > last {
         replica.skip(newest).await?;

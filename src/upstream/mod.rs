@@ -151,6 +151,7 @@ impl<'a> Upstream<'a> {
         if !bar.is_hidden() && bar.length().is_none() {
             progress::advance(bar, 0, scan.count().await.unwrap_or_default());
         }
+
         let batch = scan.next().await?;
         bar.inc(batch.as_ref().map_or(0, Vec::len) as u64);
         Ok(batch)
@@ -161,12 +162,14 @@ impl<'a> Upstream<'a> {
         let file = tempfile::tempfile_in(directory)
             .with_context(|| format!("cannot write in {}", directory.display()))?;
         let written = file.try_clone().map_err(anyhow::Error::from)?;
+
         // Leave free space, because the server may use the same disk.
         let saved = download(&self.client, written, crate::store::disk::check_room).await;
         match saved.map_err(SourceError::from) {
             Err(error) if error.status().is_some_and(is_unsupported) => return Ok(None),
             saved => saved.map_err(|error| error.context(cannot_save(directory)))?,
         };
+
         let (database, bytes) = database(&file)?;
         Ok(Some((Arc::new(database), bytes)))
     }
@@ -191,6 +194,7 @@ impl<'a> Upstream<'a> {
                 listing.add(&kv).with_context(|| cannot_save(directory))?;
             }
         }
+
         let ttl_of = self.assumed_ttl();
         let file = crate::task::spawn_blocking(move || listing.finish(revision, ttl_of));
         let file = file.await.map_err(anyhow::Error::from)?;

@@ -32,6 +32,7 @@ pub(crate) async fn download(
 ) -> Result<Option<String>> {
     let written = file.try_clone()?;
     let warning = fetch(client, &file, check_room).await?;
+
     // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
     let check = crate::task::spawn_blocking(move || {
         // An unnamed file cannot outlast a crash, and its sync would delay those of a local server.
@@ -61,6 +62,7 @@ pub(crate) async fn fetch(
         .context("the snapshot request failed")?
         .into_parts();
     receive(blobs, file, |bytes| check_room(&fstatvfs(file)?, bytes)).await?;
+
     let warning = headers
         .get(WARNING_HEADER)
         .and_then(|text| text.to_str().ok());
@@ -88,6 +90,7 @@ async fn receive(
         )
         .and_then(|()| file.write_all(&message.blob))
         .context("cannot write the snapshot")?;
+
         let done = bar.position() + message.blob.len() as u64;
         progress::advance(&bar, done, done.saturating_add(message.remaining_bytes));
         // Yield, or a stream that is always ready would keep interrupts from being noticed.
@@ -108,6 +111,7 @@ pub(crate) fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)>
             _ => anyhow!(UsageError::new(message)),
         }
     })?;
+
     match verify_hash(&file).with_context(|| format!("cannot read {shown}"))? {
         Some(true) => {}
         Some(false) => bail!(corrupt("the snapshot does not match its hash")),
@@ -120,6 +124,7 @@ pub(crate) fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)>
             .into());
         }
     }
+
     let (database, bytes) = database(&file).with_context(|| format!("cannot read {shown}"))?;
     Ok((database, bytes, file))
 }
@@ -142,6 +147,7 @@ pub(crate) fn matches_hash(file: &File, progress: &dyn Fn(u64)) -> io::Result<Op
         // The file was cut off within its hash, or something was appended.
         _ => return Ok(Some(false)),
     }
+
     let end = length - HASH_BYTES;
     let mut expected = [0; HASH_BYTES as usize];
     file.read_exact_at(&mut expected, end)?;

@@ -118,8 +118,9 @@ impl Manifest {
             recorded.absent_ms = old
                 .tenants
                 .get(name)
-                .map_or(Some(old_ms), |it| it.absent_ms);
+                .map_or(Some(old_ms), |known| known.absent_ms);
         }
+
         // The archive of a deleted instance stays, and so do its limits.
         for (name, recorded) in &old.tenants {
             let deleted_ms = recorded
@@ -138,6 +139,7 @@ impl Manifest {
         struct Front {
             format: u32,
         }
+
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
         let malformed = |error| corrupt(&format!("{MANIFEST} is malformed: {error}"));
         let Front { format } = serde_json::from_slice(bytes).map_err(malformed)?;
@@ -164,6 +166,7 @@ pub(crate) fn path_of(name: &str) -> String {
             false => format!("_{byte:02x}"),
         }
     });
+
     let mut escaped = String::from_iter(escaped);
     if escaped.len() > FILE_NAME_BYTES_MAX {
         escaped.truncate(FILE_NAME_BYTES_MAX - 34);
@@ -213,9 +216,13 @@ fn without_reserved(
     let mut listed = listed
         .map_err(explain)
         .context("cannot list the instances")?;
-    listed.tenants.retain(|it| original_of(it.name()).is_none());
-    let reserved = listed.tenants.extract_if(.., |it| it.version.is_empty());
-    let reserved = reserved.map(|it| it.name().to_owned()).collect();
+    listed
+        .tenants
+        .retain(|tenant| original_of(tenant.name()).is_none());
+    let reserved = listed
+        .tenants
+        .extract_if(.., |tenant| tenant.version.is_empty());
+    let reserved = reserved.map(|tenant| tenant.name().to_owned()).collect();
     Ok((listed, reserved))
 }
 
@@ -240,6 +247,7 @@ pub(crate) async fn warn_of_others(dialer: &Dialer, client: &Client, copies: boo
     let Ok(Some(selection)) = client.selection().await else {
         return Ok(());
     };
+
     let (own, others) = (some_of(&[selection.instance]), some_of(&selection.others));
     let fix = "add --all-tenants, or choose one with --tenant";
     if !selection.is_operator {
@@ -274,10 +282,10 @@ pub(crate) async fn warn_of_own_only(dialer: &Dialer, client: &Client) {
 pub(crate) async fn refuse_standby_of_tenants(client: &Client) -> Result<()> {
     // The standby's own requests report a server that refuses this one.
     match client.selection().await {
-        Ok(Some(it)) if it.is_operator && !it.others.is_empty() => bail!(
+        Ok(Some(selection)) if selection.is_operator && !selection.others.is_empty() => bail!(
             "the source has tenants, and a standby would leave out the instances {}: use `kvtool \
              backup run --all-tenants` for them, or follow with one tenant's certificate",
-            some_of(&it.others)
+            some_of(&selection.others)
         ),
         _ => Ok(()),
     }

@@ -42,9 +42,9 @@ impl Upstream<'_> {
         if self.is_kine() {
             return Ok(None);
         }
-        let status = logged_in(self, async |it| {
-            let request = it.client.request(AuthStatusRequest {});
-            if_supported(it.client.auth.auth_status(request).await)
+        let status = logged_in(self, async |source| {
+            let request = source.client.request(AuthStatusRequest {});
+            if_supported(source.client.auth.auth_status(request).await)
         });
         Ok(status.await?.map(|status| AuthState {
             enabled: status.enabled,
@@ -76,10 +76,11 @@ impl Upstream<'_> {
             && self
                 .auth_state_after(known)
                 .await?
-                .is_none_or(|it| it == known)
+                .is_none_or(|state| state == known)
         {
             return Ok(Users::Unchanged);
         }
+
         // A download on the connection of a watch would delay the events.
         let mut own = self.clone();
         own.reconnect().await?;
@@ -92,12 +93,12 @@ impl Upstream<'_> {
         if self.is_kine() {
             return Ok(None);
         }
-        logged_in(self, async |it| {
+        logged_in(self, async |source| {
             // etcd lists its leases serializably, so a linearizable read comes first.
-            it.revision().await?;
-            let request = it.client.request(LeaseLeasesRequest {});
-            let listed = if_supported(it.client.lease.lease_leases(request).await)?;
-            Ok(listed.map(|listed| listed.leases.iter().map(|it| it.id).collect()))
+            source.revision().await?;
+            let request = source.client.request(LeaseLeasesRequest {});
+            let listed = if_supported(source.client.lease.lease_leases(request).await)?;
+            Ok(listed.map(|listed| listed.leases.iter().map(|lease| lease.id).collect()))
         })
         .await
     }
@@ -111,6 +112,7 @@ impl Upstream<'_> {
         let Some(listed) = self.lease_ids().await? else {
             return Ok(None);
         };
+
         let reads_all = self
             .ttls_read_at
             .is_none_or(|at| at.elapsed() > TTL_INTERVAL);
@@ -121,6 +123,7 @@ impl Upstream<'_> {
         if reads_all {
             self.ttls_read_at = Some(Instant::now());
         }
+
         let ended = known
             .keys()
             .copied()
@@ -134,7 +137,8 @@ impl Upstream<'_> {
         if self.is_kine() || ids.is_empty() {
             return Ok(ids.iter().map(|id| self.assumed_lease(*id)).collect());
         }
-        let mut leases = match logged_in(self, async |it| it.leases(ids).await).await {
+
+        let mut leases = match logged_in(self, async |source| source.leases(ids).await).await {
             Err(error) if error.status().is_some_and(is_unsupported) => Vec::new(),
             leases => leases?,
         };

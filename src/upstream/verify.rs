@@ -21,7 +21,7 @@ pub async fn first_difference(
     revision: i64,
 ) -> Result<Option<String>> {
     let matches =
-        |theirs, ours: Option<KeyValue>| ours.is_some_and(|it| is_same(source, theirs, &it));
+        |theirs, ours: Option<KeyValue>| ours.is_some_and(|ours| is_same(source, theirs, &ours));
     Ok(match compare(source, replica, revision, matches).await? {
         Err(difference) => Some(difference),
         Ok(listed) => {
