@@ -131,7 +131,7 @@ async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<(
     let status = standby.instance.standby_status().await?;
     let has_failed = !standby.link.errors.lock().is_empty();
     // A full source is one more reason to switch.
-    if let Some(error) = status.errors.first().filter(|_| has_failed) {
+    if has_failed && let Some(error) = status.errors.first() {
         bail!("the standby {error}");
     }
 
@@ -148,7 +148,8 @@ async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<(
 
 /// Fails if the source cannot be fenced, or already has the fence of another standby.
 async fn check_fence(standby: &Standby<'_>, source: Upstream<'_>) -> Result<()> {
-    let (mut sides, record) = (Connected { standby, source }, standby.record());
+    let mut sides = Connected { standby, source };
+    let record = standby.record();
     fence::remove_aborted(&mut sides, record).await?;
     let mut alarms = sides.alarms().await?;
     alarms.retain(|alarm| !record.owns(alarm.member_id));
@@ -209,18 +210,20 @@ async fn higher_limits(instance: &Instance, source: &Client) -> Vec<String> {
         source.kv.clone().txn(request).await.is_ok()
     };
 
-    let exceeded = [
-        (bytes <= PROBE_BYTES_MAX && large().await)
-            .then_some(("request-bytes", options.max_request_bytes)),
-        (options.max_txn_ops <= PROBE_OPS_MAX && long().await)
-            .then_some(("txn-ops", options.max_txn_ops)),
-    ];
-    Vec::from_iter(exceeded.into_iter().flatten().map(|(name, limit)| {
+    let warning = |name: &str, limit: usize| {
         format!(
             "the source has a higher --max-{name} than the standby's {limit}, so requests that \
              work today may be rejected: give the standby the same value"
         )
-    }))
+    };
+    let mut warnings = Vec::new();
+    if bytes <= PROBE_BYTES_MAX && large().await {
+        warnings.push(warning("request-bytes", options.max_request_bytes));
+    }
+    if options.max_txn_ops <= PROBE_OPS_MAX && long().await {
+        warnings.push(warning("txn-ops", options.max_txn_ops));
+    }
+    warnings
 }
 
 /// Fails if the copy differs from the source, and returns what was compared.
@@ -283,22 +286,25 @@ async fn check_direct_clients(
 ) -> Result<Option<String>> {
     let unknown = |why: &str| format!("cannot tell whether the source has direct clients: {why}");
     let mut doubt = (!has_all).then(|| unknown("some of its members cannot be reached"));
-    let (mut watches, mut keep_alives) = (u64::MAX, u64::MAX);
+    let mut watches = u64::MAX;
+    let mut keep_alives = u64::MAX;
     for _ in 0..STREAM_COUNTS {
-        let mut counts = Vec::new();
-        for count in join_all(
-            survey
-                .reached
-                .values()
-                .map(|member| open_streams(member.client.endpoint())),
-        )
-        .await
-        {
-            counts.extend(count.map_err(|error| doubt = Some(unknown(&describe(&error.into())))));
+        let members = survey.reached.values();
+        let counts = join_all(members.map(|member| open_streams(member.client.endpoint()))).await;
+        let mut total = Streams::default();
+        for count in counts {
+            match count {
+                Ok(streams) => {
+                    total.watches += streams.watches;
+                    total.keep_alives += streams.keep_alives;
+                }
+                Err(error) => doubt = Some(unknown(&describe(&error.into()))),
+            }
         }
+
         // One watch is this standby's.
-        watches = watches.min(counts.iter().map(|it| it.0).sum::<u64>().saturating_sub(1));
-        keep_alives = keep_alives.min(counts.iter().map(|it| it.1).sum());
+        watches = watches.min(total.watches.saturating_sub(1));
+        keep_alives = keep_alives.min(total.keep_alives);
         if watches + keep_alives == 0 {
             return Ok(doubt);
         }
@@ -312,9 +318,10 @@ async fn check_direct_clients(
          move them to the standby, or add --end-quorum or --allow-direct-clients"
     );
 
-    let effect = match request.end_quorum {
-        true => "they lose their leases and get no more responses",
-        false => "they read stale data and lose their leases without an error",
+    let effect = if request.end_quorum {
+        "they lose their leases and get no more responses"
+    } else {
+        "they read stale data and lose their leases without an error"
     };
     Ok(Some(format!(
         "the source has direct clients, with {watches} watch and {keep_alives} keep-alive streams: \
@@ -322,8 +329,15 @@ async fn check_direct_clients(
     )))
 }
 
-/// Returns the numbers of watch and keep-alive streams on a member of the source.
-async fn open_streams(endpoint: &Endpoint) -> Result<(u64, u64)> {
+/// The numbers of open streams.
+#[derive(Default)]
+struct Streams {
+    watches: u64,
+    keep_alives: u64,
+}
+
+/// Counts the streams on a member of the source.
+async fn open_streams(endpoint: &Endpoint) -> Result<Streams> {
     let fetch = async { timeout(METRICS_TIMEOUT, Metrics::fetch(endpoint)).await? };
     let metrics = fetch
         .await
@@ -342,5 +356,8 @@ async fn open_streams(endpoint: &Endpoint) -> Result<(u64, u64)> {
         (count("grpc_server_started_total", method) - count("grpc_server_handled_total", method))
             as u64
     };
-    Ok((open("Watch"), open("LeaseKeepAlive")))
+    Ok(Streams {
+        watches: open("Watch"),
+        keep_alives: open("LeaseKeepAlive"),
+    })
 }

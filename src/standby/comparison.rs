@@ -29,7 +29,8 @@ pub(super) async fn compare_regularly<'a>(
         standby.await_check(Task::Comparison, &mut source).await?;
         standby.link.succeeded(Task::Comparison);
 
-        let (reconnected, begun) = (standby.link.next_change(), Instant::now());
+        let reconnected = standby.link.next_change();
+        let begun = Instant::now();
         let compared = match compare_all(&standby.instance, &mut source).await {
             Err(error) if error.mismatch().is_some() => return Err(error),
             compared => compared,
@@ -54,7 +55,7 @@ async fn compare_all(instance: &Instance, source: &mut Upstream<'_>) -> Result<(
         && let Some(theirs) = rules_of(instance, source, None).await?
     {
         let ours = instance.copied_rules().await?;
-        let is_same = (&ours.users, &ours.roles) == (&theirs.users, &theirs.roles);
+        let is_same = ours.users == theirs.users && ours.roles == theirs.roles;
         if ours.state == theirs.state && !is_same {
             return Err(Mismatch::Users.into());
         }

@@ -137,12 +137,15 @@ impl<'a> Standby<'a> {
     /// Fails unless `client`, whose server reports `cluster`, is connected to the source.
     pub(super) async fn check_identity(&self, client: &Client, cluster: u64) -> Result<()> {
         let record = self.record();
+        if cluster != record.source {
+            return Err(Mismatch::Cluster.because(client.url()));
+        }
+
         // Clusters with default settings share an ID, and the source's address may have been given
         // to the standby.
         let is_itself = |theirs: StandbyRecord| record.owns(theirs.fence);
-        if cluster != record.source
-            || (cluster == self.instance.cluster_id()
-                && client.standby_record().await?.is_some_and(is_itself))
+        if cluster == self.instance.cluster_id()
+            && client.standby_record().await?.is_some_and(is_itself)
         {
             return Err(Mismatch::Cluster.because(client.url()));
         }

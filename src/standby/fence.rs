@@ -119,11 +119,11 @@ pub(super) fn alarms_for(version: &str, has_auth: bool) -> Result<&'static [Alar
          itself root: upgrade all members of the source to {CHECKS_PERMISSIONS} or later"
     );
 
-    Ok(match Some(parsed) >= parse(COMBINES_ALARMS) {
-        true => &[AlarmType::Corrupt],
-        // Only the first alarm of each type changes how etcd 3.5 applies requests.
-        false => &[AlarmType::Nospace, AlarmType::Corrupt],
-    })
+    if Some(parsed) >= parse(COMBINES_ALARMS) {
+        return Ok(&[AlarmType::Corrupt]);
+    }
+    // Only the first alarm of each type changes how etcd 3.5 applies requests.
+    Ok(&[AlarmType::Nospace, AlarmType::Corrupt])
 }
 
 /// Begins a switch. Returns the revision to which its promotion rises, if the standby is in doubt.
@@ -210,8 +210,11 @@ pub(super) async fn restore(sides: &mut impl Sides, record: StandbyRecord) -> Re
 
 async fn raise(sides: &mut impl Sides, alarms: &[AlarmType], member_id: u64) -> Result<()> {
     for &alarm in alarms {
-        let alarm = alarm.into();
-        (sides.set_alarm(AlarmAction::Activate, AlarmMember { member_id, alarm })).await?;
+        let alarm = AlarmMember {
+            member_id,
+            alarm: alarm.into(),
+        };
+        sides.set_alarm(AlarmAction::Activate, alarm).await?;
     }
     Ok(())
 }

@@ -30,7 +30,8 @@ const MEMBERSHIP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Fences the former source whenever it is found writable.
 pub(super) async fn keep_fenced(standby: &Standby<'_>) -> Infallible {
-    let (mut last, mut source) = (None, None);
+    let mut last = None;
+    let mut source = None;
     while standby.record().guards_source() {
         let guarded = async {
             let mut connected = match source.take() {
@@ -129,13 +130,16 @@ pub(super) async fn end_quorum(standby: &Standby<'_>) -> Result<()> {
 async fn change_membership(standby: &Standby<'_>) -> Result<()> {
     let survey = survey(standby).await;
     // Keeping the leader saves an election.
-    let members = survey.reached.iter().filter(|it| !it.1.status.is_learner);
+    let members = survey
+        .reached
+        .iter()
+        .filter(|(_, server)| !server.status.is_learner);
     let Some((&kept, member)) = members.max_by_key(|(id, server)| server.status.leader == **id)
     else {
         let failure = survey
             .failures
             .first()
-            .map(|failure| super::describe(&failure.1));
+            .map(|(_, error)| super::describe(error));
         bail!(
             "no member of the source responds: {}",
             failure.unwrap_or_default()

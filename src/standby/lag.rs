@@ -58,7 +58,8 @@ impl Lag {
 
 /// Offers the connection to the clients' requests for as long as it works.
 pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> Result<Infallible> {
-    let (instance, link) = (&standby.instance, &*standby.link);
+    let instance = &standby.instance;
+    let link = &*standby.link;
     let revision = instance.state().revision;
     let keyspace = Keyspace { instance, revision };
     let feed = Feed::open(&mut source, &keyspace).await;
@@ -125,12 +126,14 @@ async fn check_source(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Resul
 
 /// Tracks whether the copy still gets changes, or confirmations that there are none.
 pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallible {
-    let (mut last, mut advanced_at) = ((0, 0), Instant::now());
+    let mut last = (0, 0);
+    let mut advanced_at = Instant::now();
     loop {
         sleep(SLOW_POLL).await;
         let revision = instance.state().revision;
-        let now = (revision, link.lag.lock().at(revision).1);
-        if std::mem::replace(&mut last, now) != now {
+        let (_, complete_ms) = link.lag.lock().at(revision);
+        if last != (revision, complete_ms) {
+            last = (revision, complete_ms);
             advanced_at = Instant::now();
         }
 
@@ -163,7 +166,8 @@ async fn unless_frozen(
 }
 
 async fn sample(instance: &Instance, link: &Link, source: &mut Upstream<'_>) -> Result<()> {
-    let (has, asked_ms) = (instance.state().revision, clock::now_ms());
+    let has = instance.state().revision;
+    let asked_ms = clock::now_ms();
     let revision = source.revision().await?;
     check_not_ahead(has, revision)?;
 

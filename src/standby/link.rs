@@ -187,12 +187,12 @@ impl Link {
             State::Connected(connection) => connection.broken.lock().is_some(),
             State::Closed => true,
         });
-        match timeout_at(deadline, known)
-            .await
-            .map(|it| it.map(|it| it.clone()))
-        {
-            Ok(Ok(State::Connected(connection))) => Ok(connection),
-            _ => Err(Error::SourceUnreachable),
+        let Ok(Ok(state)) = timeout_at(deadline, known).await else {
+            return Err(Error::SourceUnreachable);
+        };
+        match &*state {
+            State::Connected(connection) => Ok(connection.clone()),
+            State::Connecting | State::Closed => Err(Error::SourceUnreachable),
         }
     }
 
@@ -352,7 +352,8 @@ impl Source for Link {
 
         if let Some(record) = record.filter(|record| !record.is_promoted()) {
             let (lag_revisions, complete_ms) = self.lag.lock().at(revision);
-            (status.proxy, status.lag_revisions) = (self.is_proxy, lag_revisions);
+            status.proxy = self.is_proxy;
+            status.lag_revisions = lag_revisions;
             status.lag_ms = (clock::now_ms() - complete_ms.max(record.complete_ms)).max(0);
 
             if status.errors.is_empty() && status.lag_ms > HEALTHY_LAG_MS {

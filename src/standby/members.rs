@@ -30,9 +30,11 @@ pub(super) struct Survey {
 
 /// Stores the URLs of the source's members if they have changed, and a checkpoint if one is due.
 pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Result<()> {
-    let (instance, mut updates) = (&standby.instance, Vec::new());
+    let instance = &standby.instance;
+    let mut updates = Vec::new();
     if !source.is_kine() {
-        let (members, used) = (members_of(&source.client).await?, source.client.url());
+        let members = members_of(&source.client).await?;
+        let used = source.client.url();
         let urls = urls_of(&members, used, standby.options.dialer.is_given(used));
         if urls != instance.source_members().await? {
             tracing::info!(urls, "the source's members have changed");
@@ -80,7 +82,8 @@ pub(super) async fn survey(standby: &Standby<'_>) -> Survey {
         Ok::<_, SourceError>(Box::new(server))
     };
 
-    let (endpoints, mut survey) = (dialer.all_endpoints(), Survey::default());
+    let endpoints = dialer.all_endpoints();
+    let mut survey = Survey::default();
     let responses = join_all(endpoints.iter().map(ask)).await;
     for (endpoint, response) in endpoints.into_iter().zip(responses) {
         match response {
@@ -118,7 +121,9 @@ fn may_stand_in(url: &str, used: &str) -> bool {
         }
         ListenAddress::Unix(_) => true,
     };
-    (url.tls || !used.tls) && (!is_local(&url) || is_local(&used))
+    let drops_tls = used.tls && !url.tls;
+    let leads_here = is_local(&url) && !is_local(&used);
+    !drops_tls && !leads_here
 }
 
 #[cfg(test)]

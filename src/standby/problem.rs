@@ -25,8 +25,10 @@ pub(super) struct Problem {
 
 impl Problem {
     pub(super) fn of(error: &SourceError) -> Self {
-        let (message, reason) = (describe(error), Reason::of(error));
-        Self { message, reason }
+        Self {
+            message: describe(error),
+            reason: Reason::of(error),
+        }
     }
 }
 
@@ -65,9 +67,10 @@ impl Reason {
 pub(crate) fn describe(error: &SourceError) -> String {
     let message = error.message().replace("; see --command-timeout", "");
     let words = message.split(' ').map(|word| {
-        match FLAGS.contains(&word.trim_end_matches([',', ':', ';', ')'])) {
-            true => word.replacen("--", "--follow-", 1),
-            false => word.to_owned(),
+        if FLAGS.contains(&word.trim_end_matches([',', ':', ';', ')'])) {
+            word.replacen("--", "--follow-", 1)
+        } else {
+            word.to_owned()
         }
     });
     Vec::from_iter(words).join(" ") + remedy(error)

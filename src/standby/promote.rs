@@ -75,7 +75,8 @@ enum Plan {
 
 /// Decides what to do for a request. Fails if the request is invalid or comes too late.
 fn plan(request: &PromoteRequest, record: &StandbyRecord) -> Result<Plan> {
-    let (action, bump) = (Action::try_from(request.action)?, request.bump_revision);
+    let action = Action::try_from(request.action)?;
+    let bump = request.bump_revision;
     ensure!(
         action == Action::EndQuorum || !record.is_promoted(),
         Error::NotStandby
@@ -215,8 +216,11 @@ async fn check_source_is_lost(standby: &Standby<'_>) -> Result<()> {
                 endpoint.url()
             ),
             Err(error) if is_down(dialer, endpoint, &error).await => Ok(()),
-            Err(error) => Err(error.context(format!(
-                "{} still responds, so first stop the source and any load balancer in front of it", endpoint.url() )).into()),
+            Err(error) => {
+                let advice = "so first stop the source and any load balancer in front of it";
+                let context = format!("{} still responds, {advice}", endpoint.url());
+                Err(error.context(context).into())
+            }
         }
     };
 

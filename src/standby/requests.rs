@@ -14,7 +14,8 @@ use tonic::Status;
 
 /// Reads the source's position linearizably.
 pub(super) async fn position(client: &Client, access: Access) -> Result<Position, Status> {
-    let (mut client, mut auth) = (client.clone(), None);
+    let mut client = client.clone();
+    let mut auth = None;
     if access == Access::Own {
         let request = client.request(AuthStatusRequest {});
         let status = client.auth.auth_status(request).await?.into_inner();
@@ -37,7 +38,8 @@ pub(super) async fn leases(client: &Client) -> Result<Vec<LeaseStatus>, Status> 
 }
 
 pub(super) async fn write(client: &Client, request: Request) -> Result<Response, Status> {
-    let (kv, lease) = (|| client.kv.clone(), || client.lease.clone());
+    let kv = || client.kv.clone();
+    let lease = || client.lease.clone();
     let revision_of = |header: Option<ResponseHeader>| header.unwrap_or_default().revision;
     Ok(match request {
         Request::Put(put) => Response::Put(kv().put(put).await?.into_inner()),

@@ -23,7 +23,7 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
-/// That pause is at least this many times as long as the attempt.
+/// The pause after a failed new copy is at least this many times as long as the attempt.
 const IDLE_FACTOR: u32 = 3;
 /// How often the free space is checked while a copy is made.
 const SPACE_POLL: Duration = Duration::from_millis(50);
@@ -78,17 +78,19 @@ impl<'a> Replacer<'a> {
 
             // After a restore with a revision bump, the old copy may be the better one.
             source.check_not_bumped(self.standby.checkpoint()).await?;
-            let (old, newest) = (Keyspace { instance, revision }, source.revision().await?);
+            let old = Keyspace { instance, revision };
+            let newest = source.revision().await?;
             if let Some(difference) = first_contradiction(&source, &old, newest).await? {
                 return Err(Mismatch::History.because(difference));
             }
 
-            match is_too_large {
-                true => tracing::warn!("{cause}; making a new copy"),
-                false => tracing::warn!(
+            if is_too_large {
+                tracing::warn!("{cause}; making a new copy");
+            } else {
+                tracing::warn!(
                     revision,
                     "the copy is behind a compaction; making a new one"
-                ),
+                );
             }
             self.replace(source).await?;
             pending().await
@@ -100,12 +102,8 @@ impl<'a> Replacer<'a> {
 
         let error = error.context("the new copy has failed");
         Task::Revisions.report(self.standby, &error).await;
-        sleep(
-            timers::RESYNC_PAUSE
-                .get()
-                .max(IDLE_FACTOR * begun.elapsed()),
-        )
-        .await;
+        let shortest = timers::RESYNC_PAUSE.get();
+        sleep(shortest.max(IDLE_FACTOR * begun.elapsed())).await;
         Err(error)
     }
 
@@ -115,7 +113,8 @@ impl<'a> Replacer<'a> {
         self.check_replaceable().await?;
 
         let mut source = Upstream::connect(&self.standby.options.dialer).await?;
-        let (url, record) = (source.client.url().to_owned(), self.standby.record());
+        let url = source.client.url().to_owned();
+        let record = self.standby.record();
         let mut alarms = source.alarms().await?;
         alarms.retain(|alarm| !record.aborted_fences().contains(&alarm.member_id));
         ensure!(
@@ -168,7 +167,8 @@ impl<'a> Replacer<'a> {
     }
 
     async fn replace(&self, source: Upstream<'_>) -> Result<()> {
-        let (instance, _only) = (&self.standby.instance, self.new_copy.lock().await);
+        let instance = &self.standby.instance;
+        let _only = self.new_copy.lock().await;
         let is_full = async {
             while !instance.store().is_full() {
                 sleep(SPACE_POLL).await;
@@ -200,8 +200,10 @@ impl<'a> Replacer<'a> {
 
     /// Makes the instance `name` a standby, and compares all its keys with the source's.
     async fn make_copy(&self, mut source: Upstream<'_>, name: &str) -> Result<()> {
-        let (instance, old) = (&self.standby.instance, self.standby.record());
-        let (store, temp_dir) = (instance.store(), &instance.options().scratch);
+        let instance = &self.standby.instance;
+        let old = self.standby.record();
+        let store = instance.store();
+        let temp_dir = &instance.options().scratch;
         let compresses = instance.state().compresses();
         let mut record = seed::download(&mut source, store, name, temp_dir, compresses).await?;
         // The fences of aborted switches must still be removed.

@@ -100,9 +100,11 @@ impl Replica for Keyspace<'_> {
     }
 
     async fn append(&mut self, changes: Vec<KeyValue>) -> Result<()> {
-        let (mut updates, mut last) = (Vec::new(), self.revision);
+        let mut updates = Vec::new();
+        let mut last = self.revision;
         for kv in changes {
-            let is_same = std::mem::replace(&mut last, kv.mod_revision) == last;
+            let is_same = kv.mod_revision == last;
+            last = kv.mod_revision;
             match updates.last_mut() {
                 Some(Update::Revision(changes)) if is_same => changes.push(kv),
                 _ => updates.push(Update::Revision(vec![kv])),

@@ -31,7 +31,8 @@ pub(crate) async fn seed(
     name: &str,
     temp_dir: &Path,
 ) -> Result<()> {
-    let (mut logged, source) = (HashSet::new(), options.dialer.endpoints());
+    let source = options.dialer.endpoints();
+    let mut logged = HashSet::new();
     let mut backoff = Backoff::for_standby();
     loop {
         let attempt = async {
@@ -86,13 +87,12 @@ async fn copy(options: &Options, store: &Store, name: &str, temp_dir: &Path) -> 
     let mut source = Upstream::connect(&options.dialer).await?;
     refuse_standby_of_tenants(&source.client).await?;
 
-    let record = match has_copy(store, name).await? {
+    let record = if has_copy(store, name).await? {
         // The age of an existing copy is unknown.
-        true => StandbyRecord::new(source.cluster, 0),
-        false => {
-            let compresses = identity::starts_compressed(store, name).await?;
-            download(&mut source, store, name, temp_dir, compresses).await?
-        }
+        StandbyRecord::new(source.cluster, 0)
+    } else {
+        let compresses = identity::starts_compressed(store, name).await?;
+        download(&mut source, store, name, temp_dir, compresses).await?
     };
 
     let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
@@ -118,7 +118,8 @@ pub(super) async fn download(
     let theirs = source.client.standby_record().await?;
     record.source_fence = theirs.map_or(0, |theirs| theirs.fence);
     source.check_log().await?;
-    (record.raft_index, record.raft_revision) = (source.seen.raft_index, source.seen.revision);
+    record.raft_index = source.seen.raft_index;
+    record.raft_revision = source.seen.revision;
 
     let (database, bytes) = source.snapshot(temp_dir).await?;
     tracing::info!(bytes, "restoring the keyspace");

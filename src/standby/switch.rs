@@ -102,14 +102,16 @@ impl Sides for Connected<'_> {
     }
 
     async fn catch_up(&mut self) -> Result<()> {
-        let (instance, source) = (&self.standby.instance, &mut self.source);
+        let instance = &self.standby.instance;
+        let source = &mut self.source;
         catch_up(instance, source).await?;
 
-        let (same, mut log) = (source.clone(), source.clone());
+        let for_compaction = source.clone();
+        let mut for_log = source.clone();
         let copied = tokio::try_join!(
             copy_leases(instance, source),
-            copy_compaction(instance, &same),
-            log.check_log()
+            copy_compaction(instance, &for_compaction),
+            for_log.check_log()
         );
         Ok(copied.map(drop)?)
     }

@@ -65,7 +65,8 @@ impl Task {
                 while frozen.changed().await.is_ok() && *frozen.borrow() != url {}
             };
 
-            let (mut failed, mut backoff) = (None, Backoff::for_standby());
+            let mut failed = None;
+            let mut backoff = Backoff::for_standby();
             loop {
                 let connected = standby.connect_after(&mut failed).await;
                 // A slow attempt to connect is not a healthy run.
@@ -144,7 +145,8 @@ impl Task {
         }
 
         let problem = Problem::of(error);
-        let (message, reason) = (problem.message.clone(), problem.reason);
+        let message = problem.message.clone();
+        let reason = problem.reason;
         let previous = standby.link.errors.lock().insert(self, problem);
         if previous.is_none_or(|previous| previous.reason != reason) {
             tracing::warn!(error = message, "cannot {self}; retrying");

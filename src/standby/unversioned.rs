@@ -32,7 +32,8 @@ pub(super) async fn copy_leases(instance: &Instance, source: &mut Upstream<'_>) 
 pub(super) async fn copy_compaction(instance: &Instance, source: &Upstream<'_>) -> Result<()> {
     let is_gone = async |revision| source.has_compacted(revision).await;
     let state = instance.state();
-    let (mut gone, mut kept) = (state.compacted.max(1), state.revision);
+    let mut gone = state.compacted.max(1);
+    let mut kept = state.revision;
     // A copy that has fallen behind a compaction keeps its history, which no one else has.
     if !is_gone(gone).await? || is_gone(kept).await? {
         return Ok(());
@@ -40,9 +41,10 @@ pub(super) async fn copy_compaction(instance: &Instance, source: &Upstream<'_>) 
 
     while gone + 1 < kept {
         let middle = gone.midpoint(kept);
-        match is_gone(middle).await? {
-            true => gone = middle,
-            false => kept = middle,
+        if is_gone(middle).await? {
+            gone = middle;
+        } else {
+            kept = middle;
         }
     }
     Ok(instance.update(vec![Update::Compact(kept)]).await?)

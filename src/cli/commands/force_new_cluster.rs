@@ -96,36 +96,40 @@ struct Report {
 }
 
 pub(crate) fn run(args: &ForceArgs) -> Result<()> {
-    let (path, dry_run) = (&args.data_dir, args.dry_run);
-    let (recovered, choices) = match args.online {
-        true => {
-            check_access(path)?;
-            let request = Request {
-                keep: args.keep.unwrap_or_default(),
-                dry_run,
-                even_if_alive: args.even_if_alive,
-            };
-            let Response { outcome, choices } = ask(path, request)?;
-            match outcome {
-                Ok(recovered) => (recovered, choices),
-                Err(reason) => {
-                    if !choices.is_empty() {
-                        let table = draw_choices(&choices);
-                        progress::note(format_args!("the choices are\n{}", table.trim_end()));
-                    }
-                    bail!("the server has refused, and nothing was changed: {reason}");
-                }
-            }
-        }
-        false => (force_stopped(args)?, Vec::new()),
+    let (recovered, choices) = if args.online {
+        force_online(args)?
+    } else {
+        (force_stopped(args)?, Vec::new())
     };
 
     let report = Report {
-        dry_run,
+        dry_run: args.dry_run,
         recovered,
         choices,
     };
     args.output.print(&report, draw)
+}
+
+/// Has the running server carry out the command.
+fn force_online(args: &ForceArgs) -> Result<(Recovered, Vec<Choice>)> {
+    check_access(&args.data_dir)?;
+    let request = Request {
+        keep: args.keep.unwrap_or_default(),
+        dry_run: args.dry_run,
+        even_if_alive: args.even_if_alive,
+    };
+
+    let Response { outcome, choices } = ask(&args.data_dir, request)?;
+    match outcome {
+        Ok(recovered) => Ok((recovered, choices)),
+        Err(reason) => {
+            if !choices.is_empty() {
+                let table = draw_choices(&choices);
+                progress::note(format_args!("the choices are\n{}", table.trim_end()));
+            }
+            bail!("the server has refused, and nothing was changed: {reason}");
+        }
+    }
 }
 
 fn check_access(path: &Path) -> Result<()> {
@@ -160,7 +164,8 @@ fn check_access(path: &Path) -> Result<()> {
 /// Waits for the server's response, which takes as long as a restore of the archive.
 fn ask(path: &Path, request: Request) -> Result<Response> {
     let pending = Pending::send(path, request).context("cannot ask the server")?;
-    let (started, mut noted) = (Instant::now(), Duration::ZERO);
+    let started = Instant::now();
+    let mut noted = Duration::ZERO;
     loop {
         let is_running = is_locked(path);
         if let Some(response) = pending.response()? {
@@ -204,31 +209,32 @@ fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
 }
 
 fn draw_choices(choices: &[Choice]) -> String {
+    if choices.is_empty() {
+        return String::new();
+    }
+
     let mut table = table(&["CHOICE", "HAS", "LOSES"], &[]);
     for Choice { source, has, loses } in choices {
         table.add_row([source, has, loses].map(String::clone));
     }
-    match choices.is_empty() {
-        true => String::new(),
-        false => format!("{}\n\n", table.draw().trim_end()),
-    }
+    format!("{}\n\n", table.draw().trim_end())
 }
 
 fn draw(report: &Report) -> String {
     let Recovered {
         name, cluster_id, ..
     } = &report.recovered;
-    let (is, has) = match report.dry_run {
-        true => ("would be", "would have"),
-        false => ("is now", "now has"),
+    let (is, has) = if report.dry_run {
+        ("would be", "would have")
+    } else {
+        ("is now", "now has")
     };
-    let (it, aside) = (
-        &report.recovered,
-        "Its former data is kept in the directory `replaced`.",
-    );
+    let recovered = &report.recovered;
+    let aside = "Its former data is kept in the directory `replaced`.";
     let verb = if report.dry_run { "would be" } else { "is" };
     let bump = format!("{verb} bumped and marked as compacted, so that clients read again.");
-    let result = match it.kept {
+
+    let result = match recovered.kept {
         Keep::Cluster => {
             format!(
                 "{name} {is} joining the running cluster. {aside}\nIf you have not done so yet, \
@@ -250,20 +256,20 @@ fn draw(report: &Report) -> String {
              Lost: any later writes that the other members acknowledged.\n\
              Unless this is a standby, the revision {bump}\n\
              A standby keeps its source's revisions until `kvtool promote` raises them.",
-            it.member_id,
-            if it.removed.is_empty() {
+            recovered.member_id,
+            if recovered.removed.is_empty() {
                 "no member".into()
             } else {
-                it.removed.join(", ")
+                recovered.removed.join(", ")
             },
             if report.choices.is_empty() {
                 " Never restart them with their old data."
             } else {
                 ""
             },
-            it.last_index,
-            it.last_term,
-            it.uncertain,
+            recovered.last_index,
+            recovered.last_term,
+            recovered.uncertain,
         ),
     };
     draw_choices(&report.choices) + &result

@@ -220,13 +220,14 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
     };
 
     let leader = members.leader()?;
-    let problems = match action == Action::Switch && !record.is_switching() {
-        true => &members.problems[..],
-        false => &[],
+    let problems = if action == Action::Switch && !record.is_switching() {
+        &members.problems[..]
+    } else {
+        &[]
     };
     // The leader reports its own errors with better advice.
     let is_strict = !args.allow_unhealthy && leader.status.errors.is_empty();
-    if let Some(problem) = problems.first().filter(|_| is_strict) {
+    if is_strict && let Some(problem) = problems.first() {
         let text = format!("{problem}; to go on, add --allow-unhealthy");
         bail!(Status::failed_precondition(text));
     }
@@ -302,7 +303,8 @@ fn report(
     record: StandbyRecord,
     response: PromoteResponse,
 ) -> Report {
-    let (status, mut warnings) = (response.status.unwrap_or_default(), response.warnings);
+    let status = response.status.unwrap_or_default();
+    let mut warnings = response.warnings;
     let lag_seconds = status.lag_ms as f64 / 1e3;
     if args.force && status.record.is_some() {
         warnings.push(format!(

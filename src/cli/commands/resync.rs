@@ -151,8 +151,10 @@ fn both_sides(report: &Report) -> String {
 }
 
 fn draw(report: &Report) -> String {
-    match report.dry_run {
-        true => format!("would replace {}", both_sides(report)),
-        false => format!("replaced {}", both_sides(report)),
-    }
+    let verb = if report.dry_run {
+        "would replace"
+    } else {
+        "replaced"
+    };
+    format!("{verb} {}", both_sides(report))
 }

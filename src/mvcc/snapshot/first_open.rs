@@ -71,7 +71,8 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
         let by = i64::from_be_bytes(identity::fixed(record, "bump")?);
         let revision = revision_at_least(state.revision - by, by, clock::now_ms());
         log_clock_warning(revision);
-        (initialized.revision, initialized.compacted) = (revision, revision);
+        initialized.revision = revision;
+        initialized.compacted = revision;
     }
 
     let mut last = identity::first_records(store, layout, &initialized);

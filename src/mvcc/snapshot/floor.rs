@@ -76,8 +76,12 @@ pub(crate) fn raise_revision(
     let state = State::decode(record)
         .ok()
         .filter(|state| !state.is_partial());
-    if let Some(mut state) = state.filter(|_| is_complete && is_writable) {
-        (state.revision, state.compacted) = (floor, floor);
+    if is_complete
+        && is_writable
+        && let Some(mut state) = state
+    {
+        state.revision = floor;
+        state.compacted = floor;
         records.push((layout.state(), state.encode()));
     }
     Ok(records)

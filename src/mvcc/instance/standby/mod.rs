@@ -160,7 +160,10 @@ impl Instance {
     pub(crate) fn standby_quota_error(&self, status: &InstanceStatus) -> Option<String> {
         let text = "the standby is full: raise --quota-backend-bytes, or free disk space";
         let is_full = status.usage.live_bytes >= status.quota_bytes?;
-        (is_full && self.standby().is_some()).then(|| text.to_owned())
+        if is_full && self.standby().is_some() {
+            return Some(text.to_owned());
+        }
+        None
     }
 
     /// Serves a request of `kvtool promote`.
@@ -181,18 +184,24 @@ impl Instance {
         let no_source = |_| Error::relayed(tonic::Code::FailedPrecondition, text);
         let source = self.source().map_err(no_source)?;
         let leads = self.inner.leadership.borrow().leads();
-        leads.then_some(source).ok_or(Error::NotLeader)
+        if !leads {
+            return Err(Error::NotLeader);
+        }
+        Ok(source)
     }
 
     /// Reads the record linearizably.
     pub(crate) async fn read_standby_record(&self) -> Result<StandbyRecord> {
         let Inner { store, layout, .. } = &*self.inner;
         let standby = self.inner.standby.as_ref().ok_or(Error::NotStandby)?;
-        let (key, begun) = (layout.meta(META), Instant::now());
+        let key = layout.meta(META);
+        let begun = Instant::now();
         let (_, stored) = store.view_and_get(&key, Consistency::Linearizable).await?;
         let record = StandbyRecord::parse(stored.ok_or(Error::InstanceDeleted)?)?;
 
-        (standby.is_promoted).fetch_or(record.is_promoted(), Ordering::AcqRel);
+        standby
+            .is_promoted
+            .fetch_or(record.is_promoted(), Ordering::AcqRel);
         standby.record.send_if_modified(|known| {
             let is_newer = record.is_after(known);
             if is_newer {
@@ -261,9 +270,12 @@ impl Instance {
 
     /// Returns the granted TTL of each lease of the keyspace itself, or 0 if it is not known.
     pub(crate) async fn copied_leases(&self) -> Result<HashMap<i64, i64>> {
-        let ttl = |lease: LeaseRecord| match lease == lease::placeholder() {
-            true => 0,
-            false => lease.ttl_seconds,
+        let ttl = |lease: LeaseRecord| {
+            if lease == lease::placeholder() {
+                0
+            } else {
+                lease.ttl_seconds
+            }
         };
         let leases = self.lease_records().await?.into_iter();
         Ok(leases.map(|(id, lease)| (id, ttl(lease))).collect())

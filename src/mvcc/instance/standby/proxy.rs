@@ -116,12 +116,17 @@ impl Instance {
         async move {
             // Alarms and downgrades concern the standby's own members.
             let is_own = matches!(call.request, Request::Alarm(_) | Request::Downgrade(_));
-            let Some(standby) = self.standby().filter(|_| !is_own) else {
+            if is_own {
+                return Ok(None);
+            }
+            let Some(standby) = self.standby() else {
                 return Ok(None);
             };
             if self.proxy().is_none() {
-                let is_promoted = self.read_standby_record().await?.is_promoted();
-                return is_promoted.then_some(None).ok_or(Error::Standby);
+                if self.read_standby_record().await?.is_promoted() {
+                    return Ok(None);
+                }
+                return Err(Error::Standby);
             }
 
             let _reservation = self.inner.sequencer.reserve_backlog(call)?;
@@ -134,12 +139,14 @@ impl Instance {
     /// A fenced source rejects a write without executing it, so the write can wait for the end of
     /// the switch and go to whichever side is then writable.
     async fn send_or_hold(&self, standby: &Standby, call: &Call) -> Result<Option<Response>> {
-        let (mut access, mut rejected_at) = (self.access(), None);
+        let mut access = self.access();
+        let mut rejected_at = None;
         loop {
             let is_recent = standby.read_at.lock().elapsed() < RECORD_AGE_MAX;
-            let record = match is_recent && rejected_at.is_none() {
-                true => standby.record(),
-                false => self.newest_record().await,
+            let record = if is_recent && rejected_at.is_none() {
+                standby.record()
+            } else {
+                self.newest_record().await
             };
 
             // The fence does not stop changes to users.
@@ -217,9 +224,10 @@ impl Instance {
     }
 
     fn access(&self) -> Access {
-        match self.state().auth.enabled {
-            true => Access::Own,
-            false => Access::Anonymous,
+        if self.state().auth.enabled {
+            Access::Own
+        } else {
+            Access::Anonymous
         }
     }
 
@@ -261,7 +269,8 @@ impl Instance {
 
     async fn authorize(&self, call: &Call) -> Result<()> {
         let (view, state) = self.view(false).await?;
-        let (publisher, layout) = (self.inner.publisher.clone(), self.inner.layout.clone());
+        let publisher = self.inner.publisher.clone();
+        let layout = self.inner.layout.clone();
         let mut overlay = Overlay::new(Base::from_view(view, publisher, layout, state), state);
         authorize::check(&mut overlay, &call.caller, &call.request).await
     }

@@ -107,7 +107,8 @@ impl Update {
             return Err(Error::Diverged);
         }
 
-        let (mut record, revision) = (before, overlay.state.revision);
+        let mut record = before;
+        let revision = overlay.state.revision;
         match *self {
             Self::Revision(ref changes) => copy_revision(overlay, changes).await?,
             Self::Skip { from, to } if from == revision => skip_to(overlay, to),
@@ -133,7 +134,8 @@ impl Update {
                 revision,
             } if complete_ms > record.complete_ms => {
                 record.complete_ms = complete_ms;
-                (record.raft_index, record.raft_revision) = (raft_index, revision);
+                record.raft_index = raft_index;
+                record.raft_revision = revision;
             }
             Self::Members(ref urls) => overlay.set_meta(META_MEMBERS, urls.clone()),
             Self::Mismatch(mismatch) => record.set_mismatch(mismatch),
@@ -192,7 +194,8 @@ fn set_floor(overlay: &mut Overlay, floor: i64) {
 
 fn skip_to(overlay: &mut Overlay, revision: i64) {
     if revision > overlay.state.revision {
-        (overlay.state.revision, overlay.state.compacted) = (revision, revision);
+        overlay.state.revision = revision;
+        overlay.state.compacted = revision;
     }
 }
 
@@ -208,7 +211,9 @@ async fn copy_revision(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()
 
     // A transaction cannot fail after its first change, so only that one is checked.
     let version = overlay.get(&first.key).await?.map_or(0, |kv| kv.version);
-    if first.version != version + 1 && (first.version != 0 || version == 0) {
+    let is_next_version = first.version == version + 1;
+    let deletes_live_key = first.version == 0 && version != 0;
+    if !is_next_version && !deletes_live_key {
         return Err(Error::Diverged);
     }
 
@@ -270,9 +275,10 @@ async fn copy_rules(overlay: &mut Overlay, rules: &Rules) -> Result<()> {
         // Disabling authentication ends all simple tokens, and it takes one revision.
         let revisions = rules.state.revision - previous.state.revision;
         let stayed_enabled = previous.state.enabled && revisions <= rules.changes_since(&previous);
-        rules.secret = match stayed_enabled {
-            true => previous.secret.clone(),
-            false => new_secret(),
+        rules.secret = if stayed_enabled {
+            previous.secret.clone()
+        } else {
+            new_secret()
         };
         overlay.set_rules(&previous, rules);
     }
