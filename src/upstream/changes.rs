@@ -101,7 +101,8 @@ impl Changes {
             return Err(error);
         }
 
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         while batch.is_empty() {
             bytes += self.take_revision(&mut batch).await?;
         }
@@ -127,12 +128,17 @@ impl Changes {
         }
 
         let count = (self.received).partition_point(|kv| kv.mod_revision == revision);
-        let (is_new, mut bytes) = (revision > self.revision, 0);
-        for kv in self.received.drain(..count).filter(|_| is_new) {
+        let changes = self.received.drain(..count);
+        if revision <= self.revision {
+            return Ok(0);
+        }
+
+        let mut bytes = 0;
+        for kv in changes {
             bytes += size_bytes(&kv);
             batch.push(kv);
         }
-        self.revision = self.revision.max(revision);
+        self.revision = revision;
         Ok(bytes)
     }
 
@@ -199,7 +205,8 @@ fn size_bytes(kv: &KeyValue) -> usize {
 }
 
 fn change(event: Event, is_kine: bool) -> Option<KeyValue> {
-    let (kind, mut kv) = (event.r#type(), event.kv?);
+    let kind = event.r#type();
+    let mut kv = event.kv?;
     if is_kine {
         kv.version = kine::least_version(&kv);
     }

@@ -68,7 +68,8 @@ impl Upstream<'_> {
             .header
             .is_some_and(|header| header.member_id == member)
         {
-            let (raft_index, seen) = (status.raft_index, self.seen.raft_index);
+            let raft_index = status.raft_index;
+            let seen = self.seen.raft_index;
             if raft_index < seen {
                 let text = format!("the Raft index has gone back from {seen} to {raft_index}");
                 return Err(Mismatch::Restored.because(text));
@@ -118,10 +119,10 @@ impl Upstream<'_> {
     pub(crate) async fn check_health(&mut self, revision: i64) -> Result<()> {
         logged_in(self, async |source| {
             source.check_log().await?;
-            match source.is_kine() || source.revision().await? > revision {
-                true => Ok(()),
-                false => check_not_fenced(&source.alarms().await?),
+            if source.is_kine() || source.revision().await? > revision {
+                return Ok(());
             }
+            check_not_fenced(&source.alarms().await?)
         })
         .await
     }

@@ -69,7 +69,7 @@ impl Feed {
             }
         } else if let Ok(changes) = timeout(WAIT, self.changes.next()).await {
             apply(source, replica, changes?).await?;
-            (self.silence, self.kine_silence) = (Duration::ZERO, KINE_SILENCE);
+            self.end_silence();
             return Ok(true);
         }
 
@@ -78,6 +78,11 @@ impl Feed {
             self.handle_silence(source, replica, wanted).await?;
         }
         Ok(false)
+    }
+
+    fn end_silence(&mut self) {
+        self.silence = Duration::ZERO;
+        self.kine_silence = KINE_SILENCE;
     }
 
     async fn handle_silence(
@@ -101,7 +106,7 @@ impl Feed {
                 Some(_) => self.kine_silence = 2 * (self.silence + begun.elapsed()),
                 None => {
                     replica.skip(wanted).await?;
-                    (self.silence, self.kine_silence) = (Duration::ZERO, KINE_SILENCE);
+                    self.end_silence();
                 }
             }
         }
@@ -123,14 +128,16 @@ async fn check(
     let ours = replica
         .versions(&Vec::from_iter(last.keys().cloned()))
         .await?;
-    let mut pairs = last.into_values().zip(ours);
-    match pairs.all(|(theirs, ours)| match ours {
-        Some(ours) => verify::is_same(source, theirs, &ours),
-        None => theirs.version == 0,
-    }) {
-        true => Ok(()),
-        false => Err(Error::Diverged.into()),
+    for (theirs, ours) in last.into_values().zip(ours) {
+        let is_same = match ours {
+            Some(ours) => verify::is_same(source, theirs, &ours),
+            None => theirs.version == 0,
+        };
+        if !is_same {
+            return Err(Error::Diverged.into());
+        }
     }
+    Ok(())
 }
 
 /// Copies changes, and first the TTLs of their leases: the source may be lost at any time.
@@ -150,8 +157,8 @@ async fn apply(
             .await?;
     }
 
-    match source.is_kine() {
-        true => kine::append(replica, changes).await,
-        false => Ok(replica.append(changes).await?),
+    if source.is_kine() {
+        return kine::append(replica, changes).await;
     }
+    Ok(replica.append(changes).await?)
 }

@@ -15,7 +15,8 @@ pub async fn append(replica: &mut impl Replica, changes: Vec<KeyValue>) -> Resul
     let mut versions: HashMap<Bytes, i64> = live.map(|kv| (kv.key, kv.version)).collect();
 
     // Changes without a gap between them, and the revision of the last.
-    let (mut run, mut last) = (Vec::new(), replica.revision());
+    let mut run = Vec::new();
+    let mut last = replica.revision();
     let mut newest = last;
     for mut kv in changes {
         let is_deletion = kv.version == 0;

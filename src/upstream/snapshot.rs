@@ -66,9 +66,10 @@ pub(crate) async fn fetch(
     let warning = headers
         .get(WARNING_HEADER)
         .and_then(|text| text.to_str().ok());
-    Ok(warning
-        .inspect(|text| progress::warn(text))
-        .map(str::to_owned))
+    if let Some(text) = warning {
+        progress::warn(text);
+    }
+    Ok(warning.map(str::to_owned))
 }
 
 /// Writes a snapshot stream to a file.
@@ -83,13 +84,12 @@ async fn receive(
         .await
         .context("the snapshot stream was cut off")?
     {
-        has_room(
-            message
-                .remaining_bytes
-                .saturating_add(message.blob.len() as u64),
-        )
-        .and_then(|()| file.write_all(&message.blob))
-        .context("cannot write the snapshot")?;
+        let needed = message
+            .remaining_bytes
+            .saturating_add(message.blob.len() as u64);
+        has_room(needed)
+            .and_then(|()| file.write_all(&message.blob))
+            .context("cannot write the snapshot")?;
 
         let done = bar.position() + message.blob.len() as u64;
         progress::advance(&bar, done, done.saturating_add(message.remaining_bytes));

@@ -123,13 +123,10 @@ impl Manifest {
 
         // The archive of a deleted instance stays, and so do its limits.
         for (name, recorded) in &old.tenants {
-            let deleted_ms = recorded
-                .deleted_ms
-                .or(Some(now_ms).filter(|_| !reserved.contains(name)));
-            let kept = Recorded {
-                deleted_ms,
-                ..*recorded
-            };
+            let mut kept = *recorded;
+            if kept.deleted_ms.is_none() && !reserved.contains(name) {
+                kept.deleted_ms = Some(now_ms);
+            }
             self.tenants.entry(name.clone()).or_insert(kept);
         }
     }
@@ -161,9 +158,11 @@ impl Manifest {
 /// text, so each unusual byte becomes `_` and two hexadecimal digits.
 pub(crate) fn path_of(name: &str) -> String {
     let escaped = name.bytes().enumerate().map(|(index, byte)| {
-        match byte.is_ascii_alphanumeric() || byte == b'-' || (byte == b'.' && index > 0) {
-            true => char::from(byte).to_string(),
-            false => format!("_{byte:02x}"),
+        let is_inner_dot = byte == b'.' && index > 0;
+        if byte.is_ascii_alphanumeric() || byte == b'-' || is_inner_dot {
+            char::from(byte).to_string()
+        } else {
+            format!("_{byte:02x}")
         }
     });
 
@@ -248,7 +247,8 @@ pub(crate) async fn warn_of_others(dialer: &Dialer, client: &Client, copies: boo
         return Ok(());
     };
 
-    let (own, others) = (some_of(&[selection.instance]), some_of(&selection.others));
+    let own = some_of(&[selection.instance]);
+    let others = some_of(&selection.others);
     let fix = "add --all-tenants, or choose one with --tenant";
     if !selection.is_operator {
         progress::note(format_args!(

@@ -54,16 +54,17 @@ impl Upstream<'_> {
 
     /// Like [`auth_state`](Self::auth_state), but fails if the state is older than the `known` one.
     pub(crate) async fn auth_state_after(&mut self, known: AuthState) -> Result<Option<AuthState>> {
-        match self.auth_state().await? {
-            Some(AuthState { enabled, revision })
-                if known.is_after(AuthState { enabled, revision }) =>
-            {
-                let known = known.revision;
-                Err(Mismatch::Users
-                    .because(format!("the auth revision is {revision}, and was {known}")))
-            }
-            state => Ok(state),
+        let state = self.auth_state().await?;
+        if let Some(state) = state
+            && known.is_after(state)
+        {
+            let text = format!(
+                "the auth revision is {}, and was {}",
+                state.revision, known.revision
+            );
+            return Err(Mismatch::Users.because(text));
         }
+        Ok(state)
     }
 
     /// Downloads the users and roles to `directory`, unless they have the `known` state.
@@ -168,9 +169,10 @@ impl Upstream<'_> {
 
     /// Returns the function that gives the TTL of a lease without asking the source.
     pub(super) fn assumed_ttl(&self) -> fn(i64) -> i64 {
-        match self.is_kine() {
-            true => ttl_of,
-            false => |_| UNKNOWN_LEASE_SECONDS,
+        if self.is_kine() {
+            ttl_of
+        } else {
+            |_| UNKNOWN_LEASE_SECONDS
         }
     }
 
