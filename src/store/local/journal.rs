@@ -39,76 +39,163 @@ struct Batch<'a> {
     end: usize,
 }
 
+/// The intact batches at the start of one journal file.
+struct IntactPart {
+    /// The offset after the last of them.
+    end: usize,
+    /// The commit before the first batch of the file, which names it even if it is damaged.
+    commit_before: Option<u64>,
+    /// The last commit before `end`.
+    last_commit: Option<u64>,
+    /// The first commit that is in neither the tables nor the journal up to `end`.
+    missing_commit: Option<u64>,
+}
+
+/// The file that precedes the one being checked.
+struct PreviousFile<'a> {
+    number: u64,
+    path: &'a Path,
+    /// The offset after its last batch.
+    end: usize,
+    last_commit: u64,
+}
+
+/// Follows the batches through all files of the journal.
+struct Sequence {
+    flushed: Option<Flushed>,
+    /// The highest commit in the tables and the batches so far. `None` if the tables are unreadable.
+    highest_commit: Option<u64>,
+    last_seqno: Option<u64>,
+}
+
 /// Fails if the journal is corrupt or does not continue the tables, and otherwise cuts off a torn
 /// tail. `flushed` is the last commit in the tables, if it is known.
+///
+/// 1. The sequence numbers of the batches ascend.
+/// 2. Each file continues the previous one, and the first continues the tables.
+/// 3. Only the newest file may be damaged, and only after the last write that was synced.
 pub(super) fn recover(dir: &DataDir, flushed: Option<Flushed>) -> Result<(), StoreError> {
     let failed = |error| errors::io(dir.path(), "checking its journal", &error);
     let files = files(&dir.data()).map_err(failed)?;
-    if files.is_empty() {
+    let Some((newest_number, _)) = files.last() else {
         let journal = dir.data().join("*.jnl");
         return Err(refusal(format!("{} is missing", journal.display())));
-    }
-    // The last commit up to which none is missing.
-    let mut complete = flushed.map(|flushed| flushed.commit);
-    let mut last_seqno = None;
-    // The number and path of the previous file, its written length and its last commit.
-    let mut previous = None::<(u64, &Path, usize, u64)>;
-    for (index, (number, path)) in files.iter().enumerate() {
+    };
+
+    let mut sequence = Sequence::after(flushed);
+    let mut previous: Option<PreviousFile<'_>> = None;
+    for (number, path) in &files {
         let file = LogFile::read(path).map_err(failed)?;
-        let mut at = 0;
-        // The last commit before `at`. The first batch names it even if that batch is damaged.
-        let mut commit = commit_at(&file.bytes, 0).and_then(|first| first.checked_sub(1));
-        let before = commit;
-        let mut gap = None;
-        while let Some(batch) = parse(&file.bytes, at).filter(Batch::is_intact) {
-            // The checksum does not cover the sequence number, which orders the versions of a key.
-            commit = commit_at(&file.bytes, at);
-            let is_skipped =
-                |it: Flushed| commit > Some(it.commit) && Some(batch.seqno) <= it.seqno;
-            if last_seqno >= Some(batch.seqno)
-                || batch.seqno >= SEQNO_MAX
-                || flushed.is_some_and(is_skipped)
-            {
-                return Err(corrupt(path, at, "its batches are out of order"));
-            }
-            last_seqno = Some(batch.seqno);
-            if let (Some(complete), Some(commit)) = (&mut complete, commit) {
-                gap = gap.or((commit > *complete + 1).then_some(*complete + 1));
-                *complete = commit.max(*complete);
-            }
-            at = batch.end;
-        }
-        if let Some((older, path, end, last)) = previous {
-            if at > 0 && older + 1 == *number && before > Some(last) {
-                return Err(corrupt(path, end, "its last commits are missing"));
-            }
-            if at == 0 {
-                commit = Some(last);
+        let mut intact = sequence.read(path, &file)?;
+
+        if let Some(previous) = &previous {
+            previous.check_is_continued_by(*number, &intact)?;
+            if intact.end == 0 {
+                intact.last_commit = Some(previous.last_commit);
             }
         }
-        if let Some(first) = gap {
+        if let Some(commit) = intact.missing_commit {
             let path = path.display();
             return Err(refusal(format!(
-                "the journal file before {path} is missing (commit {first} is in no file)"
+                "the journal file before {path} is missing (commit {commit} is in no file)"
             )));
         }
-        previous = commit.map(|commit| (*number, path.as_path(), at, commit));
-        if index + 1 < files.len() {
-            if !file.is_blank_from(at) {
-                return Err(corrupt(path, at, "a newer journal file follows"));
+
+        if number == newest_number {
+            let last_commit = intact.last_commit.or(sequence.highest_commit);
+            check_tail_is_torn(dir, path, &file, intact.end, last_commit)?;
+            file.cut_tail(intact.end).map_err(failed)?;
+        } else if !file.is_blank_from(intact.end) {
+            return Err(corrupt(path, intact.end, "a newer journal file follows"));
+        }
+
+        previous = intact.last_commit.map(|last_commit| PreviousFile {
+            number: *number,
+            path,
+            end: intact.end,
+            last_commit,
+        });
+    }
+    Ok(())
+}
+
+impl Sequence {
+    fn after(flushed: Option<Flushed>) -> Self {
+        Self {
+            flushed,
+            highest_commit: flushed.map(|flushed| flushed.commit),
+            last_seqno: None,
+        }
+    }
+
+    /// Reads the intact batches of the next file. Fails if they are out of order.
+    fn read(&mut self, path: &Path, file: &LogFile<'_>) -> Result<IntactPart, StoreError> {
+        let commit_before = commit_at(&file.bytes, 0).and_then(|first| first.checked_sub(1));
+        let mut intact = IntactPart {
+            end: 0,
+            commit_before,
+            last_commit: commit_before,
+            missing_commit: None,
+        };
+
+        while let Some(batch) = parse(&file.bytes, intact.end).filter(Batch::is_intact) {
+            let commit = commit_at(&file.bytes, intact.end);
+            if !self.is_in_order(batch.seqno, commit) {
+                return Err(corrupt(path, intact.end, "its batches are out of order"));
             }
-            continue;
+            self.last_seqno = Some(batch.seqno);
+
+            if let (Some(highest), Some(commit)) = (self.highest_commit, commit) {
+                if commit > highest + 1 {
+                    intact.missing_commit.get_or_insert(highest + 1);
+                }
+                self.highest_commit = Some(highest.max(commit));
+            }
+            intact.last_commit = commit;
+            intact.end = batch.end;
         }
-        let commit = commit.or(complete);
-        let missing = commit.map_or(0, |commit| dir.acknowledged_commit().saturating_sub(commit));
-        if missing > 0 {
-            let cause = format!("{missing} acknowledged commits are missing");
-            return Err(corrupt(path, at, cause));
+        Ok(intact)
+    }
+
+    /// Returns whether the next batch may have this sequence number. That number orders the versions
+    /// of a key, and the checksum does not cover it.
+    fn is_in_order(&self, seqno: u64, commit: Option<u64>) -> bool {
+        // The engine skips a batch whose sequence number the tables have reached. That would lose a
+        // commit which the tables lack.
+        let would_be_lost = self
+            .flushed
+            .is_some_and(|flushed| commit > Some(flushed.commit) && Some(seqno) <= flushed.seqno);
+        self.last_seqno < Some(seqno) && seqno < SEQNO_MAX && !would_be_lost
+    }
+}
+
+impl PreviousFile<'_> {
+    /// Fails if the file `number` directly follows this one, but begins after a later commit.
+    fn check_is_continued_by(&self, number: u64, next: &IntactPart) -> Result<(), StoreError> {
+        let is_adjacent = next.end > 0 && self.number + 1 == number;
+        if is_adjacent && next.commit_before > Some(self.last_commit) {
+            return Err(corrupt(self.path, self.end, "its last commits are missing"));
         }
-        if file.was_synced_after(at, |at| parse(&file.bytes, at).map(Batch::frame)) {
-            return Err(corrupt(path, at, "later commits follow"));
-        }
-        file.cut_tail(at).map_err(failed)?;
+        Ok(())
+    }
+}
+
+/// Fails if there is proof that the newest file was synced beyond `end`, where its intact part ends.
+fn check_tail_is_torn(
+    dir: &DataDir,
+    path: &Path,
+    file: &LogFile<'_>,
+    end: usize,
+    last_commit: Option<u64>,
+) -> Result<(), StoreError> {
+    let missing = last_commit.map_or(0, |last| dir.acknowledged_commit().saturating_sub(last));
+    if missing > 0 {
+        let cause = format!("{missing} acknowledged commits are missing");
+        return Err(corrupt(path, end, cause));
+    }
+
+    if file.was_synced_after(end, |at| parse(&file.bytes, at).map(Batch::frame)) {
+        return Err(corrupt(path, end, "later commits follow"));
     }
     Ok(())
 }
