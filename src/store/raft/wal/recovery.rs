@@ -92,23 +92,21 @@ pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
     let acknowledged = Acknowledged::open(data_dir).map_err(failed)?;
     let appended = live_files(directory, LogQueue::Append)?;
     let rewritten = live_files(directory, LogQueue::Rewrite)?;
+
     let (last_synced, _) = acknowledged.log_end();
     if appended.is_empty() && last_synced > 0 && directory.is_dir() {
         return Err(missing(directory, last_synced));
     }
+
     // Nothing is cut until all files have been checked.
-    let tails = [
+    let newest_files = [
         check(&rewritten, (0, 0))?,
         check(&appended, acknowledged.log_end())?,
     ];
-    for (path, file, end) in tails.into_iter().flatten() {
-        let cut = match end {
-            // The file was created, but its header did not reach the disk.
-            0 => fs::remove_file(path).and_then(|()| sync_directory(directory)),
-            _ => file.cut_tail(end),
-        };
-        cut.map_err(failed)?;
+    for newest in newest_files.into_iter().flatten() {
+        newest.cut_tail(directory).map_err(failed)?;
     }
+
     Ok(SyncedEnd {
         recorded: Mutex::new(acknowledged.log_end()),
         acknowledged,
@@ -180,33 +178,84 @@ fn live_files(directory: &Path, queue: LogQueue) -> Result<Vec<(FileId, PathBuf)
     Ok(files.split_off(gap.map_or(0, |before| before + 1)))
 }
 
+/// The newest file of a queue, which is the only one that a crash can leave incomplete.
+struct NewestFile<'a> {
+    path: &'a Path,
+    file: LogFile<'a>,
+    /// The length of its intact part.
+    end: usize,
+}
+
+impl NewestFile<'_> {
+    fn cut_tail(&self, directory: &Path) -> io::Result<()> {
+        if self.end > 0 {
+            return self.file.cut_tail(self.end);
+        }
+
+        // The file was created, but its header did not reach the disk.
+        fs::remove_file(self.path)?;
+        sync_directory(directory)
+    }
+}
+
 /// Checks the files of a queue, which is known to be durable up to the file number and offset
-/// `synced`. Returns the newest file and the length of its intact part.
+/// `synced`.
 fn check(
     files: &[(FileId, PathBuf)],
     synced: (u64, u64),
-) -> Result<Option<(&Path, LogFile<'_>, usize)>, StoreError> {
-    let Some(((id, path), older)) = files.split_last() else {
+) -> Result<Option<NewestFile<'_>>, StoreError> {
+    let Some(((newest_id, newest_path), older)) = files.split_last() else {
         return Ok(None);
     };
+
     for (id, path) in older {
         let file = LogFile::read(path).map_err(failed)?;
-        let (end, _) = intact_part(&file.bytes, id.seq);
-        if end == 0 || (end as u64) < file.length {
-            return Err(corrupt(path, end, "a newer log file follows"));
-        }
-        if id.seq == synced.0 && (end as u64) < synced.1 {
-            return Err(corrupt(path, end, "acknowledged entries are missing"));
-        }
+        check_older(*id, path, &file, synced)?;
     }
-    let file = LogFile::read(path).map_err(failed)?;
+
+    let file = LogFile::read(newest_path).map_err(failed)?;
+    let end = check_newest(*newest_id, newest_path, &file, synced)?;
+    Ok(Some(NewestFile {
+        path: newest_path,
+        file,
+        end,
+    }))
+}
+
+/// Fails unless the whole file is intact. The engine syncs a file before it begins the next one.
+fn check_older(
+    id: FileId,
+    path: &Path,
+    file: &LogFile<'_>,
+    (synced_file, synced_offset): (u64, u64),
+) -> Result<(), StoreError> {
+    let (end, _) = intact_part(&file.bytes, id.seq);
+    if end == 0 || (end as u64) < file.length {
+        return Err(corrupt(path, end, "a newer log file follows"));
+    }
+    if id.seq == synced_file && (end as u64) < synced_offset {
+        return Err(corrupt(path, end, "acknowledged entries are missing"));
+    }
+    Ok(())
+}
+
+/// Returns the length of the file's intact part. Fails if there is proof that more was synced.
+fn check_newest(
+    id: FileId,
+    path: &Path,
+    file: &LogFile<'_>,
+    synced: (u64, u64),
+) -> Result<usize, StoreError> {
+    let (synced_file, _) = synced;
+    if id.seq < synced_file {
+        return Err(missing(path.with_file_name(""), synced_file));
+    }
+
     let (end, signature) = intact_part(&file.bytes, id.seq);
-    if id.seq < synced.0 {
-        return Err(missing(path.with_file_name(""), synced.0));
-    }
     if (id.seq, end as u64) < synced {
         return Err(corrupt(path, end, "acknowledged entries are missing"));
     }
+
     // A header lies within one sector, so it is either written or not. Only the first file
     // gets batches before its header is synced.
     if end == 0 && file.bytes.len() >= MAGIC.len() + VERSION_2.len() && !file.is_blank_from(0) {
@@ -215,6 +264,7 @@ fn check(
             return Err(corrupt(path, 0, "its header is invalid"));
         }
     }
+
     let frame = |at| {
         let (entries, end) = parse(&file.bytes, at, signature, SEARCHED_FOOTER_BYTES_MAX)?;
         let is_synced = !entries.is_empty();
@@ -226,7 +276,7 @@ fn check(
     if !may_be_torn && file.was_synced_after(end, frame) {
         return Err(corrupt(path, end, "later entries follow"));
     }
-    Ok(Some((path, file, end)))
+    Ok(end)
 }
 
 /// Returns whether a sector is blank from the offset `at` on, and a later one is not.
