@@ -257,10 +257,19 @@ impl Engine {
         self.dir.acknowledged_entry()
     }
 
-    /// Fails if the data directory was deleted, or if one of its files may return wrong data.
+    /// Fails if the data directory was deleted or overwritten, or if one of its files may return
+    /// wrong data.
     pub(super) fn check_usable(&self) -> Result<(), StoreError> {
         self.dir.check_exists()?;
+        if self.is_overwritten() {
+            return Err(StoreError::Fatal(errors::OVERWRITTEN.into()));
+        }
         self.corruption.check_usable()
+    }
+
+    /// Returns whether an older copy of a member's tables has been copied over them.
+    fn is_overwritten(&self) -> bool {
+        matches!(&self.tree, Tree::Unjournaled(tree) if tree.has_outdated_lists())
     }
 
     /// Fails if the member's log and state end before an acknowledged entry.
@@ -274,6 +283,12 @@ impl Engine {
         if self.is_placeholder {
             return Ok(());
         }
+        // A server is often stopped just after a backup was copied over its files. A flush would
+        // replace the backup's tables, but not its log.
+        if self.is_overwritten() {
+            return Err(std::io::Error::other(errors::OVERWRITTEN).into());
+        }
+
         let last_commit = self.last_commit.lock();
         self.tree.persist()?;
         Ok(self.dir.acknowledge(*last_commit)?)

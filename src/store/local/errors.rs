@@ -10,6 +10,10 @@ use std::path::Path;
 const PROBE_BYTES: usize = 32 << 20;
 const PROBE_CHUNK_BYTES: usize = 1 << 20;
 
+/// The error of a server that finds that files are being copied over its own.
+pub(in crate::store) const OVERWRITTEN: &str = "another process has overwritten files in the data \
+    directory: if a backup is being copied there, start the server again once the copy is complete";
+
 /// Converts an I/O error that occurred while `doing` something in a data directory.
 pub(super) fn io(directory: &Path, doing: &str, error: &io::Error) -> StoreError {
     if is_corruption(error) {

@@ -49,6 +49,7 @@ pub use data_dir::{
 };
 pub(crate) use data_dir::{RELEASE, RELEASE_NEW, is_new_directory};
 pub(super) use engine::{Engine, POINT_KEY};
+pub(super) use errors::OVERWRITTEN;
 use futures_util::future::BoxFuture;
 
 pub(super) use data_dir::sync_directory;

@@ -1,6 +1,7 @@
 //! The write-ahead log. All Raft groups of a process share one set of files and one fsync.
 
 mod recovery;
+mod synced_end;
 mod writer;
 
 pub(super) use recovery::{first_index, later_files};
@@ -16,11 +17,11 @@ use protobuf::Message as _;
 use raft::eraftpb::{Entry, HardState};
 use raft_engine::internals::LogQueue;
 use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
-use recovery::{Overwritten, SyncedEnd};
 use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
+use synced_end::{Overwritten, SyncedEnd};
 
 /// The size at which a log file is rotated. Smaller in tests.
 const FILE_BYTES: u64 = if cfg!(test) { 4 << 20 } else { 32 << 20 };
@@ -130,11 +131,16 @@ impl Wal {
 
     /// Writes a batch. A batch with entries must be synced, because recovery relies on that.
     fn write(&self, batch: &mut LogBatch, must_sync: bool) -> raft_engine::Result<()> {
-        // The engine does not sync for an empty batch.
-        if self.0.write(batch, must_sync)? > 0 && must_sync {
-            self.1
-                .advance()
-                .map_err(|error| raft_engine::Error::Other(error.into()))?;
+        if batch.is_empty() {
+            return Ok(());
+        }
+
+        let Self(engine, synced) = self;
+        let overwritten = |error: Overwritten| raft_engine::Error::Other(error.into());
+        synced.check().map_err(overwritten)?;
+        engine.write(batch, must_sync)?;
+        if must_sync {
+            synced.advance().map_err(overwritten)?;
         }
         Ok(())
     }

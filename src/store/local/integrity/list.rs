@@ -141,9 +141,8 @@ impl TableList {
 /// Returns the lists that are newer than the one in `current`, each with its distance from that one,
 /// and the newest last. The result is empty if that list is missing.
 pub(in crate::store::local) fn later_lists(tree: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
-    let record = read_file(&tree.join(CURRENT_VERSION_FILE))?;
-    let current = record.and_then(|(_, record)| record.as_slice().try_get_u64_le().ok());
-    let Some(current) = current.filter(|number| list_path(tree, *number).is_file()) else {
+    let Some(current) = current_number(tree)?.filter(|number| list_path(tree, *number).is_file())
+    else {
         return Ok(Vec::new());
     };
     let later = numbers(tree)?
@@ -165,6 +164,12 @@ pub(in crate::store::local) fn use_newest_list(tree: &Path) -> io::Result<()> {
         files: Vec::new(),
     };
     list.make_current()
+}
+
+/// Returns the number of the list that `current` names, if that file has one.
+pub(in crate::store::local) fn current_number(tree: &Path) -> io::Result<Option<u64>> {
+    let record = read_file(&tree.join(CURRENT_VERSION_FILE))?;
+    Ok(record.and_then(|(_, record)| record.as_slice().try_get_u64_le().ok()))
 }
 
 fn list_path(tree: &Path, number: u64) -> PathBuf {

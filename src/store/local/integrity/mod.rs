@@ -15,7 +15,7 @@ mod scrub;
 mod start;
 
 pub(super) use corruption::Corruption;
-pub(super) use list::{later_lists, use_newest_list};
+pub(super) use list::{current_number, later_lists, use_newest_list};
 pub(super) use scrub::Scrub;
 pub(super) use start::Checked;
 

@@ -34,6 +34,7 @@ use super::{
 };
 use crate::store::apply::ChangeSet;
 use crate::store::local::POINT_KEY;
+use crate::store::local::integrity::current_number;
 use bytes::Bytes;
 use fjall::config::{
     BlockSizePolicy, BloomConstructionPolicy, CompressionPolicy, FilterPolicy, FilterPolicyEntry,
@@ -463,6 +464,21 @@ impl Tree {
     pub(in super::super) fn pinned_bytes(&self) -> u64 {
         let pinned = |tree: &AnyTree| tree.pinned_filter_size() + tree.pinned_block_index_size();
         self.shared.trees.sum(|tree| pinned(tree) as u64)
+    }
+
+    /// Returns whether the files `current` name earlier table lists than the ones in use. Only
+    /// another process can have written them, because the engine stores a list before it uses it.
+    pub(in super::super) fn has_outdated_lists(&self) -> bool {
+        let sum_in_use = self.shared.work.lock().version;
+
+        let mut stored_sum = 0_u64;
+        for tree in self.shared.trees.each() {
+            let Ok(Some(number)) = current_number(&tree.tree_config().path) else {
+                return false;
+            };
+            stored_sum = stored_sum.saturating_add(number);
+        }
+        stored_sum < sum_in_use
     }
 
     /// Returns the number of memtables flushed so far.

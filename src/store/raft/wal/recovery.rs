@@ -10,13 +10,13 @@
 //! CRCs are little-endian, and other integers are big-endian. Since version 2, the footer's CRC is
 //! XORed with the file number, so the old batches in a reused file are invalid.
 
+use super::synced_end::SyncedEnd;
 use super::{CUT_KEY, fault};
 use crate::store::StoreError;
 use crate::store::local::log_file::{self, Frame, LogFile, corrupt};
 use crate::store::local::{Acknowledged, sync_directory};
-use parking_lot::Mutex;
 use raft_engine::Engine;
-use raft_engine::internals::{EventListener, FileBlockHandle, FileId, FileNameExt, LogQueue};
+use raft_engine::internals::{FileId, FileNameExt, LogQueue};
 use std::fs;
 use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
@@ -33,47 +33,6 @@ const BATCH_HEADER_BYTES: usize = 16;
 const SEARCHED_FOOTER_BYTES_MAX: usize = 16 << 10;
 /// The smallest unit that a disk writes.
 const SECTOR_BYTES: usize = 512;
-
-/// Records in `ACKNOWLEDGED` how far the log is durable.
-pub(super) struct SyncedEnd {
-    pub(super) acknowledged: Acknowledged,
-    /// The file number and the offset after the last batch that was written.
-    written: Mutex<(u64, u64)>,
-    /// What `ACKNOWLEDGED` must hold, unless another process has written to it.
-    recorded: Mutex<(u64, u64)>,
-}
-
-#[derive(Debug, thiserror::Error)]
-#[error(
-    "another process has overwritten files in the data directory: if a backup is being \
-     copied there, start the server again once the copy is complete"
-)]
-pub(super) struct Overwritten;
-
-impl EventListener for SyncedEnd {
-    fn on_append_log_file(&self, batch: FileBlockHandle) {
-        if batch.id.queue == LogQueue::Append {
-            *self.written.lock() = (batch.id.seq, batch.offset + batch.len as u64);
-        }
-    }
-}
-
-impl SyncedEnd {
-    /// Records that the last batch was synced. Fails if a backup is being copied over the directory,
-    /// because that batch is then not durable, and further writes would damage the copy.
-    pub(super) fn advance(&self) -> Result<(), Overwritten> {
-        let mut recorded = self.recorded.lock();
-        if self.acknowledged.has_other_log_end(*recorded) {
-            return Err(Overwritten);
-        }
-        let written = *self.written.lock();
-        // A failure leaves the record too low, as a power loss can.
-        if self.acknowledged.set_log_end(written).is_ok() {
-            *recorded = written;
-        }
-        Ok(())
-    }
-}
 
 fn failed(error: io::Error) -> StoreError {
     fault("being opened", &error.into())
@@ -107,11 +66,7 @@ pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
         newest.cut_tail(directory).map_err(failed)?;
     }
 
-    Ok(SyncedEnd {
-        recorded: Mutex::new(acknowledged.log_end()),
-        acknowledged,
-        written: Mutex::default(),
-    })
+    Ok(SyncedEnd::new(directory, acknowledged))
 }
 
 /// Fails if the open log in `directory` is corrupt, and changes nothing.

@@ -1,0 +1,150 @@
+//! Records in `ACKNOWLEDGED` how far the log is durable, and notices if another process overwrites
+//! that file or the log.
+
+use crate::store::local::Acknowledged;
+use parking_lot::Mutex;
+use raft_engine::internals::{EventListener, FileBlockHandle, FileId, FileNameExt, LogQueue};
+use std::fs::File;
+use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+/// A batch ends with a CRC of this length.
+const CHECKSUM_BYTES: usize = 4;
+
+pub(super) struct SyncedEnd {
+    directory: PathBuf,
+    pub(super) acknowledged: Acknowledged,
+    /// The file number and the offset after the last batch that was written.
+    pub(super) written: Mutex<(u64, u64)>,
+    /// What `ACKNOWLEDGED` must hold, unless another process has written to it.
+    recorded: Mutex<(u64, u64)>,
+    last_synced: Mutex<Option<SyncedBatch>>,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("{}", crate::store::local::OVERWRITTEN)]
+pub(super) struct Overwritten;
+
+/// The end of a batch in a log file.
+struct SyncedBatch {
+    file: OpenFile,
+    end: u64,
+    checksum: [u8; CHECKSUM_BYTES],
+}
+
+struct OpenFile {
+    number: u64,
+    path: PathBuf,
+    file: File,
+    inode: u64,
+}
+
+impl EventListener for SyncedEnd {
+    fn on_append_log_file(&self, batch: FileBlockHandle) {
+        if batch.id.queue == LogQueue::Append {
+            *self.written.lock() = (batch.id.seq, batch.offset + batch.len as u64);
+        }
+    }
+}
+
+impl SyncedEnd {
+    pub(super) fn new(directory: &Path, acknowledged: Acknowledged) -> Self {
+        Self {
+            directory: directory.to_owned(),
+            recorded: Mutex::new(acknowledged.log_end()),
+            acknowledged,
+            written: Mutex::default(),
+            last_synced: Mutex::default(),
+        }
+    }
+
+    /// Fails if files are being copied over the directory. A write would then damage the copy, and
+    /// would be lost itself.
+    pub(super) fn check(&self) -> Result<(), Overwritten> {
+        let recorded = self.recorded.lock();
+        let last_synced = self.last_synced.lock();
+
+        let is_log_overwritten = last_synced.as_ref().is_some_and(SyncedBatch::is_gone);
+        if is_log_overwritten || self.acknowledged.has_other_log_end(*recorded) {
+            return Err(Overwritten);
+        }
+        Ok(())
+    }
+
+    /// Records that the last batch was synced. Fails if a copy has begun during that write.
+    pub(super) fn advance(&self) -> Result<(), Overwritten> {
+        self.check()?;
+        let written = *self.written.lock();
+
+        // A failure leaves the record too low, as a power loss can.
+        let mut recorded = self.recorded.lock();
+        if self.acknowledged.set_log_end(written).is_ok() {
+            *recorded = written;
+        }
+
+        // The batch is durable even if it cannot be read back, for example for lack of descriptors.
+        let mut last_synced = self.last_synced.lock();
+        let previous_file = last_synced.take().map(|batch| batch.file);
+        *last_synced = self.read_batch(written, previous_file).ok();
+        Ok(())
+    }
+
+    fn read_batch(
+        &self,
+        (number, end): (u64, u64),
+        previous_file: Option<OpenFile>,
+    ) -> io::Result<SyncedBatch> {
+        let file = match previous_file {
+            Some(file) if file.number == number => file,
+            _ => OpenFile::open(&self.directory, number)?,
+        };
+        Ok(SyncedBatch {
+            checksum: file.checksum_before(end)?,
+            file,
+            end,
+        })
+    }
+}
+
+impl SyncedBatch {
+    /// `cp` overwrites a file in place, while rsync and tar put a new file under its name.
+    fn is_gone(&self) -> bool {
+        let named = self.file.path.metadata();
+        if named.is_ok_and(|named| named.ino() != self.file.inode) {
+            return true;
+        }
+
+        match self.file.checksum_before(self.end) {
+            Ok(checksum) => checksum != self.checksum,
+            Err(error) => error.kind() == ErrorKind::UnexpectedEof,
+        }
+    }
+}
+
+impl OpenFile {
+    fn open(directory: &Path, number: u64) -> io::Result<Self> {
+        let id = FileId {
+            queue: LogQueue::Append,
+            seq: number,
+        };
+        let path = id.build_file_path(directory);
+        let file = File::open(&path)?;
+        Ok(Self {
+            number,
+            path,
+            inode: file.metadata()?.ino(),
+            file,
+        })
+    }
+
+    /// The page has just been written and is in memory, so this avoids `pread`, by which the fault
+    /// tests recognize reads from the disk.
+    fn checksum_before(&self, end: u64) -> io::Result<[u8; CHECKSUM_BYTES]> {
+        let mut file = &self.file;
+        let mut checksum = [0; CHECKSUM_BYTES];
+        file.seek(SeekFrom::Start(end.saturating_sub(CHECKSUM_BYTES as u64)))?;
+        file.read_exact(&mut checksum)?;
+        Ok(checksum)
+    }
+}
