@@ -1,5 +1,6 @@
 //! The write-ahead log. All Raft groups of a process share one set of files and one fsync.
 
+mod extent;
 mod recovery;
 mod synced_end;
 mod writer;

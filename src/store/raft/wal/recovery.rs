@@ -10,6 +10,7 @@
 //! CRCs are little-endian, and other integers are big-endian. Since version 2, the footer's CRC is
 //! XORed with the file number, so the old batches in a reused file are invalid.
 
+use super::extent::LogExtent;
 use super::synced_end::SyncedEnd;
 use super::{CUT_KEY, fault};
 use crate::store::StoreError;
@@ -163,13 +164,16 @@ fn check(
         return Ok(None);
     };
 
+    let mut extent = LogExtent::default();
     for (id, path) in older {
         let file = LogFile::read(path).map_err(failed)?;
         check_older(*id, path, &file, synced)?;
+        check_continues(&mut extent, *id, path, &file.bytes)?;
     }
 
     let file = LogFile::read(newest_path).map_err(failed)?;
     let end = check_newest(*newest_id, newest_path, &file, synced)?;
+    check_continues(&mut extent, *newest_id, newest_path, &file.bytes[..end])?;
     Ok(Some(NewestFile {
         path: newest_path,
         file,
@@ -192,6 +196,40 @@ fn check_older(
         return Err(corrupt(path, end, "acknowledged entries are missing"));
     }
     Ok(())
+}
+
+/// Adds the intact `bytes` of a file to `extent`, and fails if its entries do not continue those of
+/// the earlier files. That happens if one of the files was replaced by an older copy of itself.
+fn check_continues(
+    extent: &mut LogExtent,
+    id: FileId,
+    path: &Path,
+    bytes: &[u8],
+) -> Result<(), StoreError> {
+    // The engine rewrote only the entries that were still needed, so those files have gaps.
+    if id.queue == LogQueue::Rewrite {
+        return Ok(());
+    }
+
+    add_batches(extent, id.seq, bytes);
+    if extent.has_gap {
+        let cause = "its entries do not continue those of the previous log file";
+        return Err(corrupt(path, 0, cause));
+    }
+    Ok(())
+}
+
+/// Adds the batches of the file `number` to `extent`, without verifying their entries. Returns the
+/// offset after the last one.
+fn add_batches(extent: &mut LogExtent, number: u64, bytes: &[u8]) -> usize {
+    let Some((mut at, signature)) = parse_header(bytes, number) else {
+        return 0;
+    };
+    while let Some((entries, end)) = parse(bytes, at, signature, usize::MAX) {
+        extent.add(&bytes[at + BATCH_HEADER_BYTES + entries.len()..end]);
+        at = end;
+    }
+    at
 }
 
 /// Returns the length of the file's intact part. Fails if there is proof that more was synced.
@@ -247,19 +285,26 @@ fn has_hole(bytes: &[u8], at: usize) -> bool {
 /// Returns the length of the header and the intact batches after it, which is 0 if the header is
 /// invalid, and the signature of the file's batches.
 fn intact_part(bytes: &[u8], number: u64) -> (usize, u32) {
-    let (version, signature) = match bytes.strip_prefix(MAGIC) {
-        Some(rest) if rest.starts_with(VERSION_2) => (VERSION_2, number as u32),
-        // The engine starts a file again in version 1 if it finds the header torn.
-        Some(rest) if rest.starts_with(VERSION_1) => (VERSION_1, 0),
-        _ => return (0, number as u32),
+    let Some((mut at, signature)) = parse_header(bytes, number) else {
+        return (0, number as u32);
     };
-    let mut at = MAGIC.len() + version.len();
     while let Some((entries, end)) = parse(bytes, at, signature, usize::MAX)
         && (entries.is_empty() || matches_crc(entries, 0))
     {
         at = end;
     }
     (at, signature)
+}
+
+/// Returns the length of a valid header of the file `number`, and the signature of its batches.
+fn parse_header(bytes: &[u8], number: u64) -> Option<(usize, u32)> {
+    let (version, signature) = match bytes.strip_prefix(MAGIC)? {
+        rest if rest.starts_with(VERSION_2) => (VERSION_2, number as u32),
+        // The engine starts a file again in version 1 if it finds the header torn.
+        rest if rest.starts_with(VERSION_1) => (VERSION_1, 0),
+        _ => return None,
+    };
+    Some((MAGIC.len() + version.len(), signature))
 }
 
 /// Returns the unverified entries and the end of the batch at the offset `at`, if its header and

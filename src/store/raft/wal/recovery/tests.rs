@@ -179,6 +179,57 @@ fn damaged_or_lost_older_file_is_refused() {
     assert!(directory.file(1).exists());
 }
 
+/// The engine would panic.
+#[test]
+fn older_copy_of_a_file_before_a_newer_file_is_refused() {
+    let (directory, mut log) = Directory::with_log();
+    append(&mut log, 10);
+    let (_, copied_bytes) = end(&log);
+    append(&mut log, FILE_BYTES as usize);
+    append(&mut log, 10);
+    drop(log);
+    assert_eq!(directory.last_index(), Ok(3));
+
+    let first = fs::read(directory.file(1)).unwrap();
+    fs::write(directory.file(1), &first[..copied_bytes]).unwrap();
+    let message = directory.last_index().unwrap_err().to_string();
+    assert!(message.contains("do not continue"), "{message}");
+}
+
+#[test]
+fn entries_may_begin_anywhere_after_a_reset() {
+    let (directory, mut log) = Directory::with_log();
+    append(&mut log, FILE_BYTES as usize);
+    let snapshot = Point {
+        index: 100,
+        term: 1,
+        ..Point::default()
+    };
+    let (mut reset, _) = log.wal.reset(1, 7, &snapshot).unwrap();
+    append(&mut reset, 10);
+    drop((log, reset));
+
+    assert_eq!(directory.last_index(), Ok(101));
+}
+
+#[test]
+fn overwritten_log_is_not_written() {
+    for is_renamed in [false, true] {
+        let (directory, mut log) = Directory::with_log();
+        let backup = fs::read(directory.file(1)).unwrap();
+        append(&mut log, 10);
+
+        if is_renamed {
+            fs::remove_file(directory.file(1)).unwrap();
+        }
+        fs::write(directory.file(1), &backup).unwrap();
+
+        let message = log.wal.force(1, 1).unwrap_err().to_string();
+        assert!(message.contains("has overwritten"), "{message}");
+        assert!(fs::read(directory.file(1)).unwrap() == backup);
+    }
+}
+
 #[test]
 fn hole_is_a_blank_sector_before_a_written_one() {
     let mut bytes = vec![1; 3 * SECTOR_BYTES];
