@@ -55,6 +55,17 @@ impl MessageExt for Indexed {
 #[derive(Clone)]
 pub(super) struct Wal(Arc<Engine>, Arc<SyncedEnd>);
 
+impl Drop for Wal {
+    fn drop(&mut self) {
+        // The engine truncates its newest file when it closes. If another log has been copied there,
+        // that would cut off the end of the copy, so the engine stays open until the process exits.
+        let Self(engine, synced) = self;
+        if synced.check().is_err() {
+            std::mem::forget(engine.clone());
+        }
+    }
+}
+
 /// The log of one Raft group.
 pub(super) struct GroupLog {
     wal: Wal,
