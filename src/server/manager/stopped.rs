@@ -27,8 +27,15 @@ impl Manager {
     /// Waits until the member in the data directory may start. Returns `None` if the server must look
     /// at its data directory again.
     pub(super) async fn review_member(&self, listeners: &[Listener]) -> Result<Option<Identity>> {
-        // Opening the member reports the error, or repairs the state. A marker still stops it.
         let Ok(facts) = self.on_disk(Stopped::facts).await else {
+            // The leader has shown that it has more than this member, whose state does not open
+            // either. A backup that is copied over the directory leads to this.
+            let is_outdated = marker::is_rolled_back(&self.path) && !marker::is_forked(&self.path);
+            if is_outdated && Stopped::is_waiting_for_repair(&self.path) {
+                return self.set_aside(Reason::OutdatedCopy).await.map(|()| None);
+            }
+
+            // Opening the member reports the error, or repairs the state. A marker still stops it.
             return Ok(Some(Identity::default()));
         };
         self.check_owner(&facts.members, facts.id)?;

@@ -103,6 +103,11 @@ pub(crate) fn is_new_directory(path: &Path) -> Result<bool, StoreError> {
     Ok(format(path)?.is_none())
 }
 
+/// Returns whether the state in `path` was moved to `data.corrupt`, and has not been replaced.
+pub(in crate::store) fn has_only_corrupt_state(path: &Path) -> bool {
+    path.join(DATA_CORRUPT).exists() && !path.join(DATA).exists()
+}
+
 /// The path of etcd's database within an etcd data directory.
 pub const ETCD_DATABASE: &str = "member/snap/db";
 /// The subdirectory that kvtool uses when it replaces etcd in a directory that holds etcd's data or

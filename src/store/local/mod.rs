@@ -5,7 +5,7 @@
 //! - `log_file`, `journal`: tell a torn write from corruption before an engine replays its log.
 //! - `flushed`: finds the commit at which the journal must begin.
 //! - `integrity`: verifies table lists, tables and blob files, and tracks the corrupt ones.
-//! - `later_lists`: the table lists that remain when a backup is copied over the directory.
+//! - `later_lists`: the table lists that remain when one state is copied over another.
 //! - `tree`: the log-structured merge (LSM) tree, its limits and its snapshots.
 //! - `engine`: combines a tree with its data directory.
 //! - `view`: reads a snapshot of the engine.
@@ -52,8 +52,8 @@ pub(super) use engine::{Engine, POINT_KEY};
 pub(super) use errors::OVERWRITTEN;
 use futures_util::future::BoxFuture;
 
-pub(super) use data_dir::sync_directory;
 use data_dir::{DataDir, MEMBER_FORMAT};
+pub(super) use data_dir::{has_only_corrupt_state, sync_directory};
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use reads::Reads;
 use reclaimer::Reclaimer;

@@ -8,7 +8,7 @@ use super::log::Log;
 use super::wal::Wal;
 use super::{Committed, LOG, Members, Payload, marker, position};
 use crate::store::directory::{self, ENTRY, States};
-use crate::store::local::{BlockCache, Engine, Local, POINT_KEY};
+use crate::store::local::{BlockCache, Engine, Local, POINT_KEY, has_only_corrupt_state};
 use crate::store::{StoreError, apply::Base};
 use bytes::Bytes;
 use raft::eraftpb::{Entry, EntryType};
@@ -62,6 +62,11 @@ impl Stopped {
     /// Returns whether the member in `path` had a quorum by itself, without opening its store.
     pub(crate) fn was_sole_voter(path: &Path) -> bool {
         position::load(path).is_some_and(|(point, _)| point.members.voters.len() == 1)
+    }
+
+    /// Returns whether the member in `path` has given up a corrupt state, and received no other yet.
+    pub(crate) fn is_waiting_for_repair(path: &Path) -> bool {
+        has_only_corrupt_state(path)
     }
 
     /// Reads the facts of the member in `path`, and releases the directory.

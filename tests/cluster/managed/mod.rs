@@ -23,6 +23,35 @@ use std::fs;
 use std::process::Command;
 
 #[tokio::test]
+async fn member_with_a_backup_copied_over_it_replaces_itself() {
+    let mut site = Site::start(3, 3, &[]);
+    let before = site.settle().await;
+    site.put("a").await;
+    site.move_leader(before[0]).await;
+    let directory = site.group.directory(1).to_owned();
+    let backup = site.file("backup");
+
+    // Each stop writes further table lists, which the backup does not overwrite.
+    for key in ["b", "c", "d"] {
+        assert!(site.group.server(1).terminate().success());
+        if !backup.exists() {
+            site::copy(&directory, &backup);
+        }
+        site.group.start(1);
+        site.settle().await;
+        site.put_through(1, key).await;
+    }
+    assert!(site.group.server(1).terminate().success());
+    site::copy(&backup.join("."), &directory);
+
+    site.group.start(1);
+    assert!(site.group.server(1).wait_for_log("an outdated copy"));
+    assert_ne!(site.settle().await[1], before[1]);
+    assert_eq!(site.keys(1).await, "a b c d");
+    assert!(directory.join("replaced/data.corrupt").exists());
+}
+
+#[tokio::test]
 async fn lost_and_outdated_disks_are_replaced_but_a_stopped_member_stays() {
     let mut site = Site::start(3, 3, &[]);
     let first = site.settle().await;
