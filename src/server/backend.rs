@@ -142,13 +142,15 @@ impl Opener<'_> {
         peers: Vec<Listener>,
     ) -> Result<(Raft, PeerPort)> {
         let (name, blocks) = (&self.settings.options.name, self.settings.blocks);
+        let directory = self.settings.home.directory();
         if let Some(manager) = self.manager {
+            if let Some(path) = directory {
+                copied_backup::settle_managed(path, cluster).await?;
+            }
             return manager.open(peers, blocks, self.may_repair).await;
         }
-        let path = self
-            .settings
-            .home
-            .directory()
+
+        let path = directory
             .context("a member needs a data directory")?
             .to_owned();
         copied_backup::settle(&path, cluster).await?;

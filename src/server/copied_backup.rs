@@ -1,130 +1,113 @@
-//! Decides what a member does if a backup was copied over its data directory, as kubeadm does when it
-//! rolls back an upgrade. ADR 15 gives the reasons.
+//! Handles a member's data directory that mixes the files of two states, because one was copied over
+//! the other. ADR 15 gives the reasons for the rule:
+//!
+//! A single member goes back to the older state only if that was copied completely and last, as in
+//! kubeadm's rollback of an upgrade. Otherwise it changes nothing, and prints a command for each
+//! choice.
+//!
+//! - `decide`: that rule, as a function of checked facts.
+//! - `advice`: the steps in a refusal.
+
+mod advice;
+mod decide;
 
 use super::settings::ClusterConfig;
 use crate::error::Error;
-use crate::mvcc::check::instance::is_sound;
+use crate::mvcc::check::instance::{has_history_up_to_its_revision, is_sound};
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::raise_revision;
-use crate::store::raft::force_new_cluster::{Force, force_with};
-use crate::store::raft::mixed::{Candidate, Extent, Leftovers};
-use crate::store::raft::{Raft, Stopped, marker};
+use crate::store::local::Local;
+use crate::store::local::scratch::Scratch;
+use crate::store::raft::force_new_cluster::{Force, force, force_with};
+use crate::store::raft::mixed::{Candidate, Directory, Sign};
+use crate::store::raft::{ForcedCluster, Raft, marker};
 use crate::store::{Consistency, Store, StoreError};
 use anyhow::{Context, Result};
+use bytes::Bytes;
+use decide::{Decision, Facts, decide};
+use std::collections::BTreeMap;
 use std::path::Path;
 use tokio::runtime::Handle;
 
-/// What is known about a directory that has later table lists or log files than its records name.
-#[derive(Debug, Clone, Copy)]
-struct Facts {
-    /// Whether a crash can leave those lists.
-    may_be_of_crash: bool,
-    /// Whether there are later log files than `ACKNOWLEDGED` names.
-    has_later_log: bool,
-    /// The index at which those log files begin, if they have entries.
-    later_index: Option<u64>,
-    /// The state and the log without all of those files, if they open.
-    older: Option<Extent>,
-    /// The state of the newest lists, if it opens.
-    newer: Option<Extent>,
-    /// Whether the member has recorded that it is the only voter.
-    is_sole_voter: bool,
-    /// Whether `--initial-cluster` lists other members.
-    lists_others: bool,
-}
-
+/// What the flags of a server say about other members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Decision {
-    /// Leave the directory to the checks and the repair of an ordinary start.
-    Open,
-    /// Continue with the older state, if all of its records pass a check.
-    UseBackup,
-    Refuse(Doubt),
+enum Peers {
+    NotListed,
+    Listed,
+    /// The servers of `--cluster-size` replace a member that has gone back.
+    Managed,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Doubt {
-    Incomplete,
-    OtherCluster,
-    OtherMembers,
-}
-
-fn decide(facts: Facts) -> Decision {
-    let both = facts.older.zip(facts.newer);
-    if both.is_some_and(|(older, newer)| older.cluster != newer.cluster) {
-        return Decision::Refuse(Doubt::OtherCluster);
-    }
-    let has_gap = facts
-        .older
-        .zip(facts.later_index)
-        .is_some_and(|(older, index)| index > older.index + 1);
-    // After a power loss, ACKNOWLEDGED may lag behind the log files. A member with peers may also have
-    // applied entries that its own log had not synced.
-    if !has_gap && facts.may_be_of_crash && (facts.has_later_log || !facts.is_sole_voter) {
-        return Decision::Open;
-    }
-    // No fault of a disk takes the lists, the log and ACKNOWLEDGED back together.
-    match both.filter(|(older, newer)| newer.index > older.index) {
-        Some((older, newer)) if facts.lists_others || older.members != 1 || newer.members != 1 => {
-            Decision::Refuse(Doubt::OtherMembers)
-        }
-        Some(_) => Decision::UseBackup,
-        None if !has_gap && (facts.may_be_of_crash || !facts.is_sole_voter) => Decision::Open,
-        None if !facts.is_sole_voter => Decision::Refuse(Doubt::OtherMembers),
-        None => Decision::Refuse(Doubt::Incomplete),
-    }
+/// A directory with mixed files, and the states that can be made of them.
+struct Mixed {
+    directory: Directory,
+    sign: Sign,
+    /// The older state, if it opens and all of its records pass a check.
+    older: Option<Candidate>,
+    /// The newer state, if it opens. Its records are checked only once it is needed.
+    newer: Option<Candidate>,
 }
 
 /// Leaves the member in `path` with one state, or fails without changing it.
-pub(super) async fn settle(path: &Path, cluster: &ClusterConfig) -> Result<()> {
+pub(crate) async fn settle(path: &Path, cluster: &ClusterConfig) -> Result<()> {
+    let peers = if cluster.initial.len() > 1 {
+        Peers::Listed
+    } else {
+        Peers::NotListed
+    };
+    settle_with(path, peers).await
+}
+
+/// Like [`settle`], for a server with `--cluster-size`.
+pub(super) async fn settle_managed(path: &Path, cluster: &ClusterConfig) -> Result<()> {
+    let peers = if cluster.initial.len() > 1 {
+        Peers::Managed
+    } else {
+        Peers::NotListed
+    };
+    settle_with(path, peers).await
+}
+
+async fn settle_with(path: &Path, peers: Peers) -> Result<()> {
     let directory = path.to_owned();
-    let lists_others = cluster.initial.len() > 1;
-    let settled = crate::task::spawn_blocking(move || settle_blocking(&directory, lists_others));
+    let settled = crate::task::spawn_blocking(move || settle_blocking(&directory, peers));
     settled
         .await?
         .with_context(|| format!("cannot open the data directory {}", path.display()))
 }
 
-fn settle_blocking(path: &Path, lists_others: bool) -> Result<(), Error> {
-    if !Raft::is_member(path) || marker::is_forked(path) || marker::is_rolled_back(path) {
+fn settle_blocking(path: &Path, peers: Peers) -> Result<(), Error> {
+    // A marker stops the start with its own advice.
+    if marker::is_forked(path) || marker::is_rolled_back(path) {
         return Ok(());
     }
-    let Some(leftovers) = Leftovers::find(path) else {
+    let Some(mixed) = Mixed::find(path) else {
         return Ok(());
     };
-    let [older, newer] = [leftovers.open_older(path), leftovers.open_newer(path)];
-    let decision = decide(Facts {
-        may_be_of_crash: leftovers.may_be_of_crash(),
-        has_later_log: leftovers.has_log_files(),
-        later_index: leftovers.first_index(),
-        older: older.as_ref().ok().map(|state| state.extent),
-        newer: newer.as_ref().ok().map(|state| state.extent),
-        is_sole_voter: Stopped::was_sole_voter(path),
-        lists_others,
-    });
-    match decision {
-        Decision::Open => return Ok(()),
-        Decision::Refuse(doubt) => {
-            for error in [older.err(), newer.err()].into_iter().flatten() {
-                tracing::warn!(%error, "a temporary copy of one of the two states does not open");
-            }
-            return Err(refusal(&leftovers, doubt));
-        }
-        Decision::UseBackup => {}
+
+    match mixed.decide(peers) {
+        Decision::Repair => Ok(()),
+        Decision::Replace if peers == Peers::Managed && mixed.can_be_repaired() => Ok(()),
+        Decision::Replace => Err(advice::replace(path, mixed.sign).into()),
+        Decision::Ask => Err(mixed.refusal(path).into()),
+        Decision::UseBackup => use_backup(path, mixed),
     }
-    if !Handle::current().block_on(has_sound_instances(older?))? {
-        return Err(refusal(&leftovers, Doubt::Incomplete));
-    }
-    let kept = leftovers.set_aside(path, newer?)?;
-    let force = Force {
+}
+
+fn use_backup(path: &Path, mixed: Mixed) -> Result<(), Error> {
+    let kept = mixed.directory.keep_older(mixed.newer)?;
+    drop(mixed.older);
+
+    let options = Force {
         even_if_alone: true,
         raise_revision: Some(raise_revision),
         term: recovery_term(),
         ..Force::default()
     };
-    force_with(path, force)?;
+    force_with(path, options)?;
+
     tracing::warn!(
         kept = %kept.display(),
         "a backup was copied over the data directory: serving the backup's state at a raised \
@@ -133,102 +116,176 @@ fn settle_blocking(path: &Path, lists_others: bool) -> Result<(), Error> {
     Ok(())
 }
 
-/// The two trees of a state may come from different times if a copy was interrupted.
-async fn has_sound_instances(state: Candidate) -> Result<bool, Error> {
-    let store = Store::Local(state.local.clone());
-    let view = store.view(Consistency::Serializable).await?;
-    for (_, prefix) in store.instances().await? {
-        let has_data = view
-            .get(&Layout::new(prefix.clone()).state())
-            .await?
-            .is_some();
-        if has_data && !is_sound(&KeyspaceReader::open(store.clone(), prefix).await?).await? {
+/// Runs `force-new-cluster` on a stopped member, on a thread of the runtime that may block.
+///
+/// In a directory with mixed files, this keeps the older state if a server would do so, or if the
+/// directory is marked as rolled back. Otherwise it keeps the newer state.
+pub(crate) fn force_stopped(path: &Path, options: Force) -> Result<Option<ForcedCluster>, Error> {
+    let Some(mut mixed) = Mixed::find(path) else {
+        return Ok(force_with(path, options)?);
+    };
+    let options = Force {
+        even_if_alone: true,
+        ..options
+    };
+
+    let is_older_asked_for =
+        marker::is_rolled_back(path) || mixed.decide(Peers::NotListed) == Decision::UseBackup;
+    if let Some(older) = mixed.older.take_if(|_| is_older_asked_for) {
+        crate::output::progress::warn("the directory has mixed files: using the older state");
+        if options.dry_run {
+            return Ok(force(&older.close().path(), options)?);
+        }
+        mixed.directory.keep_older(mixed.newer.take())?;
+    } else if let Some(newer) = mixed.newer.take_if(|newer| is_complete(newer)) {
+        crate::output::progress::warn("the directory has mixed files: using the newer state");
+        if options.dry_run {
+            return Ok(force(&newer.close().path(), options)?);
+        }
+        mixed.directory.keep_newer(newer)?;
+    } else {
+        return Err(mixed.refusal(path).into());
+    }
+
+    // The temporary directories keep the member from being opened.
+    drop(mixed);
+    Ok(force_with(path, options)?)
+}
+
+impl Mixed {
+    /// Returns `None` if an ordinary start can judge the directory, which includes whatever a crash
+    /// leaves. That start also reports a directory that cannot be read, or is in use.
+    fn find(path: &Path) -> Option<Self> {
+        if !Raft::is_member(path) || Scratch::is_in_use(path) {
+            return None;
+        }
+        let directory = Directory::inspect(path).ok()?;
+        let sign = directory.sign().or_else(|| sign_in_tables(&directory))?;
+
+        let older = opened("older", directory.open_older()).filter(is_complete);
+        let newer = opened("newer", directory.open_newer());
+        Some(Self {
+            directory,
+            sign,
+            older,
+            newer,
+        })
+    }
+
+    fn decide(&self, peers: Peers) -> Decision {
+        decide(Facts {
+            older: self.older.as_ref().map(|state| state.extent),
+            newer: self.newer.as_ref().map(|state| state.extent),
+            is_older_copied_last: self.directory.is_older_copied_last(),
+            has_log_gap: self.directory.has_log_gap(),
+            is_sole_voter: self.directory.is_sole_voter,
+            lists_others: peers != Peers::NotListed,
+        })
+    }
+
+    /// Returns whether the member can start without its state, so that the leader finds out that it
+    /// has gone back.
+    fn can_be_repaired(&self) -> bool {
+        !self.directory.is_sole_voter && !self.directory.has_log_gap()
+    }
+
+    fn refusal(&self, path: &Path) -> StoreError {
+        let older = self.older.as_ref().map(|state| state.extent);
+        let newer = self.newer.as_ref().filter(|state| is_complete(state));
+        advice::choose(path, self.sign, older, newer.map(|state| state.extent))
+    }
+}
+
+fn opened(name: &str, state: Result<Candidate, StoreError>) -> Option<Candidate> {
+    if let Err(error) = &state {
+        tracing::warn!(%error, "a temporary copy of the {name} state does not open");
+    }
+    state.ok()
+}
+
+/// Finds a copy that has stopped among the tables, for example between the two trees.
+///
+/// The crash of a busy member often leaves an unused list too, and a check of all records would delay
+/// its start. That check therefore runs only if the history does not end where the keys do.
+fn sign_in_tables(directory: &Directory) -> Option<Sign> {
+    if !directory.is_sole_voter || !directory.has_unused_lists() {
+        return None;
+    }
+
+    let (tables, _scratch) = match directory.open_tables() {
+        Ok(opened) => opened,
+        Err(StoreError::Unreadable(_)) => return Some(Sign::TablesDiffer),
+        Err(_) => return None,
+    };
+    if directory.has_only_later_lists() && has_list_of_other_history(directory) == Some(true) {
+        return Some(Sign::LaterLists);
+    }
+    if all_instances(&tables, has_history_up_to_its_revision).ok()? {
+        return None;
+    }
+
+    // A crash between the flushes of the two trees is repaired by replaying the log.
+    let replayed = directory.open_unchanged().ok()?;
+    if all_instances(&replayed.local, is_sound).ok()? {
+        return None;
+    }
+    Some(Sign::TablesDiffer)
+}
+
+/// After a crash, the log leads to the same state with the next list as without it. That is not so if
+/// the list was copied from a directory that has had other writes. Returns `None` if it is unknown.
+fn has_list_of_other_history(directory: &Directory) -> Option<bool> {
+    let without_list = directory.open_older().ok()?;
+    let with_list = match directory.open_unchanged() {
+        Ok(state) => state,
+        Err(StoreError::Unreadable(_)) => return Some(true),
+        Err(_) => return None,
+    };
+    if !without_list.has_applied_all || !with_list.has_applied_all {
+        return None;
+    }
+
+    let expected = state_records(&without_list.local).ok()?;
+    Some(state_records(&with_list.local).ok()? != expected)
+}
+
+/// Checks all records of a state, whose two trees may come from different times.
+fn is_complete(state: &Candidate) -> bool {
+    all_instances(&state.local, is_sound).unwrap_or_else(|error| {
+        tracing::warn!(%error, "one of the two states cannot be checked");
+        false
+    })
+}
+
+/// Returns whether `check` holds for every instance that has data.
+fn all_instances(
+    state: &Local,
+    check: impl AsyncFn(&KeyspaceReader) -> Result<bool, Error>,
+) -> Result<bool, Error> {
+    let store = Store::Local(state.clone());
+    for prefix in state_records(state)?.into_keys() {
+        let holds = Handle::current()
+            .block_on(async { check(&KeyspaceReader::open(store.clone(), prefix).await?).await })?;
+        if !holds {
             return Ok(false);
         }
     }
     Ok(true)
 }
 
-fn refusal(leftovers: &Leftovers, doubt: Doubt) -> Error {
-    let reason = match doubt {
-        Doubt::Incomplete => "The copy may be incomplete, or the data corrupt. To use a backup",
-        Doubt::OtherCluster => "The two states belong to different clusters. To use the backup",
-        Doubt::OtherMembers => {
-            "A member must not go back without the others, so remove it, move its data directory \
-             aside and add it again. If it has no peers, or all of them go back too"
-        }
-    };
-    let files = Vec::from_iter(leftovers.paths().map(|path| path.display().to_string())).join(", ");
-    let message = format!(
-        "it mixes the files of two states, as if a backup was copied over it, and nothing was \
-         changed: these files do not belong to the others: {files}. {reason}, move the whole data \
-         directory aside, and copy the backup to an empty one"
-    );
-    StoreError::Unreadable(message.into()).into()
-}
+/// Returns the state record of each instance that has data, by the instance's prefix. The record
+/// names the batch that wrote it.
+fn state_records(state: &Local) -> Result<BTreeMap<Bytes, Bytes>, Error> {
+    let store = Store::Local(state.clone());
+    Handle::current().block_on(async {
+        let view = store.view(Consistency::Serializable).await?;
 
-#[cfg(test)]
-mod tests {
-    use super::Decision::*;
-    use super::Doubt::*;
-    use super::*;
-
-    #[test]
-    fn only_a_complete_backup_of_a_single_member_is_used() {
-        let state = |cluster, members, index| {
-            Some(Extent {
-                cluster,
-                members,
-                index,
-            })
-        };
-        let copied = Facts {
-            may_be_of_crash: false,
-            has_later_log: false,
-            later_index: None,
-            older: state(1, 1, 10),
-            newer: state(1, 1, 20),
-            is_sole_voter: true,
-            lists_others: false,
-        };
-        let recent = Facts {
-            may_be_of_crash: true,
-            ..copied
-        };
-        let gap = Facts {
-            has_later_log: true,
-            later_index: Some(15),
-            ..recent
-        };
-        let of_three = Facts {
-            older: state(1, 3, 10),
-            newer: state(1, 3, 20),
-            is_sole_voter: false,
-            ..copied
-        };
-        #[rustfmt::skip]
-        let habits = [
-            ("kubeadm's rollback", copied, UseBackup),
-            ("a backup from before the last stop", recent, UseBackup),
-            ("last week's backup", Facts { has_later_log: true, ..copied }, UseBackup),
-            ("a backup of a busy member", gap, UseBackup),
-            ("only the log has a gap", Facts { newer: state(1, 1, 10), ..gap }, Refuse(Incomplete)),
-            ("a copy without the log", Facts { older: state(1, 1, 20), ..copied }, Refuse(Incomplete)),
-            ("an interrupted copy", Facts { older: None, ..copied }, Refuse(Incomplete)),
-            ("overwritten tables", Facts { newer: None, ..copied }, Refuse(Incomplete)),
-            ("the wrong backup", Facts { older: state(2, 1, 10), ..recent }, Refuse(OtherCluster)),
-            ("one member of three", of_three, Refuse(OtherMembers)),
-            ("a cluster that has grown", Facts { newer: state(1, 3, 20), ..copied }, Refuse(OtherMembers)),
-            ("a cluster that has shrunk", Facts { newer: copied.newer, ..of_three }, Refuse(OtherMembers)),
-            ("flags with peers", Facts { lists_others: true, ..copied }, Refuse(OtherMembers)),
-            ("a crash after a flush", Facts { older: state(1, 1, 20), ..recent }, Open),
-            ("a crash in a flush", Facts { newer: None, ..recent }, Open),
-            ("a power loss with a new log file", Facts { later_index: Some(11), ..gap }, Open),
-            ("a power loss with an unsynced log", Facts { may_be_of_crash: true, ..of_three }, Open),
-            ("corruption that a peer repairs", Facts { older: None, ..of_three }, Open),
-        ];
-        for (habit, facts, expected) in habits {
-            assert_eq!(decide(facts), expected, "{habit}");
+        let mut records = BTreeMap::new();
+        for (_, prefix) in store.instances().await? {
+            if let Some(record) = view.get(&Layout::new(prefix.clone()).state()).await? {
+                records.insert(prefix, record);
+            }
         }
-    }
+        Ok(records)
+    })
 }

@@ -29,7 +29,7 @@
 
 mod allocator;
 mod backend;
-mod copied_backup;
+pub(crate) mod copied_backup;
 pub(crate) mod discovery;
 pub(crate) mod dns_discovery;
 mod embedded;

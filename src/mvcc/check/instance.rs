@@ -83,6 +83,24 @@ pub(crate) async fn is_sound(reader: &KeyspaceReader) -> Result<bool> {
     Ok(findings.problem_count == 0 && later.items.is_empty())
 }
 
+/// Returns whether the history of an instance that nobody writes ends at its revision. This takes two
+/// reads, and can be false for a sound instance whose revision was set by a restore.
+pub(crate) async fn has_history_up_to_its_revision(reader: &KeyspaceReader) -> Result<bool> {
+    let (view, state) = reader.view().await?;
+    let (_, end) = reader.layout.subspace(b'h');
+    let has_changes_after = async |revision| -> Result<bool> {
+        let start = reader.changes_after(revision);
+        let page = view.scan(&start, &end, ONE, Direction::Forward).await?;
+        Ok(!page.items.is_empty())
+    };
+
+    if has_changes_after(last_written(&state)).await? {
+        return Ok(false);
+    }
+    let needs_no_change = state.revision <= state.compacted.max(1);
+    Ok(needs_no_change || has_changes_after(state.revision - 1).await?)
+}
+
 /// Returns the highest revision that has records. The steps of an unfinished transaction follow the
 /// same rules as committed changes.
 fn last_written(state: &State) -> i64 {

@@ -18,7 +18,7 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 /// The name of the file in the data directory.
-pub(super) const ACKNOWLEDGED: &str = "ACKNOWLEDGED";
+pub(in crate::store) const ACKNOWLEDGED: &str = "ACKNOWLEDGED";
 
 const COMMIT_AT: u64 = 0;
 const ENTRY_AT: u64 = 12;

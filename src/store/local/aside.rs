@@ -52,10 +52,16 @@ pub(in crate::store) fn keep(path: &Path, moved: &Path) -> Result<(), StoreError
     rename().map_err(fatal(path, MOVING))
 }
 
-/// Makes a copy of `store` the newest of the [`kept`] stores, and returns where it is.
-pub(in crate::store) fn keep_copy(path: &Path, store: &Path) -> Result<PathBuf, StoreError> {
+/// Makes a copy of `store` the newest of the [`kept`] stores, and returns where it is. Without a
+/// store, that directory is empty.
+pub(in crate::store) fn keep_copy(
+    path: &Path,
+    store: Option<&Path>,
+) -> Result<PathBuf, StoreError> {
     let copy = begin_restore(path)?;
-    if let Err(error) = copy_tree(store, &copy) {
+    if let Some(store) = store
+        && let Err(error) = copy_tree(store, &copy)
+    {
         // The partial copy may have filled the disk. The first error is the more useful one.
         let _ = remove_tree(&copy);
         return Err(fatal(path, "keeping a copy of its newer state")(error));

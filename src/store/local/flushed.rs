@@ -23,18 +23,8 @@ impl Flushed {
     pub(super) fn read<'a>(paths: impl Iterator<Item = &'a Path>) -> Option<Self> {
         let mut flushed = Self::default();
         for path in paths {
-            let (cache, unused) = (Cache::with_capacity_bytes(0), Checksum::from_raw(0));
-            let table = Table::recover(
-                path.into(),
-                unused,
-                0,
-                0,
-                Arc::new(cache),
-                None,
-                false,
-                false,
-            );
-            let table = table.ok()?;
+            let table = open_table(path).ok()?;
+
             // Every batch writes the commit number, so its newest version has the highest sequence
             // number of all.
             if Some(table.get_highest_seqno()) <= flushed.seqno {
@@ -52,4 +42,20 @@ impl Flushed {
         }
         Some(flushed)
     }
+}
+
+/// Opens a table for a few reads, without an engine.
+pub(super) fn open_table(path: &Path) -> lsm_tree::Result<Table> {
+    let cache = Arc::new(Cache::with_capacity_bytes(0));
+    let unused_checksum = Checksum::from_raw(0);
+    Table::recover(
+        path.into(),
+        unused_checksum,
+        0,
+        0,
+        cache,
+        None,
+        false,
+        false,
+    )
 }

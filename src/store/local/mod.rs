@@ -41,7 +41,7 @@ use super::call::call;
 use super::disk::Disk;
 use super::{ApplyError, Batch, ChangeNotifier, Leadership, Limits, StoreError, Usage, closed};
 use crate::stats::Distribution;
-pub(super) use acknowledged::Acknowledged;
+pub(super) use acknowledged::{ACKNOWLEDGED, Acknowledged};
 use bytes::Bytes;
 pub use data_dir::{
     CERTIFICATES, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, make_directory,

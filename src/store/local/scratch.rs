@@ -63,6 +63,12 @@ impl Scratch {
         })
     }
 
+    /// Returns whether a server has `original` open.
+    pub(crate) fn is_in_use(original: &Path) -> bool {
+        let lock = File::open(original.join(LOCK));
+        lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(TryLockError::WouldBlock)))
+    }
+
     /// Returns the path of the copy.
     pub(crate) fn path(&self) -> PathBuf {
         self.directory.path().to_owned()
@@ -80,11 +86,20 @@ fn copy_failed(original: &Path, error: &io::Error) -> StoreError {
 
 /// Fills the directory of a [`Scratch`]. Returns the size of the linked files.
 pub(in crate::store) fn fill(original: &Path, copy: &Path) -> Result<u64, StoreError> {
+    fill_with(original, copy, &NEEDED)
+}
+
+/// Like [`fill`], for a reader of only the tables.
+pub(in crate::store) fn fill_without_log(original: &Path, copy: &Path) -> Result<u64, StoreError> {
+    fill_with(original, copy, &[FORMAT, "data", "data.whole"])
+}
+
+fn fill_with(original: &Path, copy: &Path, names: &[&str]) -> Result<u64, StoreError> {
     let fill = || -> io::Result<u64> {
         File::create(copy.join(LOCK))?;
         let original = std::path::absolute(original)?;
         let mut bytes = 0;
-        for name in NEEDED {
+        for name in names {
             if original.join(name).try_exists()? {
                 bytes += mirror(&original.join(name), &copy.join(name), false)?;
             }

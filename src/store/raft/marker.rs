@@ -46,14 +46,17 @@ pub(super) fn forked(fork: Fork) -> String {
 /// Durably writes the marker `name`, with the reason for people to read. A failure is only logged,
 /// because the member stops in any case.
 pub(crate) fn write(directory: &Path, name: &str, reason: &str) {
-    let written = File::create(directory.join(name)).and_then(|mut file| {
-        writeln!(file, "{reason}")?;
-        file.sync_all()?;
-        sync_directory(directory)
-    });
-    if let Err(error) = written {
+    if let Err(error) = try_write(directory, name, reason) {
         tracing::error!(%error, "cannot write the file {name}: do not restart this member");
     }
+}
+
+/// Like [`write()`], for a caller that must not go on without the marker.
+pub(super) fn try_write(directory: &Path, name: &str, reason: &str) -> io::Result<()> {
+    let mut file = File::create(directory.join(name))?;
+    writeln!(file, "{reason}")?;
+    file.sync_all()?;
+    sync_directory(directory)
 }
 
 /// Fails if the member has forked or was rolled back.

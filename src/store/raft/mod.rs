@@ -30,7 +30,7 @@
 //! - `replaced`: keeps the stores of a server's earlier members.
 //! - `force_new_cluster`: recovers a single-member cluster after quorum loss.
 //! - `offline`: reads the directory of a stopped server without modifying it.
-//! - `mixed`: separates the two states in a directory over which a backup was copied.
+//! - `mixed`: recognizes a directory that mixes the files of two states, and separates them.
 //! - `open`: opens a member and starts its driver.
 //! - `driver`: the thread that drives the node.
 //! - `remote`: uses another member's state while this member's disk lags.

@@ -31,8 +31,15 @@ pub(crate) fn is_sole_voter(copy: &Path) -> bool {
     both.is_some_and(|((log, _), (point, _))| point.members.voters == [log.owner])
 }
 
-/// Applies the committed entries in memory, and returns the last index of the log.
-pub(super) fn replay(local: &Local, path: &Path) -> Result<u64, StoreError> {
+/// The result of [`replay`].
+pub(super) struct Replayed {
+    pub(super) applied_index: u64,
+    /// The last index of the log.
+    pub(super) last_index: u64,
+}
+
+/// Applies the committed entries in memory.
+pub(super) fn replay(local: &Local, path: &Path) -> Result<Replayed, StoreError> {
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
     let fault = |error| engine.store_error("replaying the Raft log", &error);
     let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
@@ -63,7 +70,11 @@ pub(super) fn replay(local: &Local, path: &Path) -> Result<u64, StoreError> {
         engine.apply(outcome.changes, || ()).map_err(fault)?;
         point = outcome.point;
     }
-    Ok(log.last_index())
+
+    Ok(Replayed {
+        applied_index: point.index,
+        last_index: log.last_index(),
+    })
 }
 
 /// Returns whether an entry may give the member `own` another voter. A member also records its own

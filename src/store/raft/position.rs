@@ -11,12 +11,17 @@ use lsm_tree::file::rewrite_atomic;
 use prost::Message as _;
 use std::fs::File;
 use std::io::Read;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const POSITION: &str = "POSITION";
 const FORMAT: u8 = 1;
 /// The most that is read of the file, which is far more than any membership needs.
 const FILE_BYTES_MAX: u64 = 16 << 20;
+
+/// Returns the path of the file in a data directory.
+pub(super) fn path(directory: &Path) -> PathBuf {
+    directory.join(LOG).join(POSITION)
+}
 
 /// Durably replaces the file in a data directory. A failure is only logged, because an older position
 /// is either still usable or recognized as outdated.
@@ -25,7 +30,7 @@ pub(super) fn save(directory: &Path, point: &Point, members: &Members) {
     let length = (point.len() as u32).to_be_bytes();
     let mut record = [&[FORMAT][..], &length, &point, &members.encode()].concat();
     record.extend(crc32c(&record).to_be_bytes());
-    let path = directory.join(LOG).join(POSITION);
+    let path = path(directory);
     if let Err(error) = rewrite_atomic(&path, &record) {
         let path = path.display();
         tracing::warn!(%error, %path, "cannot write the file that a repair of the state needs");
@@ -34,7 +39,7 @@ pub(super) fn save(directory: &Path, point: &Point, members: &Members) {
 
 /// Returns the saved position, unless the file is missing or corrupt.
 pub(super) fn load(directory: &Path) -> Option<(Point, Members)> {
-    let file = File::open(directory.join(LOG).join(POSITION)).ok()?;
+    let file = File::open(path(directory)).ok()?;
     let mut bytes = Vec::new();
     file.take(FILE_BYTES_MAX).read_to_end(&mut bytes).ok()?;
     decode(&bytes)

@@ -5,7 +5,7 @@ mod recovery;
 mod synced_end;
 mod writer;
 
-pub(super) use recovery::{first_index, later_files};
+pub(super) use recovery::{LogSurvey, survey};
 pub(super) use writer::{LogWriter, WriterStatus};
 
 use super::Log;

@@ -153,9 +153,63 @@ pub(in crate::store::local) fn later_lists(tree: &Path) -> io::Result<Vec<(u64, 
         .collect())
 }
 
+/// Returns whether the tree has a list other than the one that `current` names.
+pub(in crate::store::local) fn has_unused_list(tree: &Path) -> io::Result<bool> {
+    let current = current_number(tree)?;
+    Ok(numbers(tree)?.iter().any(|number| Some(*number) != current))
+}
+
+/// Returns `current`, the list that it names, and the files in that list.
+pub(in crate::store::local) fn files_in_use(tree: &Path) -> io::Result<Vec<PathBuf>> {
+    let number = current_number(tree)?.ok_or(ErrorKind::InvalidData)?;
+    let path = list_path(tree, number);
+    let (file, bytes) = read_file(&path)?.ok_or(ErrorKind::NotFound)?;
+    let list = TableList::parse(tree, number, &file, &bytes)?.ok_or(ErrorKind::InvalidData)?;
+
+    let mut paths = vec![tree.join(CURRENT_VERSION_FILE), path];
+    paths.extend(list.files.into_iter().map(|file| file.path));
+    Ok(paths)
+}
+
+/// Returns the tables that a start would open, or `None` if the list or the end of a table is corrupt.
+pub(in crate::store::local) fn intact_tables(tree: &Path) -> io::Result<Option<Vec<PathBuf>>> {
+    let Ok(list) = TableList::read(tree)? else {
+        return Ok(None);
+    };
+
+    let mut tables = Vec::new();
+    for file in list.files.into_iter().filter(|file| file.is_table) {
+        if file.check_end()?.is_err() {
+            return Ok(None);
+        }
+        tables.push(file.path);
+    }
+    Ok(Some(tables))
+}
+
 /// Makes the engine open the newest list, whatever `current` says.
 pub(in crate::store::local) fn use_newest_list(tree: &Path) -> io::Result<()> {
     let number = newest_number(tree)?;
+
+    // The checksum of the list in use is known, and must not be replaced by that of a corrupt list.
+    if current_number(tree)? == Some(number) {
+        return Ok(());
+    }
+    use_list(tree, number)
+}
+
+/// Gives the list in use a higher number than any other list has.
+pub(in crate::store::local) fn renumber_list(tree: &Path) -> io::Result<()> {
+    let current = current_number(tree)?.ok_or(ErrorKind::InvalidData)?;
+    // One number is left out, so that the list never looks like the next one after a crash.
+    let number = newest_number(tree)? + 2;
+
+    let contents = fs::read(list_path(tree, current))?;
+    rewrite_atomic(&list_path(tree, number), &contents)?;
+    use_list(tree, number)
+}
+
+fn use_list(tree: &Path, number: u64) -> io::Result<()> {
     let list = TableList {
         tree: tree.to_owned(),
         number,

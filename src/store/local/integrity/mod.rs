@@ -15,7 +15,10 @@ mod scrub;
 mod start;
 
 pub(super) use corruption::Corruption;
-pub(super) use list::{current_number, later_lists, use_newest_list};
+pub(super) use list::{
+    current_number, files_in_use, has_unused_list, intact_tables, later_lists, renumber_list,
+    use_newest_list,
+};
 pub(super) use scrub::Scrub;
 pub(super) use start::Checked;
 

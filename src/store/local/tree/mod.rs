@@ -47,6 +47,7 @@ pub(super) use split::Trees;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+pub(super) use watermark::read_watermark;
 
 /// Writes stall when this many sealed memtables are waiting to be flushed.
 const SEALED_MEMTABLES_MAX: usize = 2;

@@ -3,6 +3,7 @@
 //! The two trees are flushed one after the other. A crash in between leaves the first with Raft log
 //! entries that the second lacks, so the highest such entry is recorded before the flush.
 
+use super::layout::WATERMARK;
 use bytes::Bytes;
 use crc32c::crc32c;
 use std::fs::{File, OpenOptions};
@@ -55,6 +56,11 @@ impl Watermark {
         };
         Ok(record())
     }
+}
+
+/// Returns the record of the engine in `data`, and changes nothing.
+pub(in super::super) fn read_watermark(data: &Path) -> io::Result<Option<Bytes>> {
+    Watermark(File::open(data.join(WATERMARK))?).get()
 }
 
 #[cfg(test)]

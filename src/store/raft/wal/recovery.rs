@@ -98,32 +98,57 @@ fn files(directory: &Path, queue: LogQueue) -> io::Result<Vec<(FileId, PathBuf)>
     Ok(files)
 }
 
-/// Returns the files after the one that `ACKNOWLEDGED` names, or `None` if it names none.
-pub(in crate::store::raft) fn later_files(directory: &Path) -> io::Result<Option<Vec<PathBuf>>> {
-    let (synced, _) = Acknowledged::inspect(directory.parent().unwrap_or(directory))?.log_end();
-    let later = files(directory, LogQueue::Append)?
-        .into_iter()
-        .filter(|(id, _)| id.seq > synced);
-    Ok((synced > 0).then(|| later.map(|(_, path)| path).collect()))
+/// What the files of a log show, without the engine.
+pub(in crate::store::raft) struct LogSurvey {
+    /// Whether `ACKNOWLEDGED` names a file. If not, no file counts as later.
+    pub(in crate::store::raft) is_acknowledged: bool,
+    /// The files up to the one that `ACKNOWLEDGED` names, and the files after it.
+    pub(in crate::store::raft) earlier_files: Vec<PathBuf>,
+    pub(in crate::store::raft) later_files: Vec<PathBuf>,
+    /// Whether the entries of one file do not continue those of the previous one.
+    pub(in crate::store::raft) has_gap: bool,
+    /// `None` if the log is corrupt, so that its end is unknown.
+    pub(in crate::store::raft) extent: Option<LogExtent>,
 }
 
-/// Returns the index of the first entry in a log file, if it has an intact one.
-pub(in crate::store::raft) fn first_index(path: &Path) -> Option<u64> {
-    /// The protobuf key of an entry's index, which only other integers precede.
-    const INDEX_KEY: u64 = 3 << 3;
-    let id = FileId::parse_file_name(path.file_name()?.to_str()?)?;
-    let file = LogFile::read(path).ok()?;
-    let mut at = MAGIC.len() + VERSION_2.len();
-    let mut entries: &[u8] = &[];
-    while !matches_crc(entries, 0) {
-        (entries, at) =
-            parse(&file.bytes, at, id.seq as u32, usize::MAX).filter(|_| entries.is_empty())?;
+/// Reads the log in `directory`, a subdirectory of the data directory, and changes nothing.
+pub(in crate::store::raft) fn survey(directory: &Path) -> io::Result<LogSurvey> {
+    let acknowledged = Acknowledged::inspect(directory.parent().unwrap_or(directory));
+    let synced = acknowledged.map_or((0, 0), |acknowledged| acknowledged.log_end());
+    let (synced_file, _) = synced;
+    let is_acknowledged = synced_file > 0;
+
+    let mut earlier_files = Vec::new();
+    let mut later_files = Vec::new();
+    for (id, path) in files(directory, LogQueue::Append)? {
+        if is_acknowledged && id.seq > synced_file {
+            later_files.push(path);
+        } else {
+            earlier_files.push(path);
+        }
     }
-    let mut next = || prost::encoding::decode_varint(&mut entries).ok();
-    while next()? != INDEX_KEY {
-        next()?;
+
+    let live = live_files(directory, LogQueue::Append).map_err(io::Error::other)?;
+    let mut extent = LogExtent::default();
+    let mut is_corrupt = false;
+    for (id, path) in &live {
+        let file = LogFile::read(path)?;
+        let end = add_batches(&mut extent, id.seq, &file.bytes);
+
+        // An older copy of a file ends cleanly, and a crash tears only what was not synced.
+        let is_newest = live.last().is_some_and(|(newest, _)| newest == id);
+        let may_be_torn = is_newest && (id.seq, end as u64) >= synced;
+        is_corrupt |= !may_be_torn && !file.is_blank_from(end);
     }
-    next()
+
+    let is_known = !is_corrupt && extent.owner != 0;
+    Ok(LogSurvey {
+        is_acknowledged,
+        earlier_files,
+        later_files,
+        has_gap: extent.has_gap && !is_corrupt,
+        extent: is_known.then_some(extent),
+    })
 }
 
 /// Returns the files that the engine reads: those after the last gap in the numbers.

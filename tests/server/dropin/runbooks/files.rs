@@ -21,7 +21,7 @@ fn assert_refused(site: &Site, reason: &str) {
     let said = Server::spawn(site.command(0))
         .until(|line| line["level"] == "fatal" || line["msg"] == READY)
         .to_string();
-    for part in [reason, "m0/data/v", "to an empty one"] {
+    for part in [reason, "nothing was changed", "cp -a <source>/. m0"] {
         assert!(said.contains(part), "{said}");
     }
     assert_eq!(site.files(), before);
@@ -37,7 +37,8 @@ async fn each_habit_leaves_one_state_or_changes_nothing() {
     site.shell("mv m0 latest");
     for (habit, keys, message) in [
         ("rm -r m0/member; cp -r backup/. m0", Some("a"), COPIED),
-        ("tar -cC backup . | tar -xC m0", Some("a"), COPIED),
+        ("tar -cC backup . | tar -xmC m0", Some("a"), COPIED),
+        ("tar -cC backup . | tar -xC m0", None, "To go back"),
         ("rm -r m0/*; cp -a backup/. m0", Some("a"), OPENED),
         (
             "tar -cC backup . | tar -xC m0 --skip-old-files",
@@ -47,16 +48,16 @@ async fn each_habit_leaves_one_state_or_changes_nothing() {
         ("cp -r backup m0", Some("ab"), OPENED),
         ("mv m0/member m0/member.old", Some("ab"), REMOVED),
         ("rm -r m0/member/*", Some("ab"), REMOVED),
-        ("cp -r backup/data m0", None, "incomplete"),
+        ("cp -r backup/data m0", None, "To keep the newer"),
         (
             "cp -r backup/data backup/ACKNOWLEDGED m0",
             None,
-            "incomplete",
+            "To keep the newer",
         ),
         (
             "tar -cC backup --exclude appended . | tar -xC m0",
             None,
-            "incomplete",
+            "To keep the newer",
         ),
     ] {
         println!("{habit}");
