@@ -1,16 +1,17 @@
 //! `kvtool force-new-cluster`: recovers a cluster that has lost its quorum.
 
-use crate::error::{Error, UsageError};
+use crate::error::UsageError;
 use crate::mvcc::keyspace::bump::clock_warning;
 use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::snapshot::raise_revision;
 use crate::output::{OutputArgs, progress, table};
+use crate::server::copied_backup;
 use crate::server::manager::request::{Pending, Recovered, Response, is_locked};
 use crate::server::manager::{BUMP_ADVICE, Choice, Keep, Request};
 use crate::store::disk::check_fit;
 use crate::store::local::LOCK;
-use crate::store::raft::force_new_cluster::{Force, force_with};
+use crate::store::raft::force_new_cluster::Force;
 use crate::store::raft::{Raft, marker};
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
@@ -20,6 +21,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
+use tokio::task::block_in_place;
 
 /// How long the server may leave the request alone, for example while it stops its member.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -202,7 +204,7 @@ fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
         term: recovery_term(),
         ..Force::default()
     };
-    let forced = force_with(&args.data_dir, options).map_err(Error::from);
+    let forced = block_in_place(|| copied_backup::force_stopped(&args.data_dir, options));
     let forced = forced.context("no new cluster was created")?;
     let alone = "this member has no other members to remove: nothing was changed";
     Ok(forced.context(alone)?.into())

@@ -590,6 +590,12 @@ impl EtcdConfig {
             term: recovery_term(),
             ..Force::default()
         };
+        // Opening a directory with mixed files would choose one of its states.
+        if let (Backend::Raft(path), Some(cluster)) = (&settings.home, &settings.group)
+            && self.forces_new_cluster
+        {
+            runtime.block_on(server::copied_backup::settle(path, &cluster.alone(name)))?;
+        }
         // As in etcd, the flag may stay set after it has taken effect, and a new member ignores it.
         if let Backend::Raft(path) = &settings.home
             && self.forces_new_cluster
