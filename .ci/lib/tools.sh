@@ -20,6 +20,7 @@ install_packages() {
     have age-keygen || missing+=(age)
     have buildah || missing+=(buildah)
     have strace || missing+=(strace)
+    have rsync || missing+=(rsync)
     have jq || missing+=(jq)
     have openssl || missing+=(openssl)
     [ "$form" != release ] || have debootstrap || missing+=(debootstrap)

@@ -1,5 +1,6 @@
 //! Follows etcd's runbooks, with etcd's own tools, on kvtool's data directories and logs.
 
+mod copies;
 mod files;
 mod leaderless;
 mod members;
