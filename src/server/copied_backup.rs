@@ -1,5 +1,5 @@
-//! Handles a member's data directory that mixes the files of two states, because one was copied over
-//! the other. ADR 15 gives the reasons for the rule:
+//! Handles a member's data directory that mixes the files of two states, because one was copied
+//! over the other. ADR 15 gives the reasons for the rule:
 //!
 //! A single member goes back to the older state only if that was copied completely and last, as in
 //! kubeadm's rollback of an upgrade. Otherwise it changes nothing, and prints a command for each
@@ -205,8 +205,8 @@ fn opened(name: &str, state: Result<Candidate, StoreError>) -> Option<Candidate>
 
 /// Finds a copy that has stopped among the tables, for example between the two trees.
 ///
-/// The crash of a busy member often leaves an unused list too, and a check of all records would delay
-/// its start. That check therefore runs only if the history does not end where the keys do.
+/// The crash of a busy member often leaves an unused list too, and a check of all records would
+/// delay its start. That check therefore runs only if the history does not end where the keys do.
 fn sign_in_tables(directory: &Directory) -> Option<Sign> {
     if !directory.is_sole_voter || !directory.has_unused_lists() {
         return None;
@@ -232,8 +232,9 @@ fn sign_in_tables(directory: &Directory) -> Option<Sign> {
     Some(Sign::TablesDiffer)
 }
 
-/// After a crash, the log leads to the same state with the next list as without it. That is not so if
-/// the list was copied from a directory that has had other writes. Returns `None` if it is unknown.
+/// After a crash, the log leads to the same state with the next list as without it. That is not so
+/// if the list was copied from a directory that has had other writes. Returns `None` if it is
+/// unknown.
 fn has_list_of_other_history(directory: &Directory) -> Option<bool> {
     let without_list = directory.open_older().ok()?;
     let with_list = match directory.open_unchanged() {

@@ -83,8 +83,8 @@ pub(crate) async fn is_sound(reader: &KeyspaceReader) -> Result<bool> {
     Ok(findings.problem_count == 0 && later.items.is_empty())
 }
 
-/// Returns whether the history of an instance that nobody writes ends at its revision. This takes two
-/// reads, and can be false for a sound instance whose revision was set by a restore.
+/// Returns whether the history of an instance that nobody writes ends at its revision. This takes
+/// two reads, and can be false for a sound instance whose revision was set by a restore.
 pub(crate) async fn has_history_up_to_its_revision(reader: &KeyspaceReader) -> Result<bool> {
     let (view, state) = reader.view().await?;
     let (_, end) = reader.layout.subspace(b'h');

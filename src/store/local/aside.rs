@@ -24,7 +24,9 @@ pub(in crate::store) fn begin(path: &Path) -> Result<(), StoreError> {
 
 /// Moves the store out if that has been recorded, and returns where it is. Fails if it is open.
 pub(in crate::store) fn move_out(path: &Path) -> Result<Option<PathBuf>, StoreError> {
-    let (target, discarded) = (path.join(REPLACED_NEW), path.join(DISCARDED));
+    let target = path.join(REPLACED_NEW);
+    let discarded = path.join(DISCARDED);
+
     // 0.3.0 marked a store for deletion without checking what it was.
     if discarded.exists() && !target.exists() {
         fs::rename(discarded, &target).map_err(fatal(path, MOVING))?;
@@ -32,6 +34,7 @@ pub(in crate::store) fn move_out(path: &Path) -> Result<Option<PathBuf>, StoreEr
     if !target.exists() {
         return Ok(None);
     }
+
     let _lock = lock(path)?;
     move_store(path, &target).map_err(fatal(path, MOVING))?;
     // The directory is empty if the store had not been created yet.
@@ -41,11 +44,14 @@ pub(in crate::store) fn move_out(path: &Path) -> Result<Option<PathBuf>, StoreEr
 /// Makes `moved` the newest of the [`kept`] stores.
 pub(in crate::store) fn keep(path: &Path, moved: &Path) -> Result<(), StoreError> {
     let newest = path.join(REPLACED);
-    let mut names = (1..).map(|number| path.join(format!("{REPLACED}-{number}")));
-    let mut rename = || {
-        if let Some(free) = names.find(|it| !it.exists()).filter(|_| newest.exists()) {
+    let rename = || {
+        let mut numbered = (1..).map(|number| path.join(format!("{REPLACED}-{number}")));
+        if newest.exists()
+            && let Some(free) = numbered.find(|name| !name.exists())
+        {
             fs::rename(&newest, free)?;
         }
+
         fs::rename(moved, &newest)?;
         sync_directory(path)
     };
@@ -120,12 +126,14 @@ pub(in crate::store) fn move_in(path: &Path) -> Result<bool, StoreError> {
     if !leftovers.iter().any(|it| it.exists()) {
         return Ok(false);
     }
+
     let _lock = lock(path)?;
     let finish = || {
         let is_moved = restored.exists() && !path.join(FORMAT).try_exists()?;
         if is_moved {
             move_store(&restored, path)?;
         }
+
         // A rest of the restored store must never be taken for the whole.
         if restored.exists() {
             remove_tree(&path.join(REMOVING))?;

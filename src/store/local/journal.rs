@@ -63,7 +63,8 @@ struct PreviousFile<'a> {
 /// Follows the batches through all files of the journal.
 struct Sequence {
     flushed: Option<Flushed>,
-    /// The highest commit in the tables and the batches so far. `None` if the tables are unreadable.
+    /// The highest commit in the tables and the batches so far. `None` if the tables are
+    /// unreadable.
     highest_commit: Option<u64>,
     last_seqno: Option<u64>,
 }
@@ -157,8 +158,8 @@ impl Sequence {
         Ok(intact)
     }
 
-    /// Returns whether the next batch may have this sequence number. That number orders the versions
-    /// of a key, and the checksum does not cover it.
+    /// Returns whether the next batch may have this sequence number. That number orders the
+    /// versions of a key, and the checksum does not cover it.
     fn is_in_order(&self, seqno: u64, commit: Option<u64>) -> bool {
         // The engine skips a batch whose sequence number the tables have reached. That would lose a
         // commit which the tables lack.
@@ -180,7 +181,8 @@ impl PreviousFile<'_> {
     }
 }
 
-/// Fails if there is proof that the newest file was synced beyond `end`, where its intact part ends.
+/// Fails if there is proof that the newest file was synced beyond `end`, where its intact part
+/// ends.
 fn check_tail_is_torn(
     dir: &DataDir,
     path: &Path,

@@ -1,7 +1,7 @@
 //! Inspects the table lists of a member's directory without changing it, and chooses between them.
 //!
-//! A crash leaves at most the next list of a tree. A copy of one state over another leaves the lists
-//! of both, because their names differ.
+//! A crash leaves at most the next list of a tree. A copy of one state over another leaves the
+//! lists of both, because their names differ.
 
 use super::data_dir::DATA;
 use super::engine::POINT_KEY;

@@ -2,8 +2,8 @@
 //!
 //! A copy over an existing directory replaces the files whose names both states have, such as
 //! `ACKNOWLEDGED`, each `current` and the first log files. The later table lists, their tables and
-//! the later log files have names of their own, and are called *leftovers* here. The *older* state is
-//! the directory without them, and the *newer* state is that of the newest lists.
+//! the later log files have names of their own, and are called *leftovers* here. The *older* state
+//! is the directory without them, and the *newer* state is that of the newest lists.
 
 use super::data_dir::unreadable;
 use super::members::{MEMBERS_KEY, Members};
@@ -83,13 +83,15 @@ impl Directory {
         })
     }
 
-    /// Returns a sign that the files belong to two states, if their names, times or indexes show one.
+    /// Returns a sign that the files belong to two states, if their names, times or indexes show
+    /// one.
     pub(crate) fn sign(&self) -> Option<Sign> {
         if self.has_log_gap() {
             return Some(Sign::LogGap);
         }
 
-        // A crash can leave the next list, but that is then the last file of its tree to be written.
+        // A crash can leave the next list, but that is then the last file of its tree to be
+        // written.
         for list in &self.later_lists {
             let in_use = list.current_files().unwrap_or_default();
             if !list.is_next || were_written_after(in_use.iter(), [&list.path].into_iter()) {
@@ -117,8 +119,8 @@ impl Directory {
         self.log.has_gap
     }
 
-    /// Returns whether the older state has the whole log, and differs from the newer one only in its
-    /// lists.
+    /// Returns whether the older state has the whole log, and differs from the newer one only in
+    /// its lists.
     pub(crate) fn has_only_later_lists(&self) -> bool {
         !self.later_lists.is_empty() && self.log.later_files.is_empty()
     }
@@ -182,8 +184,8 @@ impl Directory {
         }
     }
 
-    /// Copies the member to a temporary directory. `ACKNOWLEDGED` is left out as well, because it may
-    /// be that of the other state.
+    /// Copies the member to a temporary directory. `ACKNOWLEDGED` is left out as well, because it
+    /// may be that of the other state.
     fn copy_without(&self, omitted: &[PathBuf]) -> Result<Scratch, StoreError> {
         let scratch = Scratch::new(&self.path)?;
         let copy = scratch.path();

@@ -45,15 +45,22 @@ pub(super) fn replay(local: &Local, path: &Path) -> Result<Replayed, StoreError>
     let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
         return Err(unreadable("the member's state is missing"));
     };
+
     let wal = Wal::open(&path.join(LOG))?;
-    let loaded = DataDir::load(&engine, &wal, &record)?;
-    let (log, commit, mut point) = (loaded.log, loaded.hard_state.commit, loaded.point);
-    let commit = commit.max(engine.acknowledged_entry());
+    let DataDir {
+        log,
+        hard_state,
+        mut point,
+        ..
+    } = DataDir::load(&engine, &wal, &record)?;
+    let commit = hard_state.commit.max(engine.acknowledged_entry());
+
     // The stored commit index may lag, but a sole voter commits every entry that it has written.
     let mut is_alone = point.members.voters == [log.owner];
     while point.index < log.last_index() {
         let entries = log.entries(point.index + 1, log.last_index() + 1, READ_BYTES);
         let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
+
         let is_committed = |entry: &Entry| {
             is_alone &= !adds_voter(entry, log.owner);
             is_alone || entry.index <= commit
@@ -63,6 +70,7 @@ pub(super) fn replay(local: &Local, path: &Path) -> Result<Replayed, StoreError>
         if entries.is_empty() {
             break;
         }
+
         let outcome = evaluate(&*engine, &point, entries).map_err(|failure| match failure {
             ApplyFailure::State(error) => fault(error),
             ApplyFailure::Entry(error) => unreadable(&error.to_string()),
@@ -80,8 +88,8 @@ pub(super) fn replay(local: &Local, path: &Path) -> Result<Replayed, StoreError>
 /// Returns whether an entry may give the member `own` another voter. A member also records its own
 /// name and URLs with a membership change.
 fn adds_voter(entry: &Entry, own: u64) -> bool {
-    let is_other_voter = |it: &ConfChangeSingle| {
-        it.get_change_type() == ConfChangeType::AddNode && it.node_id != own
+    let is_other_voter = |change: &ConfChangeSingle| {
+        change.get_change_type() == ConfChangeType::AddNode && change.node_id != own
     };
     entry.get_entry_type() != EntryType::EntryNormal
         && !ConfChangeV2::parse_from_bytes(&entry.data)

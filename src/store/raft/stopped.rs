@@ -48,9 +48,12 @@ impl Stopped {
         let local = Local::open_replica(path, BlockCache::default())?;
         let engine = local.shared().engine().map_err(StoreError::Fatal)?;
         let wal = Wal::open(&path.join(LOG))?;
-        let record = engine.record(POINT_KEY);
-        let record = record.map_err(|it| engine.store_error("reading the applied index", &it))?;
-        let record = record.ok_or_else(|| unreadable("the member's state is missing"))?;
+
+        let fault = |error| engine.store_error("reading the applied index", &error);
+        let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
+            return Err(unreadable("the member's state is missing"));
+        };
+
         Ok(Self {
             data_dir: DataDir::load(&engine, &wal, &record)?,
             engine,
@@ -64,7 +67,8 @@ impl Stopped {
         position::load(path).is_some_and(|(point, _)| point.members.voters.len() == 1)
     }
 
-    /// Returns whether the member in `path` has given up a corrupt state, and received no other yet.
+    /// Returns whether the member in `path` has given up a corrupt state, and received no other
+    /// yet.
     pub(crate) fn is_waiting_for_repair(path: &Path) -> bool {
         has_only_corrupt_state(path)
     }
@@ -79,24 +83,29 @@ impl Stopped {
             members,
             history,
         } = &stopped.data_dir;
+
         // After a crash, the state is behind the last membership change that was applied.
         let (applied, members) = position::load(path)
             .filter(|(saved, _)| saved.index > point.index)
             .unwrap_or_else(|| (point.clone(), members.clone()));
+
         // The stored commit index may lag, but a sole voter commits every entry that it has written.
-        let committed = match applied.members.voters == [log.owner] {
-            true => log.last_index(),
-            false => hard_state.commit.max(stopped.engine.acknowledged_entry()),
+        let committed = if applied.members.voters == [log.owner] {
+            log.last_index()
+        } else {
+            let known = hard_state.commit.max(stopped.engine.acknowledged_entry());
+            known.min(log.last_index())
         };
+
         let mut history = history.clone();
         while let Some(history) = history.as_mut()
-            && history.committed < committed.min(log.last_index())
+            && history.committed < committed
         {
-            let end = committed.min(log.last_index()) + 1;
-            let entries = log.entries(history.committed + 1, end, READ_BYTES);
+            let entries = log.entries(history.committed + 1, committed + 1, READ_BYTES);
             let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
             history.extend(&Vec::from_iter(entries.into_iter().map(to_committed)));
         }
+
         Ok(Facts {
             id: log.owner,
             members,
@@ -120,10 +129,11 @@ impl Stopped {
     /// Returns all entries after the applied one.
     pub(super) fn unapplied(&self) -> Result<Vec<Entry>, StoreError> {
         let DataDir { log, point, .. } = &self.data_dir;
-        let entries = match log.last_index() > point.index {
-            true => log.entries(point.index + 1, log.last_index() + 1, u64::MAX),
-            false => Ok(Vec::new()),
-        };
+        if log.last_index() <= point.index {
+            return Ok(Vec::new());
+        }
+
+        let entries = log.entries(point.index + 1, log.last_index() + 1, u64::MAX);
         entries.map_err(|error| unreadable(&error.to_string()))
     }
 
@@ -154,9 +164,10 @@ pub(super) fn to_committed(entry: Entry) -> Committed {
         index: entry.index,
         term: entry.term,
         token: None,
-        payload: match has_data {
-            true => Payload::Data(entry.data),
-            false => Payload::Nothing,
+        payload: if has_data {
+            Payload::Data(entry.data)
+        } else {
+            Payload::Nothing
         },
     }
 }

@@ -57,8 +57,9 @@ pub(super) struct Wal(Arc<Engine>, Arc<SyncedEnd>);
 
 impl Drop for Wal {
     fn drop(&mut self) {
-        // The engine truncates its newest file when it closes. If another log has been copied there,
-        // that would cut off the end of the copy, so the engine stays open until the process exits.
+        // The engine truncates its newest file when it closes. If another log has been copied
+        // there, that would cut off the end of the copy, so the engine stays open until the process
+        // exits.
         let Self(engine, synced) = self;
         if synced.check().is_err() {
             std::mem::forget(engine.clone());
@@ -101,18 +102,15 @@ fn fault(doing: &str, error: &raft_engine::Error) -> StoreError {
     if matches!(error, raft_engine::Error::Other(cause) if cause.is::<Overwritten>()) {
         return StoreError::Fatal(Overwritten.to_string().into());
     }
+
     let text = error.to_string();
-    let message = match FULL.iter().any(|word| text.contains(word)) {
-        true => format!(
+    let message = if FULL.iter().any(|word| text.contains(word)) {
+        format!(
             "the disk of the Raft log is full (while {doing}): free some space and restart \
              kvtool; no acknowledged write is lost"
-        ),
-        false => {
-            format!(
-                "the Raft log failed while {doing} ({text}): repair the disk and restart \
-                 kvtool"
-            )
-        }
+        )
+    } else {
+        format!("the Raft log failed while {doing} ({text}): repair the disk and restart kvtool")
     };
     StoreError::Fatal(message.into())
 }
@@ -130,10 +128,12 @@ impl Wal {
             purge_threshold: ReadableSize(REUSE_BYTES),
             ..Config::default()
         };
+
         let synced = Arc::new(recovery::recover(directory)?);
         let fault = |error| fault("being opened", &error);
         let engine = Engine::open_with_listeners(config, vec![synced.clone()]).map_err(fault)?;
         crate::permissions::restrict(directory);
+
         recovery::remove_leaked_files(directory, &engine)?;
         // Earlier versions rewrote live data from old files. Purge those rewrites once they are
         // mostly obsolete.
@@ -169,6 +169,7 @@ impl Wal {
                  it again".into(),
             )
         };
+
         let index = number(cut.get(..8)).ok_or_else(corrupt)?;
         let term = number(cut.get(8..)).ok_or_else(corrupt)?;
         let owner = self.0.get(group, OWNER_KEY);
@@ -177,6 +178,7 @@ impl Wal {
         let forced = forced.map_or(Some(0), |index| number(Some(index.as_slice())));
         let hard_state = self.0.get_message(group, HARD_STATE_KEY);
         let hard_state = hard_state.map_err(|error| fault("being read", &error))?;
+
         let log = GroupLog {
             wal: self.clone(),
             group,

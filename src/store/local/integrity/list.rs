@@ -50,7 +50,9 @@ impl TableList {
             return Ok(Err(Fault::new(&current, "has the wrong length")));
         }
         let mut record = record.as_slice();
-        let (number, expected) = (record.get_u64_le(), record.get_u128_le());
+        let number = record.get_u64_le();
+        let expected = record.get_u128_le();
+
         let path = list_path(tree, number);
         let Some((file, bytes)) = read_file(&path)? else {
             let problem = "is missing, or the file `current` next to it is corrupt or outdated";
@@ -61,6 +63,7 @@ impl TableList {
             let problem = "does not match the checksum in the file `current` next to it";
             return Ok(Err(Fault::new(&path, problem)));
         };
+
         Ok(match newest_number(tree)?.saturating_sub(number) {
             0 => Ok(list),
             1 => Ok(list.next()?.unwrap_or(list)),
@@ -77,11 +80,13 @@ impl TableList {
         let Some((file, bytes)) = read_file(&list_path(&self.tree, number))? else {
             return Ok(None);
         };
+
         // No checksum of this list is known. A sector that was not written reads as zeros.
         let mut sectors = bytes.chunks_exact(SECTOR_BYTES);
         if sectors.any(|sector| sector.iter().all(|byte| *byte == 0)) {
             return Ok(None);
         }
+
         let list = Self::parse(&self.tree, number, &file, &bytes)?;
         // A start of an earlier release may have begun to delete the list and its new files.
         let list = list.filter(|list| list.files.iter().all(|file| file.path.exists()));
@@ -94,9 +99,10 @@ impl TableList {
     fn parse(tree: &Path, number: u64, file: &File, bytes: &[u8]) -> io::Result<Option<Self>> {
         let sections = archive::sections(file)?.unwrap_or_default();
         let section = |name: &[u8]| {
-            let range = &sections.iter().find(|it| it.name == name)?.range;
+            let range = &sections.iter().find(|section| section.name == name)?.range;
             bytes.get(range.start as usize..range.end as usize)
         };
+
         let files = || {
             let mut files = Vec::new();
             let mut rest = section(b"tables")?;
@@ -109,6 +115,7 @@ impl TableList {
                     }
                 }
             }
+
             let mut rest = section(b"blob_files")?;
             for _ in 0..rest.try_get_u32_le().ok()? {
                 let (id, checksum) = take_file(&mut rest)?;
@@ -116,6 +123,7 @@ impl TableList {
             }
             Some(files)
         };
+
         let checksum = checksum(bytes)?;
         Ok(files().map(|files| Self {
             tree: tree.to_owned(),
@@ -132,7 +140,9 @@ impl TableList {
             return Ok(());
         }
         File::open(list_path(&self.tree, self.number))?.sync_all()?;
-        let (number, checksum) = (self.number.to_le_bytes(), self.checksum.to_le_bytes());
+
+        let number = self.number.to_le_bytes();
+        let checksum = self.checksum.to_le_bytes();
         let record = [&number[..], &checksum, &[0]].concat();
         rewrite_atomic(&self.tree.join(CURRENT_VERSION_FILE), &record)
     }
@@ -171,7 +181,8 @@ pub(in crate::store::local) fn files_in_use(tree: &Path) -> io::Result<Vec<PathB
     Ok(paths)
 }
 
-/// Returns the tables that a start would open, or `None` if the list or the end of a table is corrupt.
+/// Returns the tables that a start would open, or `None` if the list or the end of a table is
+/// corrupt.
 pub(in crate::store::local) fn intact_tables(tree: &Path) -> io::Result<Option<Vec<PathBuf>>> {
     let Ok(list) = TableList::read(tree)? else {
         return Ok(None);
@@ -252,7 +263,7 @@ fn numbers(tree: &Path) -> io::Result<BTreeSet<u64>> {
         let entry = entry?;
         let name = entry.file_name();
         let number = name.to_str().and_then(|name| name.strip_prefix('v'));
-        if let Some(number) = number.and_then(|it| it.parse().ok())
+        if let Some(number) = number.and_then(|number| number.parse().ok())
             && entry.file_type()?.is_file()
         {
             numbers.insert(number);

@@ -371,10 +371,12 @@ pub(super) fn remove_leaked_files(directory: &Path, engine: &Engine) -> Result<(
                 .is_none_or(|index| index <= cut + 1)
         })
     };
+
     let groups = engine.raft_groups();
     if first > 1 && (groups.is_empty() || !groups.iter().all(is_complete)) {
         return Err(missing(directory, first - 1));
     }
+
     for (id, path) in files(directory, queue).map_err(failed)? {
         if id.seq < first {
             fs::remove_file(path).map_err(failed)?;
@@ -399,14 +401,18 @@ pub(super) fn empty_reusable_files(
 ) -> io::Result<()> {
     // After a power loss, an outdated record could point into one of these files.
     synced.acknowledged.sync()?;
+
     let obsolete = files(directory, LogQueue::Append)?.into_iter();
     let obsolete = obsolete.filter(|(id, _)| id.seq < first);
     // The oldest file goes first, so that a crash leaves no gap between entries.
     let mut paths = Vec::from_iter(obsolete.map(|(_, path)| path));
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
-        paths.extend((path.extension() == Some(RESERVED.as_ref())).then_some(path));
+        if path.extension() == Some(RESERVED.as_ref()) {
+            paths.push(path);
+        }
     }
+
     for path in paths {
         let file = fs::File::options().read(true).write(true).open(path)?;
         let mut header = Vec::new();

@@ -31,9 +31,9 @@ impl Moment {
     }
 }
 
-/// Returns two pairs of an older and a newer moment of one member. In the first, a running member was
-/// copied and then stopped, which leaves what a crash could leave. In the second, a stopped member
-/// was copied, and killed two runs later.
+/// Returns two pairs of an older and a newer moment of one member. In the first, a running member
+/// was copied and then stopped, which leaves what a crash could leave. In the second, a stopped
+/// member was copied, and killed two runs later.
 async fn moments(site: &Site) -> [[Moment; 2]; 2] {
     let start = SystemTime::now() - Duration::from_secs(1);
     let moment = |keys, flushed_keys| Moment {
@@ -264,7 +264,8 @@ impl Enumeration<'_> {
         assert!(data_of(&after) == data_of(before), "changed: {refusal}");
 
         if !refusal.contains(MIXED) {
-            // A server that has run during the copy may have replaced or deleted files of the source.
+            // A server that has run during the copy may have replaced or deleted files of the
+            // source.
             let is_incomplete = !is_copied || seen.has_served;
             assert!(refusal.contains("corrupt") && is_incomplete, "{refusal}");
             assert!(!seen.keys.contains(KEY_AFTER), "{refusal}");
@@ -428,8 +429,8 @@ async fn killed_member_over_an_old_backup() {
     enumerate(&site, &newer, &older).await;
 }
 
-/// Lets `copy` change a directory with `target`. Returns each file's contents, its time unless that is
-/// the present, and whether a descriptor from before the copy still refers to it.
+/// Lets `copy` change a directory with `target`. Returns each file's contents, its time unless that
+/// is the present, and whether a descriptor from before the copy still refers to it.
 fn effect_of(
     directory: &Path,
     target: &Contents,
