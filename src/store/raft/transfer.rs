@@ -161,6 +161,18 @@ pub(super) struct Leader {
     pub(super) passed_after: Option<u64>,
 }
 
+impl Leader {
+    /// Returns whether the disk has finished nothing for so long that it may never recover.
+    fn is_stuck(&self) -> bool {
+        self.stalled_ms > STUCK_TIMEOUTS * self.election_timeout * self.tick_ms
+    }
+
+    /// Returns whether a test has begun at least this many ticks ago.
+    fn has_tested_for(&self, ticks: u64) -> bool {
+        self.test_age.is_some_and(|age| age >= ticks)
+    }
+}
+
 /// What a leader knows about another voter.
 pub(super) struct Follower {
     pub(super) id: u64,
@@ -189,54 +201,26 @@ pub(super) enum Decision {
 pub(super) fn decide(leader: &Leader, followers: &[Follower]) -> Decision {
     let with_reason = |follower| Some((follower, due_reason(leader, follower, followers)?));
     let due = Vec::from_iter(followers.iter().filter_map(with_reason));
-    let electable = due
-        .iter()
-        .filter(|(follower, _)| is_electable(follower, leader, followers));
-    let best_rank = due
-        .iter()
-        .map(|(follower, _)| rank(follower.condition))
-        .max();
-    // A better successor gets the first half of a timeout to pass the test.
-    let waits_for_best = leader.test_age < Some(leader.election_timeout / 2);
-    match electable.max_by_key(|(follower, _)| rank(follower.condition)) {
-        Some((follower, reason))
-            if !waits_for_best || Some(rank(follower.condition)) == best_rank =>
-        {
-            Decision::Transfer(follower.id, *reason)
-        }
-        _ if due.is_empty() => Decision::Stay,
-        _ => Decision::Test,
+    if due.is_empty() {
+        return Decision::Stay;
     }
-}
 
-/// Returns whether the test shows that `successor` would get enough votes before its election ends.
-fn is_electable(successor: &Follower, leader: &Leader, followers: &[Follower]) -> bool {
-    let Some(own_sync) = successor.passed_after else {
-        return false;
+    let best_electable = due
+        .iter()
+        .filter(|(follower, _)| is_electable(follower, leader, followers))
+        .max_by_key(|(follower, _)| rank(follower.condition));
+    let Some((successor, reason)) = best_electable else {
+        return Decision::Test;
     };
-    let timeout = leader.election_timeout;
-    // A candidate syncs its term and each voter its vote, within one to two timeouts. The times also
-    // include earlier entries, so they must not keep a busy cluster from following a request.
-    let is_stuck = leader.stalled_ms > STUCK_TIMEOUTS * timeout * leader.tick_ms;
-    // Both times include the leader's round trip, whereas the election needs only the successor's.
-    let detour_ms = (2 * u64::from(leader.condition.round_trip_ms))
-        .saturating_sub(successor.condition.round_trip_ms.into());
-    let election =
-        timeout + if is_stuck { timeout } else { timeout / 2 } + detour_ms / leader.tick_ms.max(1);
-    let is_late = |sync: u64, limit: u64| leader.request.is_none() && own_sync + sync >= limit;
-    // A voter that still lacks the test entry after this time, but has no write pending, can vote.
-    let is_young = leader.test_age < Some(timeout);
-    let may_not_vote = |voter: &&Follower| match voter.passed_after {
-        Some(sync) => voter.id != successor.id && is_late(sync, election),
-        None if voter.is_reached => is_young || voter.waits_for_disk,
-        None => is_late(own_sync, election),
-    };
-    // If the quorum needs the leader's slow disk, a transfer gains too little to risk a second election.
-    let lacks_leader = leader
-        .passed_after
-        .is_none_or(|sync| is_late(sync, timeout));
-    let doubtful = followers.iter().filter(may_not_vote).count() + usize::from(lacks_leader);
-    usize::from(successor.condition.voters) >= quorum(followers.len() + 1) + doubtful
+
+    // A better successor gets the first half of a timeout to pass the test.
+    let has_better = due
+        .iter()
+        .any(|(other, _)| rank(other.condition) > rank(successor.condition));
+    if has_better && !leader.has_tested_for(leader.election_timeout / 2) {
+        return Decision::Test;
+    }
+    Decision::Transfer(successor.id, *reason)
 }
 
 /// Orders possible successors. The greatest is the best.
@@ -249,38 +233,156 @@ pub(super) fn rank(condition: Condition) -> impl Ord {
 }
 
 /// Returns the reason for which `follower` should get the leadership now.
+///
+/// While someone asks for a transfer, only that request counts. Otherwise the follower needs an
+/// advantage that is not postponed, and that has lasted long enough.
 fn due_reason(leader: &Leader, follower: &Follower, all: &[Follower]) -> Option<Reason> {
-    if let Some((id, reason)) = leader.request {
-        let is_worse = follower.condition.health == Health::Stalled
-            || follower.condition.voters < leader.condition.voters;
-        // A leader that goes away has no better choice.
-        let is_refused = is_worse && reason == Reason::Requested;
-        // One that stops takes another successor if the chosen one is slow to pass the test.
-        let is_substitute =
-            reason == Reason::Stopping && leader.test_age >= Some(leader.election_timeout / 2);
-        return (id == follower.id && !is_refused || is_substitute).then_some(reason);
+    if let Some((target, reason)) = leader.request {
+        return meets_request(leader, follower, target, reason).then_some(reason);
     }
+
     let (reason, lasted) = follower.advantage?;
+    if is_postponed(reason, leader) || lasted < required_wait(reason, leader, follower, all) {
+        return None;
+    }
+    Some(reason)
+}
+
+/// Returns whether `follower` may get the leadership that was requested for `target`.
+fn meets_request(leader: &Leader, follower: &Follower, target: u64, reason: Reason) -> bool {
+    let is_target = follower.id == target;
+    match reason {
+        // An operator must not interrupt the writes by choosing a member that cannot lead.
+        Reason::Requested => {
+            is_target
+                && follower.condition.health != Health::Stalled
+                && follower.condition.voters >= leader.condition.voters
+        }
+        // A leader that stops takes any successor if the chosen one is slow to pass the test.
+        Reason::Stopping => is_target || leader.has_tested_for(leader.election_timeout / 2),
+        // A leader that leaves the cluster has no better choice.
+        _ => is_target,
+    }
+}
+
+/// Returns whether the leader stays for now, however long a follower has had this advantage.
+fn is_postponed(reason: Reason, leader: &Leader) -> bool {
+    match reason {
+        // A disk counts as slow for a while after it has recovered.
+        Reason::Slow => !leader.is_late,
+        Reason::Priority | Reason::Distance => leader.ignores_preferences,
+        _ => false,
+    }
+}
+
+/// Returns how long an advantage must last. Earlier transfers lengthen the wait, so that a cause
+/// which keeps returning does not move the leadership each time.
+fn required_wait(reason: Reason, leader: &Leader, follower: &Follower, all: &[Follower]) -> u64 {
     let timeout = leader.election_timeout;
     let doubled = |timeouts: u64, times: u32| (timeouts * timeout) << times.min(DOUBLINGS_MAX);
     // A disk that is still bad after these few timeouts has more than a short pause.
-    let tolerated = timeout * u64::from(leader.recurrences.min(3));
-    let outranks = |other: &Follower| {
-        other.advantage.is_some() && other.condition.priority > follower.condition.priority
-    };
-    let wait = match reason {
-        Reason::Slow if !leader.is_late => return None,
-        Reason::Priority | Reason::Distance if leader.ignores_preferences => return None,
-        Reason::Slow => tolerated,
-        Reason::Stalled => timeout / 2 + tolerated,
+    let tolerated_pause = timeout * u64::from(leader.recurrences.min(3));
+
+    match reason {
+        Reason::Slow => tolerated_pause,
+        Reason::Stalled => timeout / 2 + tolerated_pause,
         // The members notice a lost peer up to one ping apart.
         Reason::Reach => doubled(2, follower.attempts.min(3)),
-        Reason::Priority => doubled(5, follower.attempts + u32::from(all.iter().any(outranks))),
+        Reason::Priority => {
+            // A member with a still higher priority goes first, which saves a second transfer.
+            let is_outranked = all.iter().any(|other| {
+                other.advantage.is_some() && other.condition.priority > follower.condition.priority
+            });
+            doubled(5, follower.attempts + u32::from(is_outranked))
+        }
         Reason::Distance => doubled(8, leader.recurrences.saturating_mul(2)),
         // The follower may be about to report the same fault.
         _ => doubled(1, follower.attempts) / 2,
+    }
+}
+
+/// Returns whether the test shows that `successor` would get enough votes before its election ends.
+///
+/// The successor must have passed the test. The voters that it reaches must still be a quorum
+/// without those whose votes are in doubt.
+fn is_electable(successor: &Follower, leader: &Leader, followers: &[Follower]) -> bool {
+    let Some(successor_sync) = successor.passed_after else {
+        return false;
     };
-    (lasted >= wait).then_some(reason)
+    let election = Election {
+        leader,
+        successor,
+        successor_sync,
+    };
+
+    let doubtful_followers = followers
+        .iter()
+        .filter(|voter| !election.can_count_on(voter))
+        .count();
+    let doubtful = doubtful_followers + usize::from(!election.can_count_on_leader());
+    usize::from(successor.condition.voters) >= quorum(followers.len() + 1) + doubtful
+}
+
+/// Predicts an election from the test. The candidate syncs its term, and then each voter syncs its
+/// vote. Each of them is assumed to take as long as it has taken for the test entry.
+struct Election<'a> {
+    leader: &'a Leader,
+    successor: &'a Follower,
+    successor_sync: u64,
+}
+
+impl Election<'_> {
+    /// Returns whether a follower's vote would arrive in time.
+    fn can_count_on(&self, voter: &Follower) -> bool {
+        if voter.id == self.successor.id {
+            return true;
+        }
+        if let Some(sync) = voter.passed_after {
+            return self.is_in_time(sync, self.duration());
+        }
+
+        // The leader cannot test this voter, and assumes that its disk is like the successor's.
+        if !voter.is_reached {
+            return self.is_in_time(self.successor_sync, self.duration());
+        }
+
+        // A voter that still lacks the test entry after a timeout, but has no write pending, is only
+        // behind with the log. That does not keep it from voting.
+        self.leader.has_tested_for(self.leader.election_timeout) && !voter.waits_for_disk
+    }
+
+    /// Returns whether the leader's own vote would arrive in time. Its limit is lower, because a
+    /// transfer gains little if the quorum still needs the leader's slow disk afterwards.
+    fn can_count_on_leader(&self) -> bool {
+        let Some(sync) = self.leader.passed_after else {
+            return false;
+        };
+        self.is_in_time(sync, self.leader.election_timeout)
+    }
+
+    /// Returns whether the successor's sync and a voter's fit into `limit`. The measured times include
+    /// the wait for earlier entries, so they must not keep a busy cluster from following a request.
+    fn is_in_time(&self, voter_sync: u64, limit: u64) -> bool {
+        self.leader.request.is_some() || self.successor_sync + voter_sync < limit
+    }
+
+    /// Returns the time that the two syncs may take together.
+    fn duration(&self) -> u64 {
+        // An election lasts between one and two timeouts, at random. A leader that is stuck has
+        // nothing to lose, and counts on the longest.
+        let timeout = self.leader.election_timeout;
+        let election = if self.leader.is_stuck() {
+            2 * timeout
+        } else {
+            timeout + timeout / 2
+        };
+
+        // Both measured times include the leader's round trip, whereas the election needs only one
+        // round trip of the successor.
+        let measured_ms = 2 * u64::from(self.leader.condition.round_trip_ms);
+        let detour_ms = measured_ms.saturating_sub(self.successor.condition.round_trip_ms.into());
+        election + detour_ms / self.leader.tick_ms.max(1)
+    }
 }
 
 #[cfg(test)]

@@ -18,12 +18,16 @@ use raft::eraftpb::{Entry, Message, MessageType};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-/// After how long without progress a member has stalled: with its log, a read, and committed entries.
-/// The last wait for seconds under heavy load too.
+/// A member has stalled if its log finishes no write for this long.
 const LOG_STALL: Duration = Duration::from_secs(1);
+/// A member has stalled if one of its reads makes no progress for this long.
 const READ_STALL: Duration = Duration::from_secs(2);
+/// A member has stalled if it applies no committed entry for this long. The limit is high because
+/// entries can wait for seconds under heavy load.
 pub(in crate::store::raft) const APPLY_STALL: Duration =
     Duration::from_secs(if cfg!(test) { 3 } else { 10 });
+/// A member counts as slow if it applies no committed entry for this long.
+const APPLY_SLOW: Duration = Duration::from_secs(1);
 /// A member that is back is connected to all others within this time.
 const STEADY_AFTER: Duration = Duration::from_secs(3);
 /// After how many election timeouts without a further transfer the earlier ones are forgotten.
@@ -104,6 +108,32 @@ struct Leading {
     paused_until: u64,
 }
 
+impl Leading {
+    /// Notes which followers have an advantage over the leader, and since when.
+    fn update_advantages(&mut self, own: Condition, now: u64) {
+        for report in self.reports.values_mut() {
+            let reason = transfer::advantage(own, report.condition);
+            report.advantage = match (reason, report.advantage) {
+                _ if !report.keeps_up => None,
+                (None, _) => None,
+                (Some(reason), Some((earlier, since))) if reason.continues(earlier) => {
+                    Some((reason, since))
+                }
+                (Some(reason), _) => Some((reason, now)),
+            };
+        }
+    }
+}
+
+/// The term for which an operator has chosen this member as the leader.
+#[derive(Default)]
+struct Chosen {
+    term: u64,
+    /// The tick from which the priorities apply again.
+    until: u64,
+}
+
+/// What a member knows and remembers for its decisions about the leadership.
 #[derive(Default)]
 pub(super) struct Transfers {
     ticks: u64,
@@ -115,10 +145,11 @@ pub(super) struct Transfers {
     own: Option<Condition>,
     connected: Vec<u64>,
     leading: Leading,
+    /// This member's automatic transfers to each other member.
     attempts: BTreeMap<u64, Recent>,
+    /// See [`Leader::recurrences`].
     recurrences: Recent,
-    /// The term for which the operator has chosen this member, and the tick at which that ends.
-    chosen: (u64, u64),
+    chosen: Chosen,
     /// The term in which this member has last begun a transfer, its target and the reason.
     pub(super) last: Option<(u64, u64, Reason)>,
 }
@@ -165,12 +196,24 @@ impl Transfers {
     pub(super) fn tick(&mut self, committed: Option<u64>) {
         self.ticks += 1;
         self.is_due = true;
+        self.forget_outdated();
+
+        let commits = &mut self.leading.commits;
+        commits.extend(committed);
+        if commits.len() as u64 > self.election_ticks / 2 + 1 {
+            commits.pop_front();
+        }
+    }
+
+    fn forget_outdated(&mut self) {
         let is_within = |at: u64, timeouts: u64| self.ticks < at + timeouts * self.election_ticks;
+
         self.attempts
             .retain(|_, recent| is_within(recent.last, FORGET_TIMEOUTS));
         if !is_within(self.recurrences.last, FORGET_TIMEOUTS) {
             self.recurrences.count = 0;
         }
+
         let leading = &mut self.leading;
         leading
             .reports
@@ -181,69 +224,146 @@ impl Transfers {
         if !is_within(leading.requested_at, TEST_TIMEOUTS) {
             leading.request = None;
         }
-        leading.commits.extend(committed);
-        if leading.commits.len() as u64 > self.election_ticks / 2 + 1 {
-            leading.commits.pop_front();
+    }
+
+    /// Reads what a leader passes on to this member as its successor.
+    fn read_timeout_now(&mut self, message: &Message) {
+        if message.index != 0 {
+            self.chosen = Chosen {
+                term: message.term + 1,
+                until: self.ticks + CHOSEN_TIMEOUTS * self.election_ticks,
+            };
+        }
+
+        let count = u32::try_from(message.reject_hint).unwrap_or(u32::MAX);
+        if count > self.recurrences.count {
+            self.recurrences = Recent {
+                count,
+                last: self.ticks,
+            };
         }
     }
 
-    /// Returns what is assumed of a member that has reported at most the reach of a sound one.
+    /// Reads the heartbeat response of a follower whose log matches up to `matched`. It keeps up if
+    /// it has what was committed half an election timeout ago.
+    fn read_report(&mut self, message: &Message, matched: u64) {
+        let condition = Condition::decode(message.reject_hint, message.priority)
+            .unwrap_or_else(|| self.assumed(message.index, message.priority));
+
+        let leading = &mut self.leading;
+        let previous = leading.reports.get(&message.from);
+        let report = Report {
+            condition,
+            heard: self.ticks,
+            waits_for_disk: unsynced::may_come_from_stalled_follower(message),
+            keeps_up: leading.commits.front().is_some_and(|old| matched >= *old),
+            advantage: previous.and_then(|report| report.advantage),
+        };
+        leading.reports.insert(message.from, report);
+    }
+
+    /// Returns whether the leader decides now. It does so once a tick, and after any input while a
+    /// transfer may be near. Only a request ends the pause after a transfer that has failed.
+    fn take_due(&mut self) -> bool {
+        let has_ticked = std::mem::take(&mut self.is_due);
+        if self.leading.request.is_some() {
+            return true;
+        }
+        if self.ticks < self.leading.paused_until {
+            return false;
+        }
+        has_ticked || self.leading.test.is_some() || self.own().health == Health::Slow
+    }
+
+    /// Returns what is assumed of a member of an earlier release, or of one that has not reported.
+    /// Such a member reports its reach if it is sound, and otherwise 0.
     fn assumed(&self, reach: u64, priority: i64) -> Condition {
         let own = self.own();
-        let reported = u8::try_from(reach).ok().filter(|reach| *reach > 0);
+        let Ok(reach @ 1..) = u8::try_from(reach) else {
+            return Condition {
+                health: Health::Unknown,
+                priority,
+                steady_reach: 0,
+                round_trip_ms: 0,
+                ..own
+            };
+        };
+
         // If it reaches fewer members than the leader, it is assumed to lack the learners first.
         let learners = own.reach - own.voters;
         Condition {
-            health: reported.map_or(Health::Unknown, |_| Health::Sound),
+            health: Health::Sound,
             priority,
-            reach: reported.unwrap_or(own.reach),
-            voters: reported.map_or(own.voters, |reach| {
-                reach.min(own.voters).max(reach.saturating_sub(learners))
-            }),
-            steady_reach: reported.unwrap_or(0),
+            reach,
+            voters: reach.min(own.voters).max(reach.saturating_sub(learners)),
+            steady_reach: reach,
             round_trip_ms: 0,
         }
     }
+}
+
+/// Returns the round trip to the nearest quorum of `voter_count` voters, given the round trips to the
+/// connected ones. The result is 0 if it is unknown, and otherwise at least 1.
+fn quorum_round_trip_ms(
+    to_voters: impl Iterator<Item = Option<Duration>>,
+    voter_count: usize,
+) -> u32 {
+    // An unknown time might be the shortest.
+    let Some(mut times) = to_voters.collect::<Option<Vec<_>>>() else {
+        return 0;
+    };
+
+    // The member itself is part of the quorum.
+    times.push(Duration::ZERO);
+    times.sort_unstable();
+    let farthest = times.get(quorum(voter_count) - 1);
+    farthest.map_or(0, |time| time.as_millis() as u32 + 1)
 }
 
 impl<L: Log> Node<L> {
     /// Derives this member's condition from what its host has observed.
     pub(in crate::store::raft) fn observe(&mut self, observed: &Observed) {
         let voters = &self.point().members.voters;
-        let connections = observed.connections.iter();
-        let to_voters = connections.clone().filter(|to| voters.contains(&to.member));
-        let mut round_trips = Vec::from_iter(to_voters.clone().map(|to| to.round_trip));
-        round_trips.push(Some(Duration::ZERO));
-        round_trips.sort_unstable();
-        // An unknown time sorts first, and might be the shortest.
-        let round_trip = round_trips[0].and_then(|_| *round_trips.get(quorum(voters.len()) - 1)?);
+        let connections = &observed.connections;
+        let to_voters = Vec::from_iter(connections.iter().filter(|to| voters.contains(&to.member)));
+        let steady = connections.iter().filter(|to| to.age >= STEADY_AFTER);
+        let round_trips = to_voters.iter().map(|to| to.round_trip);
+
         let with_self = |others: usize| u8::try_from(others + 1).unwrap_or(u8::MAX);
+        self.transfers.own = Some(Condition {
+            health: self.health(observed),
+            priority: observed.priority.unwrap_or(0),
+            reach: with_self(connections.len()),
+            voters: with_self(to_voters.len()),
+            steady_reach: with_self(steady.count()),
+            round_trip_ms: quorum_round_trip_ms(round_trips, voters.len()),
+        });
+
+        let state_wait = observed.read_wait.max(observed.apply_wait);
+        self.transfers.stalled_for = self.disk.write_wait().max(state_wait);
+        self.transfers.tick = observed.tick;
+        self.transfers.connected = connections.iter().map(|to| to.member).collect();
+    }
+
+    /// Returns the worst fault that this member has.
+    fn health(&self, observed: &Observed) -> Health {
         let has_stalled = self.disk.write_wait() >= LOG_STALL
             || observed.read_wait >= READ_STALL
             || observed.apply_wait >= APPLY_STALL;
-        let faults = [
-            (has_stalled, Health::Stalled),
-            (observed.is_corrupt, Health::Corrupt),
-            (observed.is_full, Health::Full),
-            (
-                self.disk.is_slow() || observed.apply_wait >= LOG_STALL,
-                Health::Slow,
-            ),
-            (observed.priority.is_none(), Health::Unknown),
-        ];
-        let fault = faults.into_iter().find(|(applies, _)| *applies);
-        self.transfers.own = Some(Condition {
-            health: fault.map_or(Health::Sound, |(_, health)| health),
-            priority: observed.priority.unwrap_or(0),
-            reach: with_self(connections.len()),
-            voters: with_self(to_voters.count()),
-            steady_reach: with_self(connections.filter(|to| to.age >= STEADY_AFTER).count()),
-            round_trip_ms: round_trip.map_or(0, |time| time.as_millis() as u32 + 1),
-        });
-        self.transfers.tick = observed.tick;
-        let state_wait = observed.read_wait.max(observed.apply_wait);
-        self.transfers.stalled_for = self.disk.write_wait().max(state_wait);
-        self.transfers.connected = observed.connections.iter().map(|to| to.member).collect();
+
+        if has_stalled {
+            Health::Stalled
+        } else if observed.is_corrupt {
+            Health::Corrupt
+        } else if observed.is_full {
+            Health::Full
+        } else if self.disk.is_slow() || observed.apply_wait >= APPLY_SLOW {
+            Health::Slow
+        } else if observed.priority.is_none() {
+            Health::Unknown
+        } else {
+            Health::Sound
+        }
     }
 
     /// Returns whether a follower of this leader is sound, has caught up and reaches the others.
@@ -264,97 +384,83 @@ impl<L: Log> Node<L> {
     /// Reads a peer's part of a message.
     pub(super) fn step_transfers(&mut self, message: &Message) {
         let raft = &self.raw.raft;
-        let transfers = &mut self.transfers;
-        let now = transfers.ticks;
+        if message.term != raft.term {
+            return;
+        }
+
         match (message.get_msg_type(), raft.prs().get(message.from)) {
-            _ if message.term != raft.term => {}
-            (MessageType::MsgTimeoutNow, _) => {
-                if message.index != 0 {
-                    let end = now + CHOSEN_TIMEOUTS * transfers.election_ticks;
-                    transfers.chosen = (message.term + 1, end);
-                }
-                let count = u32::try_from(message.reject_hint).unwrap_or(u32::MAX);
-                if count > transfers.recurrences.count {
-                    transfers.recurrences = Recent { count, last: now };
-                }
-            }
+            (MessageType::MsgTimeoutNow, _) => self.transfers.read_timeout_now(message),
             (MessageType::MsgHeartbeatResponse, Some(progress)) => {
-                let condition = Condition::decode(message.reject_hint, message.priority)
-                    .unwrap_or_else(|| transfers.assumed(message.index, message.priority));
-                let Leading {
-                    reports, commits, ..
-                } = &mut transfers.leading;
-                let report = Report {
-                    condition,
-                    heard: now,
-                    waits_for_disk: unsynced::may_come_from_stalled_follower(message),
-                    keeps_up: commits.front().is_some_and(|old| progress.matched >= *old),
-                    advantage: reports.get(&message.from).and_then(|last| last.advantage),
-                };
-                reports.insert(message.from, report);
+                self.transfers.read_report(message, progress.matched);
             }
             _ => {}
         }
     }
 
-    /// Decides about the leadership once a tick, and after any input while a transfer may be near.
+    /// Brings a leader's facts up to date, decides about the leadership, and acts on the decision.
     pub(super) fn consider_transfer(&mut self) {
         if !self.is_leader() {
             self.transfers.leading = Leading::default();
             return;
         }
-        let Transfers {
-            ticks,
-            is_due,
-            own: Some(own),
-            leading,
-            ..
-        } = &mut self.transfers
-        else {
+        let Some(own) = &mut self.transfers.own else {
             return;
         };
-        let now = *ticks;
+
+        // A slow disk is noticed between ticks, and clients wait until the leader acts on it.
         if self.disk.is_slow() {
             own.health = own.health.max(Health::Slow);
         }
-        let is_urgent = leading.test.is_some() || own.health == Health::Slow;
-        let is_due = (std::mem::take(is_due) || is_urgent) && now >= leading.paused_until;
-        if !(is_due || leading.request.is_some()) || self.raw.raft.lead_transferee.is_some() {
+        let own = *own;
+        if !self.transfers.take_due() || self.raw.raft.lead_transferee.is_some() {
             return;
         }
-        for report in leading.reports.values_mut() {
-            let reason = transfer::advantage(*own, report.condition).filter(|_| report.keeps_up);
-            report.advantage = reason.map(|reason| match report.advantage {
-                Some((earlier, since)) if reason.continues(earlier) => (reason, since),
-                _ => (reason, now),
-            });
-        }
-        if let Some(test) = &mut leading.test {
-            for (id, progress) in self.raw.raft.prs().iter() {
-                if progress.matched >= test.index {
-                    test.passed_after.entry(*id).or_insert(now - test.begun);
-                }
-            }
-        }
+
+        let now = self.transfers.ticks;
+        self.transfers.leading.update_advantages(own, now);
+        self.update_test();
+
         let leader = self.as_leader();
         match transfer::decide(&leader, &self.followers()) {
-            Decision::Stay
-                if leader.passed_after.is_some() && leader.test_age >= Some(TEST_PAUSE) =>
-            {
-                self.transfers.leading.test = None;
-            }
-            Decision::Test if leader.test_age.is_none() => {
-                let appended = self.append(Entry::default()).ok();
-                let index = self.raw.raft.raft_log.last_index();
-                self.transfers.leading.test = appended.map(|()| Test {
-                    index,
-                    begun: now,
-                    passed_after: BTreeMap::new(),
-                });
-            }
+            Decision::Stay => self.end_test(),
+            Decision::Test => self.begin_test(),
             Decision::Transfer(to, reason) => self.hand_over(to, reason),
-            Decision::Stay | Decision::Test => {}
         }
+    }
+
+    /// Appends the test entry, unless a test is running.
+    fn begin_test(&mut self) {
+        if self.transfers.leading.test.is_some() || self.append(Entry::default()).is_err() {
+            return;
+        }
+        self.transfers.leading.test = Some(Test {
+            index: self.raw.raft.raft_log.last_index(),
+            begun: self.transfers.ticks,
+            passed_after: BTreeMap::new(),
+        });
+    }
+
+    /// Notes which members have synced the test entry by now.
+    fn update_test(&mut self) {
+        let Some(test) = &mut self.transfers.leading.test else {
+            return;
+        };
+        let age = self.transfers.ticks - test.begun;
+        for (id, progress) in self.raw.raft.prs().iter() {
+            if progress.matched >= test.index {
+                test.passed_after.entry(*id).or_insert(age);
+            }
+        }
+    }
+
+    /// Drops a test that is no longer needed. It is kept until the leader has synced its entry,
+    /// because that sync may yet turn out to be late.
+    fn end_test(&mut self) {
+        let own_id = self.raw.raft.id;
+        let now = self.transfers.ticks;
+        self.transfers.leading.test.take_if(|test| {
+            test.passed_after.contains_key(&own_id) && now >= test.begun + TEST_PAUSE
+        });
     }
 
     fn passed_after(&self, id: u64) -> Option<u64> {
@@ -365,8 +471,10 @@ impl<L: Log> Node<L> {
     fn as_leader(&self) -> Leader {
         let transfers = &self.transfers;
         let test = transfers.leading.test.as_ref();
-        let (chosen_term, chosen_until) = transfers.chosen;
-        let is_chosen = chosen_term == self.raw.raft.term && transfers.ticks < chosen_until;
+        let test_index = test.map_or(0, |test| test.index);
+        let chosen = &transfers.chosen;
+        let is_chosen = chosen.term == self.raw.raft.term && transfers.ticks < chosen.until;
+
         Leader {
             condition: transfers.own(),
             election_timeout: transfers.election_ticks,
@@ -375,10 +483,7 @@ impl<L: Log> Node<L> {
             request: transfers.leading.request,
             ignores_preferences: is_chosen || self.is_changing(),
             recurrences: transfers.recurrences.count,
-            is_late: self
-                .disk
-                .lateness(test.map_or(0, |test| test.index))
-                .is_some(),
+            is_late: self.disk.lateness(test_index).is_some(),
             test_age: test.map(|test| transfers.ticks - test.begun),
             passed_after: self.passed_after(self.raw.raft.id),
         }
@@ -400,6 +505,7 @@ impl<L: Log> Node<L> {
                 passed_after: self.passed_after(*id),
             }
         };
+
         let voters = self.point().members.voters.iter();
         voters
             .filter(|id| **id != self.raw.raft.id)
@@ -407,6 +513,7 @@ impl<L: Log> Node<L> {
             .collect()
     }
 
+    /// Begins a transfer, and remembers it so that the next one waits longer.
     fn hand_over(&mut self, to: u64, reason: Reason) {
         let member = format!("{to:x}");
         let transfers = &mut self.transfers;
@@ -415,6 +522,7 @@ impl<L: Log> Node<L> {
         } else {
             tracing::info!(member, "{reason}; transferring leadership");
         }
+
         let now = transfers.ticks;
         if transfers.leading.request.is_none() {
             transfers.attempts.entry(to).or_default().add(now);
@@ -422,6 +530,7 @@ impl<L: Log> Node<L> {
         if reason.may_recur() {
             transfers.recurrences.add(now);
         }
+
         transfers.leading = Leading {
             paused_until: now + RETRY_TIMEOUTS * transfers.election_ticks,
             ..Leading::default()
