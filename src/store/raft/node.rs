@@ -27,11 +27,13 @@
 //! - `propose`: appends proposals, or forwards them to the leader.
 //! - `replication`: the leader's keepalives, flow control and snapshots.
 //! - `peers`: which peers are active, and how much of the log they need.
+//! - `condition`: judges how fit this member is to lead.
 //! - `leadership`: moves the leadership to a better member.
 //! - `contact`: notices that the member is cut off.
 //! - `unsynced`: replaces `end` for a caller that does not wait for its writes.
 //! - `slow_disk`: compares this member's disk with the others.
 
+mod condition;
 mod contact;
 mod dead_leader;
 mod election_timer;
@@ -42,8 +44,8 @@ mod replication;
 mod slow_disk;
 mod unsynced;
 
+pub(super) use condition::{APPLY_STALL, Connection, Observed};
 pub(crate) use dead_leader::LeaderDown;
-pub(super) use leadership::{APPLY_STALL, Connection, Observed};
 pub(super) use slow_disk::DiskHealth;
 
 use super::fork::{self, Detector, Fork};
@@ -54,6 +56,7 @@ use super::ready::{Committed, Effects, Payload, ReadyBatch, Write};
 use super::validate::{self, LocalState, Refusal};
 use super::{Token, logger};
 use bytes::Bytes;
+use condition::Observations;
 use contact::Contact;
 use election_timer::ElectionTimer;
 use leadership::Transfers;
@@ -122,6 +125,7 @@ pub struct Node<L: Log> {
     /// Messages that did not come from raft-rs.
     outbox: Vec<Message>,
     peers: PeerActivity,
+    observations: Observations,
     transfers: Transfers,
     contact: Contact,
     /// See [`want_state`](Self::want_state).
@@ -183,6 +187,7 @@ impl<L: Log> Node<L> {
             dead_leader_term: None,
             outbox: Vec::new(),
             peers: PeerActivity::new(settings.election_ticks),
+            observations: Observations::default(),
             transfers: Transfers::new(settings.election_ticks),
             contact: Contact::default(),
             wants_state: false,

@@ -12,24 +12,10 @@
 
 use super::{Node, unsynced};
 use crate::store::raft::log::Log;
-use crate::store::raft::quorum;
 use crate::store::raft::transfer::{self, Condition, Decision, Follower, Health, Leader, Reason};
 use raft::eraftpb::{Entry, Message, MessageType};
 use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
 
-/// A member has stalled if its log finishes no write for this long.
-const LOG_STALL: Duration = Duration::from_secs(1);
-/// A member has stalled if one of its reads makes no progress for this long.
-const READ_STALL: Duration = Duration::from_secs(2);
-/// A member has stalled if it applies no committed entry for this long. The limit is high because
-/// entries can wait for seconds under heavy load.
-pub(in crate::store::raft) const APPLY_STALL: Duration =
-    Duration::from_secs(if cfg!(test) { 3 } else { 10 });
-/// A member counts as slow if it applies no committed entry for this long.
-const APPLY_SLOW: Duration = Duration::from_secs(1);
-/// A member that is back is connected to all others within this time.
-const STEADY_AFTER: Duration = Duration::from_secs(3);
 /// After how many election timeouts without a further transfer the earlier ones are forgotten.
 const FORGET_TIMEOUTS: u64 = 1800;
 /// For how many election timeouts a leader that the operator has chosen ignores the priorities.
@@ -40,28 +26,6 @@ const TEST_TIMEOUTS: u64 = 3;
 const TEST_PAUSE: u64 = 3;
 /// The election timeouts from a transfer that fails to the next automatic one.
 const RETRY_TIMEOUTS: u64 = 5;
-
-/// What a member's host observes at each tick.
-pub(in crate::store::raft) struct Observed {
-    /// The interval between ticks.
-    pub(in crate::store::raft) tick: Duration,
-    /// `None` while the member serves no clients.
-    pub(in crate::store::raft) priority: Option<i64>,
-    pub(in crate::store::raft) is_corrupt: bool,
-    pub(in crate::store::raft) is_full: bool,
-    /// How long committed entries have waited without any being applied.
-    pub(in crate::store::raft) apply_wait: Duration,
-    /// How long the oldest read has made no progress.
-    pub(in crate::store::raft) read_wait: Duration,
-    pub(in crate::store::raft) connections: Vec<Connection>,
-}
-
-/// An open connection to another member.
-pub(in crate::store::raft) struct Connection {
-    pub(in crate::store::raft) member: u64,
-    pub(in crate::store::raft) age: Duration,
-    pub(in crate::store::raft) round_trip: Option<Duration>,
-}
 
 /// The last heartbeat response of a follower.
 struct Report {
@@ -138,12 +102,9 @@ struct Chosen {
 pub(super) struct Transfers {
     ticks: u64,
     election_ticks: u64,
-    tick: Duration,
-    stalled_for: Duration,
     /// Whether a tick has passed since the last decision.
     is_due: bool,
-    own: Option<Condition>,
-    connected: Vec<u64>,
+    pub(super) own: Option<Condition>,
     leading: Leading,
     /// This member's automatic transfers to each other member.
     attempts: BTreeMap<u64, Recent>,
@@ -302,70 +263,7 @@ impl Transfers {
     }
 }
 
-/// Returns the round trip to the nearest quorum of `voter_count` voters, given the round trips to the
-/// connected ones. The result is 0 if it is unknown, and otherwise at least 1.
-fn quorum_round_trip_ms(
-    to_voters: impl Iterator<Item = Option<Duration>>,
-    voter_count: usize,
-) -> u32 {
-    // An unknown time might be the shortest.
-    let Some(mut times) = to_voters.collect::<Option<Vec<_>>>() else {
-        return 0;
-    };
-
-    // The member itself is part of the quorum.
-    times.push(Duration::ZERO);
-    times.sort_unstable();
-    let farthest = times.get(quorum(voter_count) - 1);
-    farthest.map_or(0, |time| time.as_millis() as u32 + 1)
-}
-
 impl<L: Log> Node<L> {
-    /// Derives this member's condition from what its host has observed.
-    pub(in crate::store::raft) fn observe(&mut self, observed: &Observed) {
-        let voters = &self.point().members.voters;
-        let connections = &observed.connections;
-        let to_voters = Vec::from_iter(connections.iter().filter(|to| voters.contains(&to.member)));
-        let steady = connections.iter().filter(|to| to.age >= STEADY_AFTER);
-        let round_trips = to_voters.iter().map(|to| to.round_trip);
-
-        let with_self = |others: usize| u8::try_from(others + 1).unwrap_or(u8::MAX);
-        self.transfers.own = Some(Condition {
-            health: self.health(observed),
-            priority: observed.priority.unwrap_or(0),
-            reach: with_self(connections.len()),
-            voters: with_self(to_voters.len()),
-            steady_reach: with_self(steady.count()),
-            round_trip_ms: quorum_round_trip_ms(round_trips, voters.len()),
-        });
-
-        let state_wait = observed.read_wait.max(observed.apply_wait);
-        self.transfers.stalled_for = self.disk.write_wait().max(state_wait);
-        self.transfers.tick = observed.tick;
-        self.transfers.connected = connections.iter().map(|to| to.member).collect();
-    }
-
-    /// Returns the worst fault that this member has.
-    fn health(&self, observed: &Observed) -> Health {
-        let has_stalled = self.disk.write_wait() >= LOG_STALL
-            || observed.read_wait >= READ_STALL
-            || observed.apply_wait >= APPLY_STALL;
-
-        if has_stalled {
-            Health::Stalled
-        } else if observed.is_corrupt {
-            Health::Corrupt
-        } else if observed.is_full {
-            Health::Full
-        } else if self.disk.is_slow() || observed.apply_wait >= APPLY_SLOW {
-            Health::Slow
-        } else if observed.priority.is_none() {
-            Health::Unknown
-        } else {
-            Health::Sound
-        }
-    }
-
     /// Returns whether a follower of this leader is sound, has caught up and reaches the others.
     pub(in crate::store::raft) fn is_eligible(&self, id: u64) -> bool {
         let reach = self.transfers.own().reach;
@@ -478,8 +376,8 @@ impl<L: Log> Node<L> {
         Leader {
             condition: transfers.own(),
             election_timeout: transfers.election_ticks,
-            tick_ms: transfers.tick.as_millis() as u64,
-            stalled_ms: transfers.stalled_for.as_millis() as u64,
+            tick_ms: self.observations.tick.as_millis() as u64,
+            stalled_ms: self.observations.stalled_for.as_millis() as u64,
             request: transfers.leading.request,
             ignores_preferences: is_chosen || self.is_changing(),
             recurrences: transfers.recurrences.count,
@@ -499,7 +397,7 @@ impl<L: Log> Node<L> {
                 condition: report.map_or(transfers.assumed(0, 0), |report| report.condition),
                 advantage: advantage.map(|(reason, since)| (reason, transfers.ticks - since)),
                 attempts: transfers.attempts.get(id).map_or(0, |recent| recent.count),
-                is_reached: report.is_some() || transfers.connected.contains(id),
+                is_reached: report.is_some() || self.observations.connected.contains(id),
                 // A member that cannot sync this leader's term is silent.
                 waits_for_disk: report.is_none_or(|report| report.waits_for_disk),
                 passed_after: self.passed_after(*id),
