@@ -4,6 +4,10 @@
 //! lasted. Writes wait during a transfer, and one that fails stops the reads too. Every transfer
 //! therefore begins with a *test*: the leader appends an empty entry, and goes on only once the
 //! successor and the voters that it needs have synced that entry. Times are in ticks.
+//!
+//! Snapshots, catch-ups, backups and large lists can fill the link or the disk of a healthy leader.
+//! Such work would follow the leadership, and a snapshot would start again. The distance is therefore
+//! measured without the time spent in queues, and [`is_postponed`] lets a busy leader stay.
 
 use super::quorum;
 use std::cmp::Reverse;
@@ -43,7 +47,7 @@ pub(super) struct Condition {
     pub(super) voters: u8,
     /// The members that it has been connected to for so long that the leader could be too.
     pub(super) steady_reach: u8,
-    /// The round trip to the nearest quorum, or 0 if that is unknown.
+    /// The round trip to the nearest quorum over idle links, or 0 if that is unknown.
     pub(super) round_trip_ms: u32,
 }
 
@@ -140,6 +144,18 @@ pub(super) fn advantage(leader: Condition, follower: Condition) -> Option<Reason
     }
 }
 
+/// The work that can make a healthy leader look sick.
+pub(super) struct Work {
+    /// Whether the process is reading a lot from its disk, for whatever purpose.
+    pub(super) reads_much: bool,
+    /// Whether a member is receiving a snapshot, or catching up after one.
+    pub(super) sends_snapshot: bool,
+    /// Whether the connection for Raft messages to such a member is down.
+    pub(super) misses_receiver: bool,
+    /// Whether the entries that wait for the leader's disk have used up their memory.
+    pub(super) is_congested: bool,
+}
+
 /// What a leader knows about itself.
 pub(super) struct Leader {
     pub(super) condition: Condition,
@@ -147,6 +163,9 @@ pub(super) struct Leader {
     pub(super) tick_ms: u64,
     /// How long a write, a read or the application of entries has made no progress.
     pub(super) stalled_ms: u64,
+    /// Its latest round trip to a quorum, which includes the time spent in queues, or 0.
+    pub(super) latest_round_trip_ms: u32,
+    pub(super) work: Work,
     /// The successor that someone has asked for.
     pub(super) request: Option<(u64, Reason)>,
     /// Whether an operator has chosen this leader, or the membership is changing.
@@ -267,11 +286,26 @@ fn meets_request(leader: &Leader, follower: &Follower, target: u64, reason: Reas
 
 /// Returns whether the leader stays for now, however long a follower has had this advantage.
 fn is_postponed(reason: Reason, leader: &Leader) -> bool {
+    let work = &leader.work;
+    // The other members commit without the leader's disk, so it may fall behind while memory lasts.
+    let may_fall_behind = !work.is_congested;
+
     match reason {
-        // A disk counts as slow for a while after it has recovered.
-        Reason::Slow => !leader.is_late,
-        Reason::Priority | Reason::Distance => leader.ignores_preferences,
-        _ => false,
+        // A disk that delivers a lot of data is busy and has not failed.
+        Reason::Stalled => work.reads_much && may_fall_behind && !leader.is_stuck(),
+        Reason::Slow => {
+            // A disk counts as slow for a while after it has recovered.
+            let has_recovered = !leader.is_late;
+            let is_busy = work.reads_much || work.sends_snapshot;
+            has_recovered || (is_busy && may_fall_behind)
+        }
+        // A snapshot can crowd out the other connection to its receiver for seconds.
+        Reason::Reach => work.misses_receiver,
+        // These gain too little to make a snapshot start again.
+        Reason::Priority | Reason::Distance => leader.ignores_preferences || work.sends_snapshot,
+        // Whatever the cause, such a leader cannot go on or may have to stop soon.
+        Reason::Corrupt | Reason::Full => false,
+        Reason::Requested | Reason::Leaving | Reason::Stopping => false,
     }
 }
 
@@ -379,7 +413,7 @@ impl Election<'_> {
 
         // Both measured times include the leader's round trip, whereas the election needs only one
         // round trip of the successor.
-        let measured_ms = 2 * u64::from(self.leader.condition.round_trip_ms);
+        let measured_ms = 2 * u64::from(self.leader.latest_round_trip_ms);
         let detour_ms = measured_ms.saturating_sub(self.successor.condition.round_trip_ms.into());
         election + detour_ms / self.leader.tick_ms.max(1)
     }

@@ -58,6 +58,17 @@ impl DiskChecks {
     }
 }
 
+/// Returns how many bytes this process has read from disks, if the system reports that. Only the
+/// kernel knows which reads came from the page cache. Asking it does not touch a disk.
+fn disk_read_bytes() -> Option<u64> {
+    let counters = std::fs::read_to_string("/proc/self/io").ok()?;
+    let mut lines = counters.lines();
+    lines
+        .find_map(|line| line.strip_prefix("read_bytes: "))?
+        .parse()
+        .ok()
+}
+
 impl Driver {
     /// Publishes how the disk compares with those of the other members, and logs a change.
     pub(super) fn publish_disk_health(&self) {
@@ -102,6 +113,7 @@ impl Driver {
             is_full: self.shared.was_nearly_full(),
             apply_wait: self.unapplied.stalled_for(),
             read_wait: self.shared.longest_read(),
+            disk_read_bytes: disk_read_bytes().unwrap_or(0),
             connections: connections.filter(|to| !to.age.is_zero()).collect(),
         };
         self.disk_checks.read_wait = observed.read_wait;

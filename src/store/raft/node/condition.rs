@@ -4,6 +4,7 @@ use super::Node;
 use crate::store::raft::log::Log;
 use crate::store::raft::quorum;
 use crate::store::raft::transfer::{Condition, Health};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A member has stalled if its log finishes no write for this long.
@@ -18,6 +19,11 @@ pub(in crate::store::raft) const APPLY_STALL: Duration =
 const APPLY_SLOW: Duration = Duration::from_secs(1);
 /// A member that is back is connected to all others within this time.
 const STEADY_AFTER: Duration = Duration::from_secs(3);
+/// A disk is busy while it delivers more bytes a second than this. Even a throttled volume does, and
+/// the reads of ordinary requests come mostly from caches.
+const BUSY_READ_RATE: u64 = 2 << 20;
+/// A disk still counts as busy for at most this many seconds after its reads have ended.
+const BUSY_SECONDS_MAX: u64 = 2;
 
 /// What a member's host observes at each tick.
 pub(in crate::store::raft) struct Observed {
@@ -31,6 +37,8 @@ pub(in crate::store::raft) struct Observed {
     pub(in crate::store::raft) apply_wait: Duration,
     /// How long the oldest read has made no progress.
     pub(in crate::store::raft) read_wait: Duration,
+    /// The total that the process has read from disks, without what came from the page cache.
+    pub(in crate::store::raft) disk_read_bytes: u64,
     pub(in crate::store::raft) connections: Vec<Connection>,
 }
 
@@ -38,6 +46,7 @@ pub(in crate::store::raft) struct Observed {
 pub(in crate::store::raft) struct Connection {
     pub(in crate::store::raft) member: u64,
     pub(in crate::store::raft) age: Duration,
+    /// The latest measurement, if there is one.
     pub(in crate::store::raft) round_trip: Option<Duration>,
 }
 
@@ -50,6 +59,48 @@ pub(super) struct Observations {
     pub(super) stalled_for: Duration,
     /// The members to which it has a connection.
     pub(super) connected: Vec<u64>,
+    /// The round trip to a quorum according to the latest measurements, or 0.
+    pub(super) latest_round_trip_ms: u32,
+    /// The shortest round trip to each member since this one has started.
+    shortest_round_trips: BTreeMap<u64, Duration>,
+    /// [`Observed::disk_read_bytes`] at the last tick.
+    disk_read_bytes: Option<u64>,
+    /// By how many bytes the recent reads exceed [`BUSY_READ_RATE`].
+    excess_read_bytes: u64,
+}
+
+impl Observations {
+    /// Returns whether the disk is busy with reads of this process.
+    pub(super) fn reads_much(&self) -> bool {
+        self.excess_read_bytes > 0
+    }
+
+    /// Notices heavy reads within one tick, because they make the disk look slow within three. An
+    /// average over a longer time would be too late. The excess is kept to bridge short gaps.
+    fn note_disk_reads(&mut self, observed: &Observed) {
+        let total = observed.disk_read_bytes;
+        let earlier_total = self.disk_read_bytes.replace(total).unwrap_or(total);
+        let read = total.saturating_sub(earlier_total);
+
+        let allowed = BUSY_READ_RATE * observed.tick.as_millis() as u64 / 1000;
+        let excess = (self.excess_read_bytes + read).saturating_sub(allowed);
+        self.excess_read_bytes = excess.min(BUSY_SECONDS_MAX * BUSY_READ_RATE);
+    }
+
+    /// Keeps the shortest round trip to each member as the distance to it. A full link lengthens all
+    /// round trips for as long as the work lasts, and a backup on the same machine can fill it without
+    /// this process knowing. So a longer round trip never shows that a member is further away.
+    fn note_round_trips(&mut self, connections: &[Connection]) {
+        for connection in connections {
+            if let Some(time) = connection.round_trip {
+                let shortest = self
+                    .shortest_round_trips
+                    .entry(connection.member)
+                    .or_insert(time);
+                *shortest = time.min(*shortest);
+            }
+        }
+    }
 }
 
 /// Returns the round trip to the nearest quorum of `voter_count` voters, given the round trips to the
@@ -73,12 +124,30 @@ fn quorum_round_trip_ms(
 impl<L: Log> Node<L> {
     /// Derives this member's condition from what its host has observed.
     pub(in crate::store::raft) fn observe(&mut self, observed: &Observed) {
-        let voters = &self.point().members.voters;
+        let members = &self.raw.store().point.members;
         let connections = &observed.connections;
-        let to_voters = Vec::from_iter(connections.iter().filter(|to| voters.contains(&to.member)));
-        let steady = connections.iter().filter(|to| to.age >= STEADY_AFTER);
-        let round_trips = to_voters.iter().map(|to| to.round_trip);
+        let state_wait = observed.read_wait.max(observed.apply_wait);
 
+        let observations = &mut self.observations;
+        observations.tick = observed.tick;
+        observations.stalled_for = self.disk.write_wait().max(state_wait);
+        observations.connected = connections.iter().map(|to| to.member).collect();
+        observations.note_disk_reads(observed);
+        observations.note_round_trips(connections);
+        observations
+            .shortest_round_trips
+            .retain(|id, _| members.voters.contains(id) || members.learners.contains(id));
+
+        let voters = &members.voters;
+        let to_voters = Vec::from_iter(connections.iter().filter(|to| voters.contains(&to.member)));
+        let latest = to_voters.iter().map(|to| to.round_trip);
+        observations.latest_round_trip_ms = quorum_round_trip_ms(latest, voters.len());
+        let shortest = to_voters
+            .iter()
+            .map(|to| observations.shortest_round_trips.get(&to.member).copied());
+        let round_trip_ms = quorum_round_trip_ms(shortest, voters.len());
+
+        let steady = connections.iter().filter(|to| to.age >= STEADY_AFTER);
         let with_self = |others: usize| u8::try_from(others + 1).unwrap_or(u8::MAX);
         self.transfers.own = Some(Condition {
             health: self.health(observed),
@@ -86,13 +155,8 @@ impl<L: Log> Node<L> {
             reach: with_self(connections.len()),
             voters: with_self(to_voters.len()),
             steady_reach: with_self(steady.count()),
-            round_trip_ms: quorum_round_trip_ms(round_trips, voters.len()),
+            round_trip_ms,
         });
-
-        let state_wait = observed.read_wait.max(observed.apply_wait);
-        self.observations.stalled_for = self.disk.write_wait().max(state_wait);
-        self.observations.tick = observed.tick;
-        self.observations.connected = connections.iter().map(|to| to.member).collect();
     }
 
     /// Returns the worst fault that this member has.

@@ -12,7 +12,9 @@
 
 use super::{Node, unsynced};
 use crate::store::raft::log::Log;
-use crate::store::raft::transfer::{self, Condition, Decision, Follower, Health, Leader, Reason};
+use crate::store::raft::transfer::{
+    self, Condition, Decision, Follower, Health, Leader, Reason, Work,
+};
 use raft::eraftpb::{Entry, Message, MessageType};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -378,12 +380,25 @@ impl<L: Log> Node<L> {
             election_timeout: transfers.election_ticks,
             tick_ms: self.observations.tick.as_millis() as u64,
             stalled_ms: self.observations.stalled_for.as_millis() as u64,
+            latest_round_trip_ms: self.observations.latest_round_trip_ms,
+            work: self.work(),
             request: transfers.leading.request,
             ignores_preferences: is_chosen || self.is_changing(),
             recurrences: transfers.recurrences.count,
             is_late: self.disk.lateness(test_index).is_some(),
             test_age: test.map(|test| transfers.ticks - test.begun),
             passed_after: self.passed_after(self.raw.raft.id),
+        }
+    }
+
+    fn work(&self) -> Work {
+        let receivers = self.snapshot_receivers();
+        let connected = &self.observations.connected;
+        Work {
+            reads_much: self.observations.reads_much(),
+            sends_snapshot: !receivers.is_empty(),
+            misses_receiver: receivers.iter().any(|id| !connected.contains(id)),
+            is_congested: self.is_congested(),
         }
     }
 

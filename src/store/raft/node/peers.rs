@@ -16,6 +16,9 @@ const LOG_ENTRIES_MAX: u64 = 16 << 20;
 /// How many election timeouts after startup the log is kept for peers that are still connecting or
 /// electing a leader.
 const STARTUP_TIMEOUTS: u64 = 5;
+/// For how many election timeouts after a failed snapshot the next one does not delay a transfer of
+/// the leadership. Otherwise a member that can never take a snapshot would delay it forever.
+const FAILED_SNAPSHOT_TIMEOUTS: u64 = 10;
 
 /// When each peer was last heard from, on the node's logical clock.
 pub(super) struct PeerActivity {
@@ -26,6 +29,8 @@ pub(super) struct PeerActivity {
     heard: HashMap<u64, u64>,
     /// The peers that are receiving a snapshot or catching up after one.
     restoring: HashSet<u64>,
+    /// The tick at which a snapshot to each peer has last failed.
+    snapshot_failures: HashMap<u64, u64>,
 }
 
 impl PeerActivity {
@@ -35,6 +40,7 @@ impl PeerActivity {
             election_ticks: election_ticks as u64,
             heard: HashMap::new(),
             restoring: HashSet::new(),
+            snapshot_failures: HashMap::new(),
         }
     }
 
@@ -45,6 +51,18 @@ impl PeerActivity {
     /// Records that a message from the peer `id` has arrived.
     pub(super) fn record_message(&mut self, id: u64) {
         self.heard.insert(id, self.ticks);
+    }
+
+    pub(super) fn record_snapshot_failure(&mut self, id: u64) {
+        self.snapshot_failures.insert(id, self.ticks);
+    }
+
+    /// Returns whether a snapshot to a peer can be expected to arrive.
+    fn may_take_snapshot(&self, id: u64) -> bool {
+        let failure = self.snapshot_failures.get(&id);
+        let has_just_failed = failure
+            .is_some_and(|at| self.ticks < at + FAILED_SNAPSHOT_TIMEOUTS * self.election_ticks);
+        self.is_heard(id, CATCH_UP_TIMEOUTS) && !has_just_failed
     }
 
     /// Determines which peers are receiving a snapshot or catching up after one.
@@ -122,6 +140,16 @@ impl<L: Log> Node<L> {
             )
         });
         transferee.map(|(id, _)| *id).filter(|_| self.is_leader())
+    }
+
+    /// Returns the peers that would probably need a whole snapshot again if the leadership moved now.
+    pub(super) fn snapshot_receivers(&self) -> Vec<u64> {
+        let restoring = self.peers.restoring.iter().copied();
+        let repairing = self.repair_snapshots.receivers(self.raw.raft.term);
+        restoring
+            .chain(repairing)
+            .filter(|id| self.peers.may_take_snapshot(*id))
+            .collect()
     }
 
     /// Returns the index up to which no peer needs this member's log.

@@ -27,6 +27,12 @@ impl RepairSnapshots {
     fn finish(&mut self, peer: u64) {
         self.0.remove(&peer);
     }
+
+    /// Returns the peers to which a snapshot of this term is on its way.
+    pub(super) fn receivers(&self, term: u64) -> impl Iterator<Item = u64> {
+        let current = self.0.iter().filter(move |(_, sent_in)| **sent_in == term);
+        current.map(|(peer, _)| *peer)
+    }
 }
 
 impl<L: Log> Node<L> {
@@ -137,10 +143,13 @@ impl<L: Log> Node<L> {
         if term != self.raw.raft.term {
             return;
         }
+
         self.repair_snapshots.finish(id);
-        let status = match has_arrived {
-            true => SnapshotStatus::Finish,
-            false => SnapshotStatus::Failure,
+        let status = if has_arrived {
+            SnapshotStatus::Finish
+        } else {
+            self.peers.record_snapshot_failure(id);
+            SnapshotStatus::Failure
         };
         self.raw.report_snapshot(id, status);
     }

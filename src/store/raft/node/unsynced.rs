@@ -217,6 +217,10 @@ impl<L: Log> Node<L> {
         self.unsynced.is_congested = is_congested;
     }
 
+    pub(super) fn is_congested(&self) -> bool {
+        self.unsynced.is_congested
+    }
+
     /// Returns whether a message has to be dropped because of the writes in progress.
     pub(super) fn must_drop(&self, message: &Message) -> bool {
         match message.get_msg_type() {

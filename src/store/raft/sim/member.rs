@@ -106,6 +106,10 @@ pub struct Member {
     /// Whether a write stall keeps committed entries from being applied.
     pub is_state_stalled: bool,
     pub read_hangs_since: Option<Duration>,
+    /// The bytes that the member reads from its disk in each tick, and their total.
+    pub disk_read_rate: u64,
+    disk_read_bytes: u64,
+    pub unsynced_bytes_max: usize,
     pub priority: Option<i64>,
     /// Since when each peer has been connected, and the round trip to it.
     pub connections: BTreeMap<u64, (Duration, Duration)>,
@@ -142,6 +146,9 @@ impl Member {
             is_full: false,
             is_state_stalled: false,
             read_hangs_since: None,
+            disk_read_rate: 0,
+            disk_read_bytes: 0,
+            unsynced_bytes_max: UNSYNCED_BYTES_MAX,
             priority: None,
             connections: BTreeMap::new(),
         }
@@ -263,8 +270,9 @@ impl Scene<'_> {
             let is_corrupt = self.member(id).is_corrupt;
             self.process(id).core.want_state(is_corrupt);
             let had_ready = pipeline::advance(&mut Running { scene: self, id })?;
+            let unsynced_bytes_max = self.member(id).unsynced_bytes_max;
             let core = &mut self.process(id).core;
-            core.set_congested(core.unsynced_bytes() >= UNSYNCED_BYTES_MAX);
+            core.set_congested(core.unsynced_bytes() >= unsynced_bytes_max);
             self.check_leader(id);
             self.respond_to_lost(id);
             self.respond_to_reads(id);
@@ -320,6 +328,7 @@ impl Scene<'_> {
             age: self.now - *since,
             round_trip: Some(*round_trip),
         };
+        member.disk_read_bytes += member.disk_read_rate;
         process.core.tick();
         process.core.observe(&Observed {
             tick: Duration::from_millis(super::world::TICK),
@@ -328,6 +337,7 @@ impl Scene<'_> {
             is_full: member.is_full,
             apply_wait: self.now - *process.stall_start.get_or_insert(self.now),
             read_wait: self.now - member.read_hangs_since.unwrap_or(self.now),
+            disk_read_bytes: member.disk_read_bytes,
             connections: member.connections.iter().map(connection).collect(),
         });
     }

@@ -1,6 +1,6 @@
 //! When the leadership moves, when it stays, and when a member knows that it is cut off.
 
-use super::super::member::Input;
+use super::super::member::{Input, Sabotage};
 use super::priorities::TIMEOUT;
 use super::standing_faults::Kind::{self, *};
 use super::{TICK, World};
@@ -34,7 +34,6 @@ fn each_kind_of_unfit_leader_gives_way_once() {
         StalledState,
         FullDisk,
         CorruptState,
-        Distant,
         CutLink,
     ] {
         assert_eq!(
@@ -43,6 +42,14 @@ fn each_kind_of_unfit_leader_gives_way_once() {
             "{kind:?}"
         );
     }
+}
+
+#[test]
+fn leader_that_has_always_been_distant_gives_way_once() {
+    let mut world = World::new(1, 3, Sabotage::None);
+    world.network.distances.insert(1, TICK / 2);
+    world.give_leadership_to_first();
+    assert_eq!(world.leaders_during(40).len(), 2);
 }
 
 #[test]

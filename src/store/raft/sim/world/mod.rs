@@ -3,6 +3,7 @@
 mod dead_leaders;
 mod faults;
 mod leadership;
+mod own_work;
 mod priorities;
 mod slow_disks;
 mod standing_faults;
@@ -65,6 +66,9 @@ pub struct World {
     slower_syncs: BTreeMap<u64, u64>,
     /// The time until which each disk completes no sync.
     stalled: BTreeMap<u64, u64>,
+    /// How long a snapshot is on its way, and whether its receiver then rejects it.
+    snapshot_time: u64,
+    rejects_snapshots: bool,
     /// The members that have an [`Event::DiskCheck`] in the queue.
     checking: BTreeSet<u64>,
     /// The members that have a leader priority.
@@ -133,6 +137,8 @@ impl World {
             slow_sync: 2 * TICK,
             slower_syncs: BTreeMap::new(),
             stalled: BTreeMap::new(),
+            snapshot_time: 0,
+            rejects_snapshots: false,
             checking: BTreeSet::new(),
             sabotage,
             priorities: BTreeMap::new(),
@@ -373,10 +379,17 @@ impl World {
 
     fn send(&mut self, from: u64, envelope: Envelope) {
         let to = envelope.message.to;
-        let copies = self.network.delivery_delays(from, to, &mut self.random);
+        let mut copies = self.network.delivery_delays(from, to, &mut self.random);
         self.print(|| format!("{from} in {copies:?}: {:?}", envelope.message));
         if envelope.state.is_some() {
             self.counts.installs += 1;
+            if self.rejects_snapshots {
+                copies.clear();
+            }
+            for delay in &mut copies {
+                *delay += self.snapshot_time;
+            }
+
             // The sender always gets a delivery report, but it may be a false failure.
             let has_arrived = !copies.is_empty() && !self.random.one_in(10);
             let report = Input::SnapshotSent {
@@ -384,7 +397,7 @@ impl World {
                 term: envelope.message.term,
                 has_arrived,
             };
-            self.later(2 * TICK, Event::Report(from, report));
+            self.later(self.snapshot_time + 2 * TICK, Event::Report(from, report));
         }
         if envelope.message.get_msg_type() == MessageType::MsgPropose {
             self.counts.forwarded += copies.len() as u64;

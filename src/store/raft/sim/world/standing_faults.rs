@@ -106,17 +106,24 @@ impl World {
     /// Returns a cluster without faults, which 1 leads although all priorities are equal.
     pub(super) fn led_by_first(seed: u64, size: u64) -> Self {
         let mut world = Self::new(seed, size, Sabotage::None);
-        world.is_verbose = is_replay();
-        world.priorities = (1..=size).map(|id| (id, i64::from(id == 1))).collect();
-        world.stop_faults();
-        // The simulated disk completes a snapshot even while it stalls.
-        world.odds.flush = 0;
-        while world.leaders_during(1) != [1] {
-            assert!(world.now < 100 * TIMEOUT, "1 does not become the leader");
-        }
-        world.priorities.insert(1, 0);
-        world.leaders_during(1);
+        world.give_leadership_to_first();
         world
+    }
+
+    /// Ends the random faults, and makes 1 the leader of members with equal priorities.
+    pub(super) fn give_leadership_to_first(&mut self) {
+        self.is_verbose = is_replay();
+        let ids = self.members.keys();
+        self.priorities = ids.map(|id| (*id, i64::from(*id == 1))).collect();
+        self.stop_faults();
+        // The simulated disk completes a snapshot even while it stalls.
+        self.odds.flush = 0;
+
+        while self.leaders_during(1) != [1] {
+            assert!(self.now < 100 * TIMEOUT, "1 does not become the leader");
+        }
+        self.priorities.insert(1, 0);
+        self.leaders_during(1);
     }
 
     pub(super) fn begin_fault(&mut self, (kind, id): (Kind, u64)) {
