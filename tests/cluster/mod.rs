@@ -4,6 +4,7 @@ pub mod cut_off;
 pub mod fdb_faults;
 pub mod fork;
 pub mod forward;
+pub mod interrupted_snapshot;
 pub mod leader_priority;
 pub mod managed;
 pub mod members;

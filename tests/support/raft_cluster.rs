@@ -112,6 +112,11 @@ impl RaftCluster {
 
     /// Returns the command that starts a member.
     pub fn command(&self, number: usize) -> Command {
+        self.command_for(number, &self.initial_cluster())
+    }
+
+    /// Like [`command`](Self::command), with other members or with the URLs of relays.
+    pub fn command_for(&self, number: usize, initial_cluster: &str) -> Command {
         let Member {
             directory,
             launcher,
@@ -127,7 +132,7 @@ impl RaftCluster {
             .arg(directory)
             .args(["--listen-client-urls", &format!("http://{client}")])
             .args(["--listen-peer-urls", peer_url])
-            .args(["--initial-cluster", &self.initial_cluster()])
+            .args(["--initial-cluster", initial_cluster])
             .args(&self.flags);
         command
     }

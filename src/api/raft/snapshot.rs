@@ -16,7 +16,7 @@ use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Status, Streaming};
 
-/// Maximum number of attempts to send one snapshot before a newer one is taken.
+/// After this many attempts in a row without progress, a snapshot is given up for a newer one.
 const ATTEMPTS_MAX: u32 = 30;
 /// Delay between attempts.
 const ATTEMPT_PAUSE: Duration = Duration::from_secs(1);
@@ -31,6 +31,25 @@ const DISK_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Number of chunks buffered for sending.
 const CHUNKS_WAITING: usize = 2;
 
+/// Counts the attempts to send a snapshot since the receiver has last stored more of it.
+#[derive(Default)]
+struct Attempts {
+    fruitless: u32,
+    /// The highest key that the receiver has reported.
+    received: Bytes,
+}
+
+impl Attempts {
+    /// Notes that the receiver has everything up to `key`. One that has lost its part and starts
+    /// again makes no progress until it is further than before.
+    fn note_received(&mut self, key: &Bytes) {
+        if *key > self.received {
+            self.received = key.clone();
+            self.fruitless = 0;
+        }
+    }
+}
+
 /// Sends a snapshot with retries. Each attempt resumes where the previous one stopped.
 pub(super) async fn send(
     dialer: Dialer,
@@ -44,10 +63,13 @@ pub(super) async fn send(
         member,
         "sending snapshot to a member that is behind the Raft log"
     );
-    for _ in 0..ATTEMPTS_MAX {
+
+    let mut attempts = Attempts::default();
+    while attempts.fruitless < ATTEMPTS_MAX {
+        attempts.fruitless += 1;
         let known = urls.borrow_and_update().clone();
         for url in known {
-            match send_to(&dialer, route, &url, &state).await {
+            match send_to(&dialer, route, &url, &state, &mut attempts).await {
                 Ok(()) => {
                     tracing::info!(member, "sent snapshot to member");
                     return state.arrived();
@@ -75,7 +97,13 @@ pub(super) async fn send(
     }
 }
 
-async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> Result<(), Status> {
+async fn send_to(
+    dialer: &Dialer,
+    route: Route,
+    url: &str,
+    state: &Outgoing,
+    attempts: &mut Attempts,
+) -> Result<(), Status> {
     check_disk_space(state)?;
     let channel = dialer.open(url).await.map_err(Status::unavailable)?;
     let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
@@ -98,6 +126,8 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
         }) => after,
         last => return conclude(last),
     };
+    attempts.note_received(&after);
+
     loop {
         check_disk_space(state)?;
         let items = state.read_after(after).await;
