@@ -226,6 +226,7 @@ impl Inner {
         let (state, timeout) = (publisher.state(), options.request_timeout);
         let totals = (loaded.resources.host.as_ref()).map_or(&stats, |host| &host.stats);
         let (sequencer, queue) = queue::open(&job, state, linked, timeout, totals.clone());
+        let sequencer = sequencer.awaiting_links(publisher.link_deadline.subscribe());
         let sequencer = sequencer.limited_to(loaded.resources.memory.pool_bytes() / 6);
         let sequencer =
             sequencer.compressing(loaded.resources.compresses.then(|| publisher.clone()));

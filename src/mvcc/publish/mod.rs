@@ -63,6 +63,8 @@ pub struct Publisher {
     pub(crate) leader_wanted: Notify,
     /// Notified when the leader has opened the instance at this server's request.
     pub(crate) leader_registered: Notify,
+    /// Set after an election, to the time until which writes wait for the link to the new leader.
+    pub(crate) link_deadline: watch::Sender<Option<Instant>>,
     /// The progress of a large transaction, for the writes that wait for it.
     pub last_step: LastStep,
     hub: Arc<Hub>,
@@ -83,6 +85,7 @@ impl Publisher {
             renewals: Renewals::default(),
             leader_wanted: Notify::new(),
             leader_registered: Notify::new(),
+            link_deadline: watch::Sender::new(None),
             last_step: LastStep::default(),
             hub,
             order: Mutex::new(()),

@@ -25,6 +25,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
+use tokio::time::Instant;
 
 /// Pause before reconnecting to a leader that was unreachable or stopped accepting requests.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
@@ -34,6 +35,9 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(8);
 /// How long another server with this server's name may be leader before a warning is logged. A
 /// killed earlier process of this server appears to be the leader for less time than this.
 const DUPLICATE_NAME_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// For how many election timeouts after an election writes wait for the link to the new leader.
+const LINK_WAIT_TIMEOUTS: u32 = 2;
 
 const NOT_REGISTERED: &str = "the leader has not registered its address";
 
@@ -152,6 +156,36 @@ impl NewestSeen {
     }
 }
 
+/// Makes a Raft member's writes wait from an election until it has tried to connect to the winner.
+///
+/// If the member committed them itself, they would conflict with the new leader's. Each conflict costs
+/// several round trips, so between distant members that takes much longer than connecting does.
+struct LinkWait<'a> {
+    deadline: &'a watch::Sender<Option<Instant>>,
+    term: u64,
+}
+
+impl LinkWait<'_> {
+    fn follow_leadership(&mut self, job: &Job) {
+        let Some(raft) = job.store.member() else {
+            return;
+        };
+
+        let leadership = *job.leadership.borrow();
+        if leadership.is_leader {
+            self.end();
+        } else if leadership.term != self.term {
+            let limit = LINK_WAIT_TIMEOUTS * raft.election_timeout();
+            self.deadline.send_replace(Some(Instant::now() + limit));
+        }
+        self.term = leadership.term;
+    }
+
+    fn end(&self) {
+        self.deadline.send_replace(None);
+    }
+}
+
 /// Maintains a link to the leader whenever the leader is another server. `member_id` identifies
 /// this server.
 pub async fn connect_forever(
@@ -165,8 +199,14 @@ pub async fn connect_forever(
     let mut logged_reason = None;
     let mut linked_to = None;
     let mut activity = tailer.publisher.activity(&job);
+    let mut link_wait = LinkWait {
+        deadline: &tailer.publisher.link_deadline,
+        term: job.leadership.borrow().term,
+    };
     loop {
         let leadership = *job.leadership.borrow_and_update();
+        link_wait.follow_leadership(&job);
+
         let is_follower = !leadership.is_leader && leadership.is_heard;
         let other = leadership
             .leader
@@ -192,6 +232,7 @@ pub async fn connect_forever(
                 logged_reason = None;
                 linked_to = Some(leader);
                 links.send_replace(Some(link.clone()));
+                link_wait.end();
 
                 let is_change = tokio::select! {
                     biased;
@@ -207,6 +248,7 @@ pub async fn connect_forever(
                 // Suspend expiry first, because this server evaluates keep-alives itself from now
                 // on.
                 tailer.publisher.lease_clock.suspend_expiry(grace);
+                link_wait.follow_leadership(&job);
                 // Requests in flight keep the link alive until their responses arrive.
                 links.send_replace(None);
                 tailer.end_relay();
@@ -215,6 +257,7 @@ pub async fn connect_forever(
                 }
             }
             Err(reason) => {
+                link_wait.end();
                 // It is normal that the leader has not opened a tenant, so that is not logged.
                 let is_usual = job.runs_everywhere && reason == NOT_REGISTERED;
                 // A new leader takes over the tenants that its predecessor had open.
@@ -305,22 +348,42 @@ async fn connect(
     peers: &dyn Peers,
     tailer: &Arc<Tailer>,
 ) -> Result<Arc<dyn Link>, String> {
+    // A Raft member almost always has the leader's record already. A linearizable read would have
+    // to wait for the new leader's first commit, so it is made only if that record does not work.
+    let mut tried = None;
+    if job.store.member().is_some()
+        && let Ok(record) = find_leader(job, leader, Consistency::Serializable).await
+    {
+        match peers.connect(record.clone(), tailer.clone()).await {
+            Ok(link) => return Ok(link),
+            Err(reason) => tried = Some((record.token, reason)),
+        }
+    }
+
+    let record = find_leader(job, leader, Consistency::Linearizable).await?;
+    match tried {
+        Some((token, reason)) if token == record.token => Err(reason),
+        _ => peers.connect(record, tailer.clone()).await,
+    }
+}
+
+async fn find_leader(
+    job: &Job,
+    leader: u64,
+    consistency: Consistency,
+) -> Result<PeerRecord, String> {
     let found = async {
-        let view = job.store.view(Consistency::Linearizable).await?;
+        let view = job.store.view(consistency).await?;
         registry::find(&view, &job.layout, leader).await
     };
-    match found.await {
-        Ok(Some(mut record)) => {
-            // The Raft membership has the current peer URLs, which may differ from the leader's
-            // flags.
-            if let Some(raft) = job.store.member()
-                && let Some(member) = raft.members().borrow().members.get(&leader)
-            {
-                record.peer_urls.clone_from(&member.peer_urls);
-            }
-            peers.connect(record, tailer.clone()).await
-        }
-        Ok(None) => Err(NOT_REGISTERED.to_owned()),
-        Err(error) => Err(error.to_string()),
+    let found = found.await.map_err(|error| error.to_string())?;
+    let mut record = found.ok_or(NOT_REGISTERED)?;
+
+    // The Raft membership has the current peer URLs, which may differ from the leader's flags.
+    if let Some(raft) = job.store.member()
+        && let Some(member) = raft.members().borrow().members.get(&leader)
+    {
+        record.peer_urls.clone_from(&member.peer_urls);
     }
+    Ok(record)
 }

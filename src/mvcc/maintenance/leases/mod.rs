@@ -62,6 +62,13 @@ pub(crate) async fn expire_forever(
 /// Writes the deadlines of all leases in memory, so that they keep their remaining time after this
 /// server has closed the instance.
 pub(crate) async fn write_deadlines(job: &Job, publisher: &Publisher, sequencer: &Handle) {
+    // A Raft leader that has handed over leaves its leases to the successor. Writing their deadlines
+    // would conflict with the successor's batches, and make the next renewals wait for a commit.
+    let leadership = *job.leadership.borrow();
+    if job.store.member().is_some() && !leadership.is_leader && leadership.leader.is_some() {
+        return;
+    }
+
     publisher.renewals.close();
     let mut writer = Writer::new(job, publisher, sequencer, None);
     while primary::write_due(&mut writer).await.is_zero() {}

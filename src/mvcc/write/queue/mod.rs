@@ -39,7 +39,7 @@ use pending::Outcome;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout_at};
 
 /// The sequencer's end of the queue.
@@ -72,6 +72,8 @@ pub struct Handle {
     /// Slots for requests that are being forwarded to the leader.
     forwards: Arc<Semaphore>,
     link: forward::Current,
+    /// See [`Publisher::link_deadline`].
+    link_deadline: watch::Receiver<Option<Instant>>,
     pub(crate) session: Arc<Session>,
     newest_seen: Arc<NewestSeen>,
     job: Job,
@@ -106,6 +108,7 @@ pub fn open(
         backlog: Arc::new(Semaphore::new(MAX_BACKLOG_BYTES)),
         forwards: Arc::new(Semaphore::new(forward::MAX_IN_FLIGHT)),
         link,
+        link_deadline: watch::channel(None).1,
         session: Arc::default(),
         newest_seen: Arc::new(NewestSeen::new(known)),
         job: job.clone(),
@@ -121,6 +124,14 @@ impl Handle {
     /// Lets requests wait for as long as a large transaction makes progress.
     pub fn waiting_for(self, last_step: LastStep) -> Self {
         Self { last_step, ..self }
+    }
+
+    /// Lets requests wait for the link to a new leader.
+    pub(crate) fn awaiting_links(self, link_deadline: watch::Receiver<Option<Instant>>) -> Self {
+        Self {
+            link_deadline,
+            ..self
+        }
     }
 
     /// Submits a request and returns a future for its response.
@@ -215,6 +226,9 @@ impl Handle {
     /// locally.
     fn route(&self, call: Call) -> Routed {
         if self.link.borrow().is_none() {
+            if self.link_expected_by(&call).is_some() {
+                return Either::Right(Submission::Waiting(Box::new(call)));
+            }
             return Either::Right(self.try_enqueue(call, None, &self.slots));
         }
         let Ok(bytes) = self.try_permit(&call) else {
@@ -261,6 +275,7 @@ impl Handle {
         };
 
         loop {
+            self.wait_for_link(&call).await;
             if let Some(mut forwarded) = self.try_forward(&call)?
                 && let Some(response) = self.await_leader(&call, &mut forwarded).await
             {

@@ -12,7 +12,7 @@ use crate::mvcc::write::request::{Call, Response};
 use crate::mvcc::write::session::Numbered;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// How long [`Handle::ask_leader`] waits.
 const ASK_TIMEOUT: Duration = Duration::from_secs(1);
@@ -28,6 +28,20 @@ pub(super) struct Forwarded {
 }
 
 impl Handle {
+    /// Returns until when `call` should wait for the link to a new leader, if it should.
+    pub(super) fn link_expected_by(&self, call: &Call) -> Option<Instant> {
+        let deadline = (*self.link_deadline.borrow())?;
+        (Instant::now() < deadline && call.request.is_forwardable()).then_some(deadline)
+    }
+
+    /// Waits while this server is connecting to a new leader.
+    pub(super) async fn wait_for_link(&self, call: &Call) {
+        if let Some(deadline) = self.link_expected_by(call) {
+            let mut link_deadline = self.link_deadline.clone();
+            let _ = timeout_at(deadline, link_deadline.wait_for(Option::is_none)).await;
+        }
+    }
+
     /// Forwards the request if another server is the leader and is reachable. Returns `None` if it
     /// must be executed locally.
     pub(super) fn try_forward(&self, call: &Call) -> Result<Option<Forwarded>> {
@@ -139,6 +153,7 @@ impl Handle {
         });
         let mut current = self.link.clone();
         loop {
+            self.wait_for_link(call).await;
             let link = current.borrow_and_update().clone();
             let link = link.filter(|link| link.detects_duplicates());
             if let Some(outcome) = link.map(|link| link.call_with_id(call.clone(), id)) {
