@@ -158,7 +158,12 @@ impl Serving<'_> {
                 return;
             }
             bound = None;
+
+            // The other members depend on a leader for their writes and renewals. It therefore serves
+            // them, its tenants and its shards until a successor has been elected.
             self.set_leader_priority(None);
+            self.step_down().await;
+
             if let Some(port) = &self.peer_port {
                 port.refuse_forwarded();
             }
@@ -290,6 +295,13 @@ impl Serving<'_> {
         }
     }
 
+    /// Hands over the leadership of a Raft cluster, if this server has it.
+    async fn step_down(&self) {
+        if let Some(raft) = self.store.member() {
+            raft.step_down().await;
+        }
+    }
+
     fn wish(&self, options: &Options) -> Wish {
         let mut urls = options.advertised.client_urls.iter();
         Wish {
@@ -338,12 +350,14 @@ impl Serving<'_> {
         Ok(())
     }
 
-    /// Finishes the forwarded requests, closes the keyspace and gives up the leadership.
+    /// Finishes the forwarded requests, and closes the keyspace.
     async fn shut_down(&self, instance: &Instance) {
         if let Some(port) = &self.peer_port {
             port.drained().await;
         }
         instance.close().await;
+
+        // The first transfer may have failed, or the member may have been elected since.
         if let Some(raft) = self.store.member() {
             raft.decline_transfers();
             raft.step_down().await;

@@ -6,6 +6,7 @@ pub mod fork;
 pub mod forward;
 pub mod interrupted_snapshot;
 pub mod leader_priority;
+pub mod leader_shutdown;
 pub mod managed;
 pub mod members;
 pub mod memory_group;
