@@ -564,6 +564,29 @@ impl Store {
         Some(Store::Local(raft.state().clone()))
     }
 
+    /// Returns whether this server has lost contact with the rest of the store, for longer than a
+    /// failover takes.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        self.member().is_some_and(raft::Raft::is_cut_off)
+    }
+
+    /// Subscribes to whether this server is [cut off](Self::is_cut_off). The channel is closed if that
+    /// never changes.
+    pub(crate) fn cut_off_changes(&self) -> watch::Receiver<bool> {
+        match self.member() {
+            Some(raft) => raft.cut_off_changes(),
+            None => watch::Sender::new(false).subscribe(),
+        }
+    }
+
+    /// Completes once this server's own copy lags, and never if the store keeps no copy on each server.
+    pub(crate) async fn wait_until_lagging(&self) {
+        match self.member() {
+            Some(raft) => raft.wait_until_lagging().await,
+            None => std::future::pending().await,
+        }
+    }
+
     /// Returns whether this is a Raft member whose own copy lacks what it has read from others.
     pub(crate) fn is_own_copy_behind(&self) -> bool {
         self.member().is_some_and(raft::Raft::is_own_copy_behind)

@@ -5,6 +5,7 @@ pub(crate) mod audit;
 mod auth;
 mod compression;
 pub mod corruption_check;
+mod cut_off;
 mod kv;
 mod leaderless;
 mod lease;
@@ -91,6 +92,8 @@ struct Inner {
     name: String,
     /// Whether the instance comes from [`Instance::open_leaderless`].
     is_leaderless: bool,
+    /// Whether the store's own copy lags, and no newer data arrives from elsewhere.
+    is_stuck: state_watch::Sender<bool>,
     store: Store,
     layout: Layout,
     options: Options,

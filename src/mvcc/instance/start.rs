@@ -3,7 +3,9 @@
 use super::open::{self, Found, Identity};
 use super::options::SNAPSHOTS_MAX;
 use super::standby::Standby;
-use super::{ELECTION_GRACE, Inner, Instance, Options, corruption_check, members, observe};
+use super::{
+    ELECTION_GRACE, Inner, Instance, Options, corruption_check, cut_off, members, observe,
+};
 use crate::error::{Error, Result};
 use crate::mvcc::Resources;
 use crate::mvcc::auth::{Caller, Passwords, Tokens};
@@ -262,6 +264,7 @@ impl Inner {
             })),
             name: name.to_owned(),
             is_leaderless: false,
+            is_stuck: watch::Sender::new(false),
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
             options,
@@ -365,6 +368,13 @@ impl Inner {
             // The sequencer would only notice on the next write, which may never come.
             failed.send_replace(Some(reason));
         });
+        self.spawn(cut_off::check_forever(
+            job.store.clone(),
+            self.read_index.clone(),
+            self.publisher.clone(),
+            options.request_timeout,
+            self.is_stuck.clone(),
+        ));
         let activity = self.publisher.activity(job);
         self.spawn(self.registration.clone().renew_forever(activity));
         let (publisher, sequencer) = (self.publisher.clone(), self.sequencer.clone());

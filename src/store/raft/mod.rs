@@ -247,18 +247,9 @@ impl Raft {
         *self.driver.status.is_cut_off.borrow()
     }
 
-    /// Completes once this member has been [cut off](Self::is_cut_off) for `duration`.
-    pub(crate) fn cut_off(&self, duration: Duration) -> impl Future<Output = ()> + Send + use<> {
-        let sender = self.driver.status.is_cut_off.clone();
-        async move {
-            let mut is_cut_off = sender.subscribe();
-            while is_cut_off.wait_for(|it| *it).await.is_ok() {
-                let has_returned = is_cut_off.wait_for(|it| !*it);
-                if tokio::time::timeout(duration, has_returned).await.is_err() {
-                    return;
-                }
-            }
-        }
+    /// Subscribes to whether this member is [cut off](Self::is_cut_off).
+    pub(crate) fn cut_off_changes(&self) -> watch::Receiver<bool> {
+        self.driver.status.is_cut_off.subscribe()
     }
 
     pub(crate) fn election_timeout(&self) -> Duration {

@@ -11,7 +11,7 @@ use crate::mvcc::overlay::base::Base;
 use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Call, Request, Response};
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, pending};
+use futures_util::future::BoxFuture;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -91,21 +91,6 @@ impl Instance {
     /// Returns whether this server is a proxy whose source rejects puts for lack of space.
     pub(crate) fn is_source_full(&self) -> bool {
         self.proxy().is_some_and(|source| source.is_full())
-    }
-
-    /// Returns whether this server is a member that is cut off. A proxy depends on its source instead.
-    pub(crate) fn is_cut_off(&self) -> bool {
-        self.store().member().is_some_and(|raft| raft.is_cut_off()) && self.proxy().is_none()
-    }
-
-    /// Returns a future that completes when this server has been [cut off](Self::is_cut_off) for
-    /// `duration`, or is a proxy that receives nothing from its source.
-    pub(crate) fn cut_off(&self, duration: Duration) -> BoxFuture<'static, ()> {
-        match (self.proxy(), self.store().member()) {
-            (Some(source), _) => source.stalled(),
-            (None, Some(raft)) => raft.cut_off(duration).boxed(),
-            (None, None) => pending().boxed(),
-        }
     }
 
     /// Has the source execute a write. Returns `None` if this server must execute it instead.
