@@ -4,6 +4,7 @@
 //! - `reply`: the forms in which those calls return their responses.
 //! - `key_service`: combines the KV service with that fast path.
 //! - `call_metrics`: counts calls and logs slow ones.
+//! - `outage`: the rule for a server that cannot serve.
 //! - `conventions`: etcd's require-leader header and status messages.
 //! - `health`: the standard gRPC health service.
 
@@ -11,5 +12,6 @@ pub mod call_metrics;
 pub(crate) mod conventions;
 pub mod health;
 pub(crate) mod key_service;
+pub(crate) mod outage;
 pub(crate) mod reply;
 pub(crate) mod unary;

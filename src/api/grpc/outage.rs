@@ -1,0 +1,278 @@
+//! The rule for a server that cannot serve, because it is starting, joining or cut off.
+//!
+//! Such a server refuses each call that needs the newest data, if the client recovers from a refusal.
+//! It refuses in the words that make the client try its next endpoint. It cannot know whether there is
+//! one, so it refuses slowly enough that the client's attempts outlast the wait that etcd allows.
+//!
+//! [`decide`] is that rule. Every part of the API that refuses such a call asks it.
+
+use super::conventions::{CLIENT_API_VERSION, FROM_GATEWAY, is_from_own_client, requires_leader};
+use crate::error::Error;
+use crate::mvcc::Instance;
+use std::time::Duration;
+use tonic::Code;
+use tonic::codegen::http::HeaderMap;
+
+/// How many attempts etcd's Go client makes for a call, whatever its deadline.
+const GO_ATTEMPTS: u32 = 100;
+/// How long those attempts must last: an outage of a minute, and the election after it.
+const OUTAGE_MAX: Duration = Duration::from_secs(70);
+/// The shortest time for one attempt, which keeps the client from repeating a call in a busy loop.
+const GO_DELAY_MIN: Duration = Duration::from_millis(100);
+/// etcd's Go client repeats a write only after this text, which tells it that the write has had no
+/// effect. The text must therefore never end a call that has begun.
+const NO_CONNECTION: &str = "there is no connection available";
+
+/// Why a server cannot serve.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outage {
+    /// It has not opened its keyspace, because it is starting, joining or out of service.
+    NotOpen,
+    /// It has served, but cannot get the newest data now.
+    CutOff,
+}
+
+impl Outage {
+    /// Returns `None` if the instance can serve.
+    pub(crate) fn of(instance: &Instance) -> Option<Self> {
+        if instance.is_leaderless() {
+            return Some(Self::NotOpen);
+        }
+        instance.is_cut_off().then_some(Self::CutOff)
+    }
+}
+
+/// What a client says that it is. This selects the form of a failure, and never grants access.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Client {
+    /// etcd's Go client, which Kubernetes and etcdctl use.
+    Go,
+    Kvtool,
+    /// A client of the JSON gateway.
+    Gateway,
+    Other,
+}
+
+/// The kinds of methods that the rule tells apart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Method {
+    Range,
+    RangeStream,
+    /// A put, a deletion, a transaction or a compaction.
+    Write,
+    /// A single call for a lease, a lock or an election.
+    Lease,
+    Renewals,
+    Watch,
+    Login,
+    /// A call or a page that describes the server.
+    Status,
+    Snapshot,
+    /// An operator's other calls, which are left to report their own errors.
+    Other,
+}
+
+pub(crate) const RANGE: &str = "/etcdserverpb.KV/Range";
+pub(crate) const RANGE_STREAM: &str = "/etcdserverpb.KV/RangeStream";
+pub(crate) const TXN: &str = "/etcdserverpb.KV/Txn";
+pub(crate) const RENEWALS: &str = "/etcdserverpb.Lease/LeaseKeepAlive";
+
+/// The beginnings of the paths of each kind of method. The first match counts.
+const METHODS: [(&str, Method); 20] = [
+    (RANGE_STREAM, Method::RangeStream),
+    (RANGE, Method::Range),
+    ("/etcdserverpb.KV/", Method::Write),
+    (RENEWALS, Method::Renewals),
+    ("/etcdserverpb.Lease/", Method::Lease),
+    ("/v3lockpb.Lock/", Method::Lease),
+    ("/v3electionpb.Election/", Method::Lease),
+    ("/etcdserverpb.Watch/", Method::Watch),
+    ("/etcdserverpb.Auth/Authenticate", Method::Login),
+    ("/etcdserverpb.Maintenance/Snapshot", Method::Snapshot),
+    ("/etcdserverpb.Maintenance/Status", Method::Status),
+    ("/etcdserverpb.Cluster/MemberList", Method::Status),
+    ("/kvtool.admin.v1.Selection/GetSelection", Method::Status),
+    ("/kvtool.admin.v1.Standby/GetStandby", Method::Status),
+    ("/kvtool.admin.v1.Tenants/ListTenants", Method::Status),
+    ("/health", Method::Status),
+    ("/livez", Method::Status),
+    ("/metrics", Method::Status),
+    ("/readyz", Method::Status),
+    ("/version", Method::Status),
+];
+
+/// The facts about a call that the rule depends on.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct CallFacts {
+    client: Client,
+    method: Method,
+    requires_leader: bool,
+    /// Whether the message, which has not been decoded yet, may ask only for serializable reads.
+    may_be_serializable: bool,
+}
+
+impl CallFacts {
+    pub(crate) fn of(path: &str, metadata: &HeaderMap) -> Self {
+        let client = if metadata.contains_key(&CLIENT_API_VERSION) {
+            Client::Go
+        } else if is_from_own_client(metadata) {
+            Client::Kvtool
+        } else if metadata.contains_key(FROM_GATEWAY) {
+            Client::Gateway
+        } else {
+            Client::Other
+        };
+        let known = METHODS.iter().find(|(start, _)| path.starts_with(start));
+
+        Self {
+            client,
+            method: known.map_or(Method::Other, |(_, method)| *method),
+            requires_leader: requires_leader(metadata),
+            may_be_serializable: [RANGE, RANGE_STREAM, TXN].contains(&path),
+        }
+    }
+
+    /// Adds that the decoded message asks for more than serializable reads.
+    pub(crate) fn linearizable(self) -> Self {
+        Self {
+            may_be_serializable: false,
+            ..self
+        }
+    }
+
+    /// Returns whether the client does better with a refusal than by waiting for a leader.
+    ///
+    /// Patroni before 4.1.1 repeats a refused call on the same member until its lease has ended, and
+    /// Python's etcd3 avoids that member for minutes. So only known clients count.
+    fn recovers_from_refusal(self) -> bool {
+        match self.client {
+            // The Go client never repeats a streamed range.
+            Client::Go => self.method != Method::RangeStream,
+            Client::Kvtool => true,
+            Client::Gateway | Client::Other => false,
+        }
+    }
+
+    /// Returns whether the call must take the whole request timeout to fail. Some of the gateway's
+    /// clients, such as Patroni before 4.1, choose another endpoint only after a timeout.
+    pub(crate) fn needs_timeout(self) -> bool {
+        self.client == Client::Gateway && !self.requires_leader
+    }
+
+    /// Returns the error that ends an open stream of renewals as soon as the server is cut off, or
+    /// `None` if the stream waits. After `NoLeader`, the Go client would give up the leases whose
+    /// renewals require a leader.
+    pub(crate) fn end_of_renewals(self) -> Option<Error> {
+        if self.client == Client::Go {
+            return Some(no_connection());
+        }
+        (self.requires_leader || self.recovers_from_refusal()).then_some(Error::NoLeader)
+    }
+}
+
+/// What a server that cannot serve does with a call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Decision {
+    /// Whether the call fails before it begins. Otherwise it runs, and waits for what it needs.
+    pub is_refused: bool,
+    /// Whether a refusal says [`NO_CONNECTION`] instead of its reason.
+    hides_reason: bool,
+    /// The least time after which the call may fail as unavailable.
+    pub delay: Duration,
+}
+
+impl Decision {
+    /// Returns the error for a call that has not begun, and cannot begin because of `reason`.
+    pub(crate) fn error(self, reason: Error) -> Error {
+        if self.hides_reason {
+            return no_connection();
+        }
+        reason
+    }
+}
+
+fn no_connection() -> Error {
+    Error::relayed(Code::Unavailable, NO_CONNECTION)
+}
+
+/// Decides what a server does with a call during an outage.
+pub(crate) fn decide(outage: Outage, call: CallFacts, request_timeout: Duration) -> Decision {
+    // As in etcd, a client can ask to fail at once on a running server.
+    if outage == Outage::CutOff && call.requires_leader {
+        return Decision {
+            is_refused: true,
+            hides_reason: false,
+            delay: Duration::ZERO,
+        };
+    }
+
+    // The Go client repeats these after any text, so its user can be told the reason.
+    let is_read = matches!(
+        call.method,
+        Method::Range | Method::RangeStream | Method::Watch | Method::Status | Method::Snapshot
+    );
+    Decision {
+        is_refused: is_refused(outage, call),
+        hides_reason: call.client == Client::Go && !is_read,
+        delay: delay(outage, call, request_timeout),
+    }
+}
+
+fn is_refused(outage: Outage, call: CallFacts) -> bool {
+    match (call.method, outage) {
+        (Method::Status, _) => false,
+        // The Go client must log in where it can work, because it takes its token to every endpoint.
+        (Method::Login, _) => call.client == Client::Go,
+        // Other clients show no warning, so a backup job would take an old copy for a current one.
+        (Method::Snapshot, Outage::NotOpen) => call.client != Client::Kvtool,
+        // Not even serializable reads are served, because the member may be far behind.
+        (_, Outage::NotOpen) => true,
+        (Method::Watch | Method::Snapshot | Method::Other, Outage::CutOff) => false,
+        (_, Outage::CutOff) => call.recovers_from_refusal() && !call.may_be_serializable,
+    }
+}
+
+fn delay(outage: Outage, call: CallFacts, request_timeout: Duration) -> Duration {
+    let waits_for_leader = outage == Outage::CutOff && !call.recovers_from_refusal();
+    if waits_for_leader || call.needs_timeout() {
+        return request_timeout;
+    }
+    if call.client != Client::Go {
+        return Duration::ZERO;
+    }
+
+    // Each delay also slows a client that has other endpoints, so none is longer than necessary.
+    let attempts_must_last = match (call.method, outage) {
+        // The client opens these streams again without a limit.
+        (Method::Watch | Method::Renewals, _) => Duration::ZERO,
+        // A running etcd fails a write after this time, and the client does not repeat it.
+        (Method::Write, Outage::CutOff) => request_timeout,
+        _ => OUTAGE_MAX,
+    };
+    GO_DELAY_MIN.max(attempts_must_last / GO_ATTEMPTS)
+}
+
+/// Like [`decide`], for the present state of `instance`. Returns `None` if it can serve.
+pub(crate) fn decide_for(instance: &Instance, call: CallFacts) -> Option<Decision> {
+    let outage = Outage::of(instance)?;
+    Some(decide(outage, call, instance.options().request_timeout))
+}
+
+/// Fails if `instance` cannot serve, and the rule refuses the call.
+pub(crate) fn check(instance: &Instance, call: impl FnOnce() -> CallFacts) -> Result<(), Error> {
+    let Some(outage) = Outage::of(instance) else {
+        return Ok(());
+    };
+    let decision = decide(outage, call(), instance.options().request_timeout);
+    if !decision.is_refused {
+        return Ok(());
+    }
+
+    Err(decision.error(match outage {
+        Outage::NotOpen => instance.leaderless_error(),
+        Outage::CutOff => Error::NoLeader,
+    }))
+}
+
+#[cfg(test)]
+mod tests;
