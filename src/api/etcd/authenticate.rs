@@ -1,5 +1,6 @@
 //! Authenticates requests and returns an instance handle restricted to the caller's permissions.
 
+use crate::api::grpc::outage::{self, CallFacts};
 use crate::api::grpc::unary::RequestContext;
 use crate::api::origin::{Origin, token_header, token_text};
 use crate::error::Error;
@@ -127,6 +128,11 @@ impl Authenticator {
     /// Returns whether this server is a member that is cut off from its cluster.
     pub(super) fn is_cut_off(&self) -> bool {
         self.instance.is_cut_off()
+    }
+
+    /// Fails if this server cannot serve, and therefore refuses the call.
+    pub(super) fn check_outage(&self, call: impl FnOnce() -> CallFacts) -> Result<(), Error> {
+        outage::check(&self.instance, call)
     }
 
     pub(super) fn election_timeout(&self) -> Option<Duration> {
