@@ -1,5 +1,6 @@
 //! Health, version and metrics over plain HTTP, with etcd's paths, statuses and bodies.
 
+use super::grpc::outage::{self, CallFacts, Outage};
 use super::metrics::{self, CONTENT_TYPE, Metrics, descriptors_max};
 use super::tenant::Tenancy;
 use super::version::EtcdVersion;
@@ -19,8 +20,8 @@ use axum::routing::{MethodRouter, any, get};
 use bytes::Bytes;
 use std::sync::Arc;
 use tokio::sync::watch;
-use tokio::time::timeout;
-use tonic::Status;
+use tokio::time::{sleep, timeout};
+use tonic::{Code, Status};
 
 /// The pairs of a query string, in order and with repeats.
 type Pairs = Query<Vec<(String, String)>>;
@@ -165,11 +166,16 @@ pub(crate) fn refusing_router(
     reason: impl Fn() -> String + Clone + Send + Sync + 'static,
 ) -> Router {
     Router::new().fallback(move |request: Request| async move {
-        match is_grpc(&request) {
-            // On this code, etcd's clients retry a read on another member.
-            true => Status::unavailable(reason()).into_http(),
-            false => text(StatusCode::SERVICE_UNAVAILABLE, reason() + "\n"),
+        if !is_grpc(&request) {
+            return text(StatusCode::SERVICE_UNAVAILABLE, reason() + "\n");
         }
+
+        // Without a keyspace, even the calls that the rule would let through must fail.
+        let call = CallFacts::of(request.uri().path(), request.headers());
+        let decision = outage::decide(Outage::NotOpen, call, timers::request_timeout_min());
+        sleep(decision.delay).await;
+        let error = decision.error(Error::relayed(Code::Unavailable, &reason()));
+        Status::from(error).into_http()
     })
 }
 

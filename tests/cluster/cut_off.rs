@@ -1,4 +1,4 @@
-//! What the clients and the log of a member show after it has lost its peers.
+//! What the clients and the log of a member show while it cannot serve.
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::Client;
@@ -8,11 +8,14 @@ use crate::support::raft_cluster::RaftCluster;
 use crate::support::wait::{TIMEOUT, eventually, retry};
 use futures_util::{StreamExt, stream};
 use kvtool::pb::etcdserverpb::*;
+use std::fmt::Debug;
 use std::time::{Duration, Instant};
-use tonic::{Code, Request};
+use tonic::{Code, Request, Status};
 
 const NO_LEADER: &str = "etcdserver: no leader";
 const NO_CONNECTION: &str = "there is no connection available";
+/// The Go client makes 100 attempts, which must outlast an outage of a minute.
+const GO_ATTEMPT: Duration = Duration::from_millis(600);
 const GO_CLIENT: (&str, &str) = ("client-api-version", "3.7");
 
 fn with_headers<T>(message: T, headers: &[(&'static str, &str)]) -> Request<T> {
@@ -102,12 +105,6 @@ async fn member_lets_its_clients_go_and_applies_no_refused_write() {
     );
     client.kv.range(range(true)).await.unwrap();
 
-    // The Go client must not use up its attempts before an election can end.
-    let read = client.kv.range(with_headers(range(false), &[GO_CLIENT]));
-    let begun = Instant::now();
-    assert_eq!(read.await.unwrap_err().message(), NO_LEADER);
-    assert!(begun.elapsed() >= Duration::from_millis(100));
-
     // The gateway's clients go elsewhere only after a timeout.
     let port = cluster.server(0).port();
     let renewal = format!(r#"{{"ID":"{id}"}}"#);
@@ -129,6 +126,91 @@ async fn member_lets_its_clients_go_and_applies_no_refused_write() {
     retry(async || client.kv.put(put_request("later", "1")).await).await;
     let found = retry(async || client.kv.range(range(false)).await).await;
     assert_eq!(found.into_inner().count, 0);
+}
+
+/// Returns the text with which a call is refused, and asserts that it takes a whole [`GO_ATTEMPT`].
+async fn slow_refusal<T: Debug>(call: impl Future<Output = Result<T, Status>>) -> String {
+    let begun = Instant::now();
+    let status = call.await.unwrap_err();
+    assert_eq!(status.code(), Code::Unavailable);
+    assert!(begun.elapsed() >= GO_ATTEMPT, "{status:?}");
+    status.message().to_owned()
+}
+
+fn go_range() -> Request<RangeRequest> {
+    let range = RangeRequest {
+        key: "k".into(),
+        ..RangeRequest::default()
+    };
+    with_headers(range, &[GO_CLIENT])
+}
+
+fn go_put() -> Request<PutRequest> {
+    with_headers(put_request("k", "1"), &[GO_CLIENT])
+}
+
+#[tokio::test]
+async fn attempts_of_go_client_outlast_a_minute_without_a_quorum() {
+    let mut cluster = RaftCluster::new(3, &[]);
+    cluster.start_all();
+    cluster.leader(&[0, 1, 2]).await;
+    cut_off(&mut cluster).await;
+    let mut client = cluster.client(0).await;
+
+    assert_eq!(slow_refusal(client.kv.range(go_range())).await, NO_LEADER);
+    let grant = with_headers(LeaseGrantRequest { id: 0, ttl: 60 }, &[GO_CLIENT]);
+    let refusal = slow_refusal(client.lease.lease_grant(grant)).await;
+    assert_eq!(refusal, NO_CONNECTION);
+
+    // The client makes only one attempt for a streamed range, so that must wait as in etcd.
+    let streamed = client.kv.range_stream(go_range());
+    let response = tokio::time::timeout(2 * GO_ATTEMPT, streamed).await;
+    assert!(response.is_err(), "{response:?}");
+}
+
+/// Asserts that member 0 sends the Go client elsewhere, and that a put which the client repeats
+/// meanwhile succeeds once the other members have started.
+async fn assert_put_outlasts_start(cluster: &mut RaftCluster) {
+    let mut client = cluster.client(0).await;
+    assert_eq!(slow_refusal(client.kv.put(go_put())).await, NO_CONNECTION);
+    let reason = slow_refusal(client.kv.range(go_range())).await;
+    assert!(![NO_CONNECTION, NO_LEADER].contains(&&*reason), "{reason}");
+
+    cluster.start(1);
+    cluster.start(2);
+    eventually("the put succeeds", async || {
+        let Err(status) = client.kv.put(go_put()).await else {
+            return true;
+        };
+        // The end of the start must not break the call that the server is delaying.
+        assert_eq!(status.message(), NO_CONNECTION);
+        false
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn server_without_data_sends_go_client_elsewhere() {
+    let mut cluster = RaftCluster::new(3, &["--cluster-size=3"]);
+    cluster.start(0);
+    assert_put_outlasts_start(&mut cluster).await;
+}
+
+#[tokio::test]
+async fn member_that_restarts_alone_sends_go_client_elsewhere() {
+    let mut cluster = RaftCluster::new(3, &["--cluster-size=3"]);
+    cluster.start_all();
+    for member in 0..3 {
+        assert!(cluster.server(member).wait_for_log("ready to serve"));
+    }
+    for member in 0..3 {
+        cluster.kill(member);
+    }
+
+    cluster.start(0);
+    let server = cluster.server(0);
+    assert!(server.wait_for_log("no leader is known: serving"));
+    assert_put_outlasts_start(&mut cluster).await;
 }
 
 #[tokio::test]

@@ -1,11 +1,12 @@
 //! Checks and error translation that apply to every gRPC call.
 
-use super::leaderless;
+use super::delay::FailureDelay;
 use super::router::Services;
 use crate::api::grpc::call_metrics::{
     Call, Calls, CountedRequestBody, CountedResponseBody, UNKNOWN,
 };
 use crate::api::grpc::conventions::{CLIENT_API_VERSION, requires_leader, to_etcd_status};
+use crate::api::grpc::outage::{self, CallFacts, Outage};
 use crate::api::grpc::unary::Method;
 use crate::api::grpc::{call_metrics, unary};
 use crate::api::origin::Origin;
@@ -26,8 +27,8 @@ use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
-use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::timeout;
 use tonic::body::Body;
 use tonic::codegen::Service;
 use tonic::codegen::http::header::ORIGIN;
@@ -156,6 +157,24 @@ impl Middleware {
         self.dispatch(Ok(instance), request).await
     }
 
+    /// Dispatches a call on a connection that is not bound to an instance yet.
+    async fn dispatch_unbound(
+        mut self,
+        origin: Arc<Origin>,
+        request: Request<Body>,
+    ) -> ResponseResult<CountedResponseBody> {
+        let call = CallFacts::of(request.uri().path(), request.headers());
+        let own = self.shared.tenancy.of_operators();
+        let delay = own.and_then(|own| FailureDelay::start(&own, || call));
+
+        let instance = self.shared.enter(&origin, call).await;
+        let responding = self.dispatch(instance, request);
+        match delay {
+            Some(delay) => delay.apply(responding).await,
+            None => responding.await,
+        }
+    }
+
     /// Checks a call and passes it to the services of `instance`.
     fn dispatch(
         &mut self,
@@ -197,6 +216,44 @@ impl Middleware {
 }
 
 impl Shared {
+    /// Opens the instance of a connection for its call. Until then, the server's own instance shows
+    /// whether the server can serve.
+    async fn enter(&self, origin: &Origin, call: CallFacts) -> Result<Instance, Error> {
+        let Some(own) = self.tenancy.of_operators() else {
+            return self.tenancy.enter(origin).await;
+        };
+        outage::check(&own, || call)?;
+
+        match self.enter_after_election(origin, call).await {
+            Err(error) if error.is_transient() => match outage::decide_for(&own, call) {
+                Some(decision) => Err(decision.error(error)),
+                None => Err(error),
+            },
+            entered => entered,
+        }
+    }
+
+    /// While no leader is known, an operator gets only this member's copy of a tenant. An election
+    /// must not fail a call that needs more, so such a call waits for a leader.
+    async fn enter_after_election(
+        &self,
+        origin: &Origin,
+        call: CallFacts,
+    ) -> Result<Instance, Error> {
+        let instance = self.tenancy.enter(origin).await?;
+        let is_copy_of_tenant = instance.is_leaderless() && instance.is_tenant();
+        if !is_copy_of_tenant || outage::check(&instance, || call).is_ok() {
+            return Ok(instance);
+        }
+
+        let mut leadership = instance.leadership();
+        let elected = leadership.wait_for(Leadership::is_known).map(drop);
+        match timeout(instance.options().request_timeout, elected).await {
+            Ok(()) => self.tenancy.enter(origin).await,
+            Err(_) => Ok(instance),
+        }
+    }
+
     /// Returns the services of `instance`, building them on first use.
     fn tenant(&self, instance: Instance) -> Arc<Tenant> {
         let opening = services_key(&instance);
@@ -235,7 +292,7 @@ impl Tenant {
             call.identify(version);
         }
         // This comes first, because etcd's clients resume a watch after its error.
-        leaderless::check(&self.instance, path, metadata)?;
+        outage::check(&self.instance, || CallFacts::of(path, metadata))?;
         check_leader(metadata, || *self.instance.leadership().borrow())
     }
 }
@@ -258,7 +315,7 @@ impl ConnectionService for Middleware {
         let last = self
             .last
             .as_ref()
-            .filter(|last| !last.instance.is_cut_off());
+            .filter(|last| Outage::of(&last.instance).is_none());
         let keys = last.and_then(|last| Some((last, last.services.keys()?)));
         let (Some(method), Some((tenant, keys))) = (Method::of(&request), keys) else {
             return Either::Right(request);
@@ -326,57 +383,26 @@ impl Service<Request<Body>> for Middleware {
             let instance = self.shared.tenancy.instance(origin)?;
             Ok((instance, origin.clone()))
         });
-        let (mut front, origin) = match known {
+        match known {
             Ok((Some(instance), _)) => {
-                let delay = leaderless::failure_delay(&instance, request.headers());
+                let call = || CallFacts::of(request.uri().path(), request.headers());
+                let delay = FailureDelay::start(&instance, call);
                 let responding = self.dispatch(Ok(instance), request);
-                return match delay {
-                    Some(delay) => Either::Right(delay_failure(responding, delay).boxed()),
+                match delay {
+                    Some(delay) => Either::Right(delay.apply(responding).boxed()),
                     None => Either::Left(responding),
-                };
-            }
-            Err(error) => return Either::Left(self.dispatch(Err(error), request)),
-            // Another server is looking for the leader. Its certificate does not identify a tenant.
-            Ok((None, _)) if request.uri().path() == forward::PATH => {
-                return Either::Right(self.clone().dispatch_by_token(request).boxed());
-            }
-            Ok((None, origin)) => (self.clone(), origin),
-        };
-        let entering = async move {
-            let mut instance = front.shared.tenancy.enter(&origin).await;
-            if let Ok(tenant) = &instance
-                && tenant.is_leaderless()
-                && leaderless::check(tenant, request.uri().path(), request.headers()).is_err()
-                && tenant.is_tenant()
-            {
-                // An election must not fail an operator's request.
-                let mut leadership = tenant.leadership();
-                let elected = leadership.wait_for(Leadership::is_known).map(drop);
-                if tokio::time::timeout(tenant.options().request_timeout, elected)
-                    .await
-                    .is_ok()
-                {
-                    instance = front.shared.tenancy.enter(&origin).await;
                 }
             }
-            front.dispatch(instance, request).await
-        };
-        Either::Right(entering.boxed())
+            Err(error) => Either::Left(self.dispatch(Err(error), request)),
+            // Another server is looking for the leader. Its certificate does not identify a tenant.
+            Ok((None, _)) if request.uri().path() == forward::PATH => {
+                Either::Right(self.clone().dispatch_by_token(request).boxed())
+            }
+            Ok((None, origin)) => {
+                Either::Right(self.clone().dispatch_unbound(origin, request).boxed())
+            }
+        }
     }
-}
-
-/// Holds back a response with the code UNAVAILABLE until the call has lasted for `delay`.
-async fn delay_failure(
-    responding: ResponseFuture,
-    delay: Duration,
-) -> ResponseResult<CountedResponseBody> {
-    let timer = tokio::time::sleep(delay);
-    let response = responding.await?;
-    let code = Status::from_header_map(response.headers()).map(|status| status.code());
-    if code == Some(Code::Unavailable) {
-        timer.await;
-    }
-    Ok(response)
 }
 
 fn end((response, call): (ResponseResult, Option<Call>)) -> ResponseResult<CountedResponseBody> {

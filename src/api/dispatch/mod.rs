@@ -1,5 +1,5 @@
 //! Takes a gRPC call from its connection to the service that handles it.
 
-mod leaderless;
+mod delay;
 pub mod middleware;
 pub mod router;

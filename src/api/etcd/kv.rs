@@ -2,7 +2,7 @@
 
 use super::authenticate::Authenticator;
 use crate::api::control::{ControlPlane, ControlPlanes};
-use crate::api::grpc::conventions::{cut_off_error, wants_refusal};
+use crate::api::grpc::outage::{CallFacts, RANGE, RANGE_STREAM, TXN};
 use crate::api::grpc::reply::Reply;
 use crate::api::grpc::unary::{KvHandler, RequestContext};
 use crate::api::transport::range_stream_body;
@@ -76,9 +76,19 @@ pub struct Kv {
 }
 
 impl Kv {
-    /// Returns whether this call is refused at once if it needs a leader.
-    fn refuses(&self, context: &RequestContext) -> bool {
-        self.authenticator.is_cut_off() && wants_refusal(&context.headers)
+    /// Returns the error with which a server that is cut off refuses a call. The middleware cannot
+    /// decide that for these methods, because only the message shows whether they are serializable.
+    fn refusal(
+        &self,
+        path: &str,
+        context: &RequestContext,
+        is_serializable: bool,
+    ) -> Option<Error> {
+        if is_serializable {
+            return None;
+        }
+        let call = || CallFacts::of(path, &context.headers).linearizable();
+        self.authenticator.check_outage(call).err()
     }
 
     /// Creates the service.
@@ -117,11 +127,11 @@ impl KvHandler for Kv {
         request: RangeRequest,
     ) -> impl Future<Output = Result<Reply<RangeResponse>, Status>> + Send {
         let plane = self.plane_of(&context, &request.key, &request.range_end);
-        let is_refused = !request.serializable && self.refuses(&context);
+        let refusal = self.refusal(RANGE, &context, request.serializable);
         match self
             .authenticator
             .anonymous()
-            .filter(|_| plane.is_none() && !is_refused)
+            .filter(|_| plane.is_none() && refusal.is_none())
         {
             Some(instance) if !may_take_long(&request) && !instance.is_learner() => {
                 Either::Left(range(instance, request).map_err(Status::from))
@@ -141,8 +151,8 @@ impl KvHandler for Kv {
                     }
                 };
                 Either::Right(Box::pin(async move {
-                    if is_refused {
-                        return Err(Error::NoLeader.into());
+                    if let Some(error) = refusal {
+                        return Err(error.into());
                     }
                     let Some(plane) = plane else {
                         return self.authenticator.read_for(context, read).await;
@@ -203,14 +213,14 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<Reply<TxnResponse>, Status>> + Send {
-        let is_refused = self.refuses(&context) && !is_serializable(&request);
+        let refusal = self.refusal(TXN, &context, is_serializable(&request));
         match self.authenticator.anonymous_writer() {
-            Some(instance) if !is_refused && !is_long_txn(&request) => {
+            Some(instance) if refusal.is_none() && !is_long_txn(&request) => {
                 Either::Left(txn(instance, request, None).map_err(Status::from))
             }
             _ => Either::Right(Box::pin(async move {
-                if is_refused {
-                    return Err(cut_off_error(&context.headers).into());
+                if let Some(error) = refusal {
+                    return Err(error.into());
                 }
                 if Instance::is_read_only(&request) {
                     let slots = context.origin.read_slots();
@@ -245,8 +255,8 @@ impl kv_server::Kv for Kv {
         request: Request<RangeRequest>,
     ) -> Result<Response<Self::RangeStreamStream>, Status> {
         let (context, request) = RequestContext::of(request);
-        if !request.serializable && self.refuses(&context) {
-            return Err(Error::NoLeader.into());
+        if let Some(error) = self.refusal(RANGE_STREAM, &context, request.serializable) {
+            return Err(error.into());
         }
         let slots = context.origin.read_slots();
         let chunks = self.authenticator.read_for(context, move |instance| {

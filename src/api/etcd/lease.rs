@@ -2,7 +2,8 @@
 
 use super::authenticate::{Authenticator, credentials};
 use super::{termination, until};
-use crate::api::grpc::conventions::{error_to_retry, needs_timeout, to_etcd_status, wants_refusal};
+use crate::api::grpc::conventions::to_etcd_status;
+use crate::api::grpc::outage::{CallFacts, RENEWALS};
 use crate::api::shutdown::Stopping;
 use crate::error::Error;
 use crate::mvcc::Instance;
@@ -68,9 +69,7 @@ impl lease_server::Lease for Lease {
     ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
         let authenticator = self.authenticator.clone();
         let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
-        let wants_refusal = wants_refusal(request.metadata().as_ref());
-        let needs_timeout = needs_timeout(request.metadata().as_ref());
-        let refusal = error_to_retry(request.metadata().as_ref());
+        let call = CallFacts::of(RENEWALS, request.metadata().as_ref());
         let credentials = Arc::new(credentials(request.metadata(), request.extensions()));
         let responses = request.into_inner().map(move |request| {
             let (authenticator, credentials) = (authenticator.clone(), credentials.clone());
@@ -85,7 +84,7 @@ impl lease_server::Lease for Lease {
                         // failing the stream, which also renews other leases.
                         Err(Error::Timeout) if begin.elapsed() < ENDS_WITHIN => {}
                         // The renewal may have joined a read that had nearly timed out.
-                        Err(Error::NoLeader) if needs_timeout => {
+                        Err(Error::NoLeader) if call.needs_timeout() => {
                             let deadline = begin + instance.options().request_timeout;
                             let retrying =
                                 timeout_at(deadline.into(), renew_with_leader(&instance, request));
@@ -98,18 +97,11 @@ impl lease_server::Lease for Lease {
         });
         // Responses are sent in request order.
         let responses = responses.buffered(RENEWALS_MAX);
-        let authenticator = self.authenticator.clone();
-        // The client must reach another member before its leases end. A proxy may still renew them.
-        let cut_off = async move {
-            authenticator.cut_off(Duration::ZERO).await;
-            if !authenticator.is_cut_off() {
-                std::future::pending().await
-            }
-        };
+        let refusal = refusal_when_cut_off(self.authenticator.clone(), call);
         let end = async move {
             tokio::select! {
                 biased;
-                () = cut_off, if wants_refusal => refusal.into(),
+                Some(error) = refusal => error.into(),
                 error = ending => error.into(),
             }
         };
@@ -137,6 +129,15 @@ impl lease_server::Lease for Lease {
         memory.admit_response(response.encoded_len())?;
         Ok(Response::new(response))
     }
+}
+
+/// Yields the error that sends a client to another server before its leases end, once this one is cut
+/// off. Yields `None` if the stream stays open.
+async fn refusal_when_cut_off(authenticator: Authenticator, call: CallFacts) -> Option<Error> {
+    let error = call.end_of_renewals()?;
+    authenticator.cut_off(Duration::ZERO).await;
+    // A proxy that receives nothing from its source may still renew leases there.
+    authenticator.is_cut_off().then_some(error)
 }
 
 /// Repeats a renewal until there is a leader.

@@ -672,6 +672,26 @@ async fn backend_quota_holds_for_a_tenant_on_a_slow_member() {
     panic!("the tenant has written many times the quota");
 }
 
+/// Such a member cannot open the tenant, which the first call on a connection needs.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn member_that_is_cut_off_sends_a_new_go_client_elsewhere() {
+    let directory = tempfile::tempdir().unwrap();
+    let trio = Trio::at(&directory.path().join("data"));
+    let (mut members, connect) = start_three(directory.path(), |number, command| {
+        command.args(trio.flags(number));
+    });
+    assert!(members[0].wait_for_log("ready to serve"));
+    members[1].kill();
+    members[2].kill();
+    assert!(members[0].wait_for_log("has no working leader"));
+
+    let mut put = tonic::Request::new(put_request("a", ""));
+    let metadata = put.metadata_mut();
+    metadata.insert("client-api-version", "3.7".parse().unwrap());
+    let refused = connect(0, "tenant").await.kv.put(put).await.unwrap_err();
+    assert_eq!(refused.message(), "there is no connection available");
+}
+
 /// The leader executes a tenant's writes if it has the instance open.
 async fn check_forwarding(add_flags: impl Fn(usize, &mut Command)) {
     const LOG_LINE: &str = "forwarding writes to the leader";

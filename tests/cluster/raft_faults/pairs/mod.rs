@@ -11,6 +11,7 @@ mod router;
 mod rules;
 mod scenario;
 mod site;
+mod stuck_member;
 
 use crate::support::random::Random;
 use crate::support::wait::TIMEOUT;
