@@ -6,14 +6,14 @@
 //! - `server`: runs all services on their listeners until shutdown.
 //! - `shard`: the data plane and control plane of the sharded service.
 //! - `raft`: the Raft transport between cluster members.
-//! - `control`: the operator service for managing instances.
 //! - `gateway`: etcd's JSON gateway.
 //! - `dispatch`: the middleware and router that take a gRPC call to its service.
 //! - `probes`: health, version and metrics endpoints over plain HTTP.
 //! - `metrics`: the Prometheus metrics page.
+//! - `etcd`: the etcd v3 services.
+//! - `control`: the operator service for managing instances.
 //! - `tenant`: selects the instance of each connection.
 //! - `forward`: forwards writes to the leader.
-//! - `etcd`: the etcd v3 services.
 //! - `grpc`: the unary fast path, call metrics, health checks and etcd's gRPC conventions.
 //! - `transport`: listeners, outgoing connections, HTTP/2 and HTTP/1.1.
 //! - `origin`: what the server knows about the client of a connection.
