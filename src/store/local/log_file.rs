@@ -40,6 +40,7 @@ impl<'a> LogFile<'a> {
     pub(in crate::store) fn read(path: &'a Path) -> io::Result<Self> {
         let file = File::open(path)?;
         let length = file.metadata()?.len();
+
         let (zeros, mut chunk) = (vec![0; CHUNK_BYTES], vec![0; CHUNK_BYTES]);
         let mut end = length;
         while let Some(start) = end.checked_sub(CHUNK_BYTES as u64) {
@@ -49,6 +50,7 @@ impl<'a> LogFile<'a> {
             }
             end = start;
         }
+
         // The last batch may itself end in zeros.
         let end = length.min(end + CHUNK_BYTES as u64);
         let mut bytes = Vec::with_capacity(end as usize);
@@ -93,10 +95,12 @@ impl<'a> LogFile<'a> {
                 "discarding the end of a log file, which a crash left incomplete"
             );
         }
+
         let file = OpenOptions::new().write(true).open(self.path)?;
         if (at as u64) < self.length {
             file.set_len(at as u64)?;
         }
+
         // A killed process may have left a batch unsynced. It must be durable before the next one
         // is written, or that one would prove an fsync that never happened.
         file.sync_all()

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// The kernel is asked about a read of this age, and then at this interval at most.
+/// The kernel is asked about a read once it is this old, and then at most once in this interval.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 thread_local! {
@@ -33,12 +33,14 @@ struct Timed {
 }
 
 impl Timed {
-    /// Takes the contents of the status file. Without any, the thread counts as asleep.
+    /// Records whether the thread has made progress, given the contents of its status file. If
+    /// those are empty, the thread counts as asleep.
     fn check(&mut self, status: &str, now: Instant) {
         let field = |name: &str| status.lines().find_map(|line| line.strip_prefix(name));
         let is_runnable = field("State:\tR").is_some();
         let sleeps = field("voluntary_ctxt_switches:\t").and_then(|count| count.parse().ok());
         let sleeps = sleeps.unwrap_or(0);
+
         match self.sleeps.replace(sleeps) {
             Some(before) if before == sleeps && !is_runnable => {}
             None if !is_runnable => self.progressed_at = now - CHECK_INTERVAL,
@@ -69,6 +71,7 @@ impl Reads {
             if now - oldest.checked_at < CHECK_INTERVAL {
                 return now - oldest.progressed_at;
             }
+
             let path = oldest.status.clone();
             // The caller may have a low priority, so it must not make other threads wait.
             let status = MutexGuard::unlocked(&mut reads, || fs::read_to_string(&path));

@@ -13,8 +13,8 @@ use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Instant;
 
-/// Measurements that no write is waiting for take at most 1/N of the time, but one may begin this
-/// long after the last one has ended.
+/// After a measurement, the next one waits N times as long as it took, up to
+/// [`timers::MEASUREMENT_PAUSE_MAX`]. A measurement that a write needs does not wait.
 const MEASUREMENT_SHARE: u32 = 20;
 /// Unannounced deletions cause a measurement once there are this many, and once they are
 /// 1/[`TOMBSTONE_DIVISOR`] of the entries.
@@ -42,6 +42,7 @@ impl Ledger {
                 None => tombstones += 1,
             }
         }
+
         self.written_bytes.fetch_add(bytes, Relaxed);
         self.tombstones.fetch_add(tombstones, Relaxed);
     }
@@ -93,7 +94,8 @@ impl Reclaimer {
         }
     }
 
-    /// Returns once after each round of compactions that the Raft log should be checked.
+    /// Returns whether the size of the Raft log should be checked, which is true once for each
+    /// round of compactions.
     pub(super) fn take_log_check(&self) -> bool {
         self.checks_log.swap(false, Relaxed)
     }
@@ -123,15 +125,19 @@ impl Shared {
             tombstones,
             last,
         } = &engine.ledger;
+
         let begun = Instant::now();
         if !is_urgent && next_measurement.is_some_and(|at| begun < at) {
             return;
         }
-        let many = TOMBSTONES_MIN.max(engine.tree.entry_count() / TOMBSTONE_DIVISOR);
+
+        let tombstone_threshold = TOMBSTONES_MIN.max(engine.tree.entry_count() / TOMBSTONE_DIVISOR);
         let is_announced = reclaimer.is_announced.swap(false, Relaxed);
-        if !is_announced && last.lock().is_some() && tombstones.load(Relaxed) < many {
+        if !is_announced && last.lock().is_some() && tombstones.load(Relaxed) < tombstone_threshold
+        {
             return;
         }
+
         tombstones.store(0, Relaxed);
         let written_before = written_bytes.load(Relaxed);
         match engine.tree.measure() {
@@ -148,6 +154,7 @@ impl Shared {
                 *last.lock() = Some((vec![all], written_before));
             }
         }
+
         *next_measurement = Some(
             Instant::now()
                 + timers::MEASUREMENT_PAUSE_MAX
@@ -163,11 +170,13 @@ impl Shared {
         let Ok(engine) = self.engine() else {
             return false;
         };
+
         let last = engine.ledger.last.lock().clone();
         // A compaction would fail at a corrupt file.
         let Some((measurements, _)) = last.filter(|_| self.corruption().is_none()) else {
             return false;
         };
+
         let shrunk = engine.tree.shrink(&measurements, &|| engine.flush());
         shrunk.unwrap_or_else(|error| {
             if !engine.tree.is_shutting_down() {
@@ -204,11 +213,12 @@ fn run(shared: &Weak<Shared>, woken: &mpsc::Receiver<()>) {
         let is_full = shared.is_nearly_full();
         shared.measure(false);
         shared.release_old_versions();
+
         let may_shrink =
             is_full || shrunk_at.is_none_or(|at| at.elapsed() >= timers::SHRINK_INTERVAL.get());
         if may_shrink && shared.reclaimer.is_shrink_due.swap(false, Relaxed) {
             let begun = Instant::now();
-            // The log goes first, because it is freed without any free space.
+            // The Raft log is shortened first, because that needs no free disk space.
             shared.reclaimer.checks_log.store(true, Relaxed);
             shrunk_at = shared.shrink().then_some(begun);
         }

@@ -46,6 +46,7 @@ impl Staged {
             last_key = key;
         }
         let last_key = last_key.clone();
+
         // These counters belong to the sender's directory.
         let is_counter = |key: &[u8]| key == TERM_KEY || key == COMMIT_KEY;
         let kept = items.into_iter().filter(|(key, _)| !is_counter(key));
@@ -61,10 +62,12 @@ impl Staged {
             let message = format!("not enough disk space for a Raft snapshot: {error}");
             StoreError::Unavailable(message.into())
         })?;
+
         // Smaller memtables would create more tables, and each new table is compared with all
         // others.
-        let room = self.tree.rotate_if_full(memtable_bytes());
-        room.map_err(|error| self.store_error(&error))?;
+        let rotated = self.tree.rotate_if_full(memtable_bytes());
+        rotated.map_err(|error| self.store_error(&error))?;
+
         self.tree.write(changes);
         Ok(())
     }

@@ -40,8 +40,8 @@ pub struct LocalView {
 enum Source {
     /// A snapshot, with the generation of the engine that it belongs to.
     Own(Arc<Snapshot>, u64),
-    /// Only [`View`](crate::store::View) can read this, because its reads are asynchronous. The
-    /// duration is how long a read of the own disk may take instead.
+    /// A view of another member. Only [`View`](crate::store::View) can read this, because its reads
+    /// are asynchronous. The duration limits an attempt to read this member's own disk instead.
     Remote(Arc<dyn RemoteView>, Duration),
 }
 
@@ -49,11 +49,11 @@ impl LocalView {
     pub(in crate::store) fn of_remote(
         shared: &Arc<Shared>,
         view: Arc<dyn RemoteView>,
-        patience: Duration,
+        wait_max: Duration,
     ) -> Self {
         Self {
             shared: shared.clone(),
-            source: Source::Remote(view, patience),
+            source: Source::Remote(view, wait_max),
             waiting: Waiting::Blocks,
         }
     }
@@ -156,6 +156,7 @@ impl LocalView {
                 return Ok(page);
             }
         }
+
         self.page((start, Bound::Unbounded), limit, Direction::Forward)
     }
 

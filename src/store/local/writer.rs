@@ -48,6 +48,7 @@ fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
             let results = commit(&engine, group.batches);
             results.map_err(|error| engine.store_error("writing", &error).to_string().into())
         });
+
         match committed {
             Ok((results, keys)) => {
                 shared.notify(&keys);
@@ -60,6 +61,7 @@ fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
             // read the stored message.
             Err(message) => return shared.shut_down(message),
         }
+
         if let Some(reply) = group.close {
             shared.shut_down(closed());
             let _ = reply.send(());
@@ -93,6 +95,7 @@ impl CommitGroup {
                     break;
                 }
             }
+
             let is_full = group.batches.len() >= GROUP_BATCHES_MAX || bytes >= GROUP_BYTES;
             next = if is_full {
                 None
@@ -111,11 +114,13 @@ pub(super) fn commit(
     batches: Vec<Batch>,
 ) -> fjall::Result<(Vec<ApplyResult>, Vec<Bytes>)> {
     engine.rotate_if_full()?;
+
     let mut state = Overlay::new(engine, LIMITS.batch_bytes);
     let mut results = Vec::with_capacity(batches.len());
     for batch in batches {
         results.push(state.add(batch)?);
     }
+
     let keys = tracked(state.changes.keys());
     if !state.changes.is_empty() {
         engine.commit(state.changes)?;

@@ -54,9 +54,10 @@ fn parse(end: &[u8], start: u64) -> Option<Vec<Section>> {
     if checksum(contents).ok()? != expected {
         return None;
     }
+
     let mut rest = contents.strip_prefix(b"TOC!")?;
     let count = rest.try_get_u32_le().ok()?;
-    let section = |_| {
+    let next_section = |_| {
         let (offset, length) = (rest.try_get_u64_le().ok()?, rest.try_get_u64_le().ok()?);
         let name_bytes = rest.try_get_u16_le().ok()?;
         let name;
@@ -66,5 +67,5 @@ fn parse(end: &[u8], start: u64) -> Option<Vec<Section>> {
             range: offset..offset.checked_add(length)?,
         })
     };
-    (0..count).map(section).collect()
+    (0..count).map(next_section).collect()
 }

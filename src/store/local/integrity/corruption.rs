@@ -80,6 +80,7 @@ impl Corruption {
                 false => Ok(()),
             }
         };
+
         for file in self.files() {
             if self.has_faults() || self.verify(&file, &mut limit).is_err() {
                 break;
@@ -113,10 +114,13 @@ impl Corruption {
         for tree in self.trees.each() {
             let (path, version) = (&tree.tree_config().path, tree.current_version());
             let tables = version.iter_tables();
-            files
-                .extend(tables.map(|it| DataFile::table(path, it.id(), it.checksum().into_u128())));
+            files.extend(
+                tables.map(|table| DataFile::table(path, table.id(), table.checksum().into_u128())),
+            );
             let blobs = version.blob_files.iter();
-            files.extend(blobs.map(|it| DataFile::blobs(path, it.id(), it.checksum().into_u128())));
+            files.extend(
+                blobs.map(|blob| DataFile::blobs(path, blob.id(), blob.checksum().into_u128())),
+            );
         }
         files
     }
@@ -131,6 +135,7 @@ impl Corruption {
         let Some(fault) = file.verify(report)?.filter(|_| self.files().contains(file)) else {
             return Ok(());
         };
+
         let mut faults = self.faults.lock();
         let is_usable = fault.is_contained || self.accepts_all;
         let error = errors::corrupted(&self.directory, &fault);
@@ -139,6 +144,7 @@ impl Corruption {
             faults.push(fault);
             self.save(&faults);
         }
+
         if !is_usable {
             self.refusal.get_or_init(|| error);
         }
@@ -168,6 +174,7 @@ impl Corruption {
         if !self.has_faults() {
             return;
         }
+
         let files = self.files();
         let mut faults = self.faults.lock();
         let before = faults.len();
@@ -175,6 +182,7 @@ impl Corruption {
         if faults.len() < before {
             self.save(&faults);
         }
+
         if faults.is_empty() {
             self.trees.suspicion.clear();
             tracing::info!("the corrupt files are no longer in use");

@@ -114,6 +114,7 @@ impl DataFile {
             is_contained,
             ..Fault::new(&self.path, problem)
         };
+
         let verified = File::open(&self.path).and_then(|file| {
             let reader = BufReader::with_capacity(CHUNK_BYTES, Reported(&file, report));
             if checksum(reader)? == self.checksum {
@@ -124,6 +125,7 @@ impl DataFile {
                 false => fault("is not the file that the table list describes", false),
             }))
         });
+
         match verified {
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 Ok(Some(fault("is missing", true)))
@@ -140,11 +142,13 @@ impl DataFile {
         let Some(sections) = archive::sections(file)? else {
             return Ok(true);
         };
+
         for section in sections {
             let has_blocks = match self.is_table {
                 true => !PLAIN_SECTIONS.contains(&section.name.as_slice()),
                 false => section.name == b"data",
             };
+
             file.seek(SeekFrom::Start(section.range.start))?;
             let mut rest = BufReader::new(file).take(section.range.end - section.range.start);
             while has_blocks && rest.limit() > 0 {

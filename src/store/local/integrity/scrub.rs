@@ -30,12 +30,14 @@ impl Scrub {
         checked: Checked,
     ) -> io::Result<Self> {
         corruption.announce();
+
         let is_stopped = Arc::<AtomicBool>::default();
         let scrubber = Scrubber {
             corruption,
             is_stopped: is_stopped.clone(),
             has_searched: false,
         };
+
         let thread = thread::Builder::new().name("kvtool-scrub".into());
         Ok(Self {
             is_stopped,
@@ -69,6 +71,7 @@ impl Scrubber {
         while !self.is_stopped() {
             self.corruption.forget_deleted();
             self.has_searched &= self.corruption.is_unexplained();
+
             if self.must_search() {
                 self.search();
             } else if let Some(file) = files.pop() {
@@ -98,6 +101,7 @@ impl Scrubber {
                 return;
             }
         }
+
         self.has_searched = true;
         tracing::error!(
             "a read of the data has failed, but all files match their checksums: check the disk \

@@ -53,6 +53,7 @@ impl Checked {
                 return Ok(Err(Fault::new(path, "has unknown contents")));
             }
         }
+
         let (mut lists, mut files) = (Vec::new(), Vec::new());
         for tree in layout.settings.iter().chain(&layout.trees) {
             let list = match TableList::read(tree)? {
@@ -67,6 +68,7 @@ impl Checked {
             }
             lists.push(list);
         }
+
         let mut checked = Self {
             directory: directory.to_owned(),
             accepts_all: data.join(ACCEPT).try_exists()?,
@@ -75,11 +77,13 @@ impl Checked {
             faults: Vec::new(),
             unread: Vec::new(),
         };
+
         let known = known_files(&checked.data);
         // The engine panics if it cannot read its settings.
-        let is_setting = |path: &Path| layout.settings.iter().any(|it| path.starts_with(it));
+        let is_setting = |path: &Path| layout.settings.iter().any(|tree| path.starts_with(tree));
         // Tables come first, because they refer to the blob files.
         files.sort_by_key(|(file, bytes)| (!file.is_table, *bytes));
+
         let mut total = 0;
         for (file, bytes) in files {
             total += bytes;
@@ -98,13 +102,15 @@ impl Checked {
     /// Returns the paths of the main tree's tables.
     pub(in crate::store::local) fn tables(&self) -> impl Iterator<Item = &Path> {
         let files = self.lists.last().into_iter().flat_map(|list| &list.files);
-        files.filter(|it| it.is_table).map(|it| it.path.as_path())
+        files
+            .filter(|file| file.is_table)
+            .map(|file| file.path.as_path())
     }
 
     /// Makes the engine open the lists that were verified.
     pub(in crate::store::local) fn make_current(&self) -> Result<(), StoreError> {
-        let made = self.lists.iter().try_for_each(TableList::make_current);
-        made.map_err(|error| errors::io(&self.directory, "recovering its table list", &error))
+        let result = self.lists.iter().try_for_each(TableList::make_current);
+        result.map_err(|error| errors::io(&self.directory, "recovering its table list", &error))
     }
 
     /// Converts an error from opening the engine. If it shows corruption, the result names the file.
@@ -113,6 +119,7 @@ impl Checked {
         if !matches!(converted, StoreError::Unreadable(_)) {
             return converted;
         }
+
         let verify = |file: &DataFile| file.verify(&mut |_| Ok(())).ok().flatten();
         let known = self.faults.first().cloned();
         match known.or_else(|| self.unread.iter().find_map(verify)) {

@@ -21,7 +21,8 @@ pub(super) fn check_length(
     value: &[u8],
 ) -> fjall::Result<()> {
     let separation = tree.tree_config().kv_separation_opts.as_ref();
-    let may_be_blob = separation.is_some_and(|it| value.len() >= it.separation_threshold as usize);
+    let may_be_blob =
+        separation.is_some_and(|options| value.len() >= options.separation_threshold as usize);
     if may_be_blob && tree.size_of(key, seqno)? != u32::try_from(value.len()).ok() {
         let cause = "a large value has the wrong length";
         return Err(io::Error::new(ErrorKind::InvalidData, cause).into());

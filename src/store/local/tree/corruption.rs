@@ -45,15 +45,15 @@ impl Suspicion {
 
 /// Returns whether the tree in `data` is marked, which disables blob file rewriting.
 pub(super) fn is_marked(data: &Path) -> io::Result<bool> {
-    let is_noted = data.join(MARKER).try_exists()?;
-    if is_noted {
+    let has_marker = data.join(MARKER).try_exists()?;
+    if has_marker {
         tracing::warn!(
             "a compaction found corrupt data in {}: deleted large values may use disk space \
              until the data directory is rebuilt",
             data.display()
         );
     }
-    Ok(is_noted)
+    Ok(has_marker)
 }
 
 /// Returns whether a compaction error may indicate corrupt or truncated files. If so, and a blob
@@ -64,6 +64,7 @@ pub(super) fn mark_if_corrupt(tree: &AnyTree, error: &LsmError) -> bool {
     {
         return false;
     }
+
     let config = tree.tree_config();
     let separation = config.kv_separation_opts.as_ref();
     if separation.is_some_and(|separation| separation.age_cutoff > 0.0) {

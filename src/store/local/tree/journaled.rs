@@ -118,10 +118,11 @@ impl Tree {
 
     fn open_with(data: &Path, blocks: BlockCache, threads: usize) -> fjall::Result<Self> {
         if Self::is_in(data) {
-            for mark in REQUIRED_FILES {
-                require(&data.join(mark))?;
+            for file in REQUIRED_FILES {
+                require(&data.join(file))?;
             }
         }
+
         let shutdown = ShutdownSignal::default();
         let filter = shutdown.clone();
         let database = Database::builder(data)
@@ -135,11 +136,13 @@ impl Tree {
             .worker_threads_unchecked(threads)
             .with_compaction_filter_factories(Arc::new(move |_: &str| filter.factory()))
             .open()?;
+
         let keyspace = database.keyspace(KEYSPACE, || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(u64::MAX)
                 .compaction_strategy(Arc::new(compaction_strategy(TABLE_BYTES)))
         })?;
+
         let trees = Trees {
             rest: keyspace.tree.clone(),
             appended: None,
@@ -187,6 +190,7 @@ impl Tree {
         let durability = is_durable.then_some(PersistMode::SyncData);
         let mut batch = OwnedWriteBatch::with_capacity(self.database.clone(), changes.len())
             .durability(durability);
+
         // Write one item per key, because all items of a batch share a sequence number and so have
         // no order.
         for (key, value) in changes {
@@ -195,6 +199,7 @@ impl Tree {
                 None => batch.remove(&self.keyspace, key),
             }
         }
+
         batch.commit()?;
         self.publish(&mut earlier);
         Ok(())
@@ -281,9 +286,11 @@ impl Tree {
             }
             self.wait()?;
         }
+
         let tree = &self.keyspace.tree;
         self.keyspace.rotate_memtable()?;
         rotation.memtables += 1;
+
         let merge = rotation.merge.as_ref();
         if merge.is_none_or(JoinHandle::is_finished)
             && tree.disk_space() < AUTO_MAJOR_COMPACTION_BYTES_MAX

@@ -33,6 +33,7 @@ impl Layout {
                 trees: vec![data.join("keyspaces/1")],
             });
         }
+
         let has_two = has_two_trees(data)?;
         let appended = has_two.then(|| data.join(APPENDED));
         Ok(Self {

@@ -45,6 +45,7 @@ impl MajorCompactionSchedule {
         let is_due = memtables >= self.0
             && (tree.tombstone_count() * divisor > tree.approximate_len() as u64
                 || tree.stale_blob_bytes() * STALE_DIVISOR > total);
+
         if is_due {
             let pause_bytes = total.min(TABLE_REWRITE_DIVISOR * tables);
             self.0 = memtables + u64::from(L0_COMPACTION_TABLES) + pause_bytes / MEMTABLE_BYTES;
@@ -80,6 +81,7 @@ pub(super) fn rewritten_blob_bytes(tree: &AnyTree) -> u64 {
     let share = separation.map_or(0.0, |separation| separation.age_cutoff);
     let stale = tree.stale_blob_bytes();
     let live = tree.disk_space().saturating_sub(tables_bytes(tree) + stale);
+
     // A blob file is rewritten once a quarter of it is stale, so it has up to three live bytes per
     // stale byte.
     (share * live.min(3 * stale) as f32) as u64
@@ -116,6 +118,7 @@ fn free_after(path: &Path, needed: u64) -> io::Result<u64> {
     if disk.f_blocks == 0 {
         return Ok(u64::MAX);
     }
+
     let free = disk.f_bavail * disk.f_frsize;
     free.checked_sub(needed).ok_or_else(|| {
         let (needed, free) = (needed.div_ceil(1 << 20), free >> 20);

@@ -103,8 +103,9 @@ impl Measurement {
             sources.push(Source::of_memtable(entries));
         }
         sources.extend(runs.map(|run| Source::of_run(run)));
-        // The next entry of each source, and those sources by key. Of the sources with the same
-        // key, the first has the newest version.
+
+        // The sources are merged. `heads` holds the next entry of each, and `order` yields the
+        // source with the lowest key. Among equal keys, it yields the newest version first.
         let mut heads = Vec::with_capacity(sources.len());
         let mut order = BinaryHeap::new();
         for (number, source) in sources.iter_mut().enumerate() {
@@ -113,16 +114,19 @@ impl Measurement {
             order.extend(key.map(|key| Reverse((key, number))));
             heads.push(head);
         }
+
         let mut measurement = Self::default();
         let mut previous = None::<Slice>;
         while let Some(Reverse((key, number))) = order.pop() {
             if shutdown.has_begun() {
                 return Ok(None);
             }
+
             let source = &mut sources[number];
             let next = source.entries.next().transpose()?;
             let next_key = next.as_ref().map(|(_, entry)| entry.key.user_key.clone());
             order.extend(next_key.map(|key| Reverse((key, number))));
+
             if let Some((position, entry)) = std::mem::replace(&mut heads[number], next) {
                 let (all, live) = &mut source.sizes[position];
                 let bytes = entry_bytes(&key, &entry.value);
@@ -134,6 +138,7 @@ impl Measurement {
             }
             previous = Some(key);
         }
+
         let mut file_bytes = version.blob_files.on_disk_size();
         for source in &sources {
             match source.tables {

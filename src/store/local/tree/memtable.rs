@@ -105,6 +105,7 @@ impl Keys {
             },
             _ => &mut self.rest,
         };
+
         match keys.entry(key) {
             Entry::Vacant(entry) => {
                 entry.insert(Versions::new(version));
@@ -125,7 +126,8 @@ impl Keys {
 
     /// Returns the index of an appended key in `run`, or its insertion point.
     fn search_run(&self, key: &[u8]) -> Result<usize, usize> {
-        self.run.binary_search_by(|(at, _)| at.as_ref().cmp(key))
+        self.run
+            .binary_search_by(|(other, _)| other.as_ref().cmp(key))
     }
 
     /// Returns the entries in a range as three sorted iterators.
@@ -140,6 +142,7 @@ impl Keys {
             Bound::Excluded(end) => *key < end,
             Bound::Unbounded => true,
         };
+
         let run = &self.run[self.run.partition_point(is_before)..];
         let run = &run[..run.partition_point(|item| is_within(&item))];
         [
@@ -155,6 +158,7 @@ impl Keys {
         if side == Side::Rest {
             return Box::new(rest);
         }
+
         let run = self.run.iter().map(|(key, versions)| (key, versions));
         let mut items: Vec<_> = run.chain(&self.late).collect();
         if side == Side::Either {
@@ -194,6 +198,7 @@ impl Memtable {
         let memtable = self.clone();
         let mut start = start.map(Bytes::copy_from_slice);
         let mut end = end.map(Bytes::copy_from_slice);
+
         let take = move || {
             let range = (
                 start.as_ref().map(AsRef::as_ref),
@@ -239,6 +244,7 @@ impl Memtable {
                 }
             }
         }
+
         taken.sort_by(|(one, _), (other, _)| match direction {
             Direction::Forward => one.cmp(other),
             Direction::Backward => other.cmp(one),
@@ -260,11 +266,13 @@ impl Memtable {
             let Version { seqno, value } = &versions.newest;
             Ok(entry(key.clone(), value.clone(), *seqno))
         });
+
         let path = &tree.tree_config().path;
         let entries_max = match spare_bytes(path, tables_bytes(tree)) {
             Ok(_) => usize::MAX,
             Err(_) => SMALL_TABLE_ENTRIES,
         };
+
         let mut items = items.peekable();
         let (mut tables, mut blob_files) = (Vec::new(), Vec::new());
         while items.peek().is_some()
@@ -273,6 +281,7 @@ impl Memtable {
             tables.extend(written.0);
             blob_files.extend(written.1.into_iter().flatten());
         }
+
         if !blob_files.is_empty() {
             blobs::sync(path)?;
         }

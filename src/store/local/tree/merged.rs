@@ -62,6 +62,7 @@ impl Contents {
             let items = memtable.range(range, direction, self.seqno);
             sources.push(Source::new(items.map(Ok)));
         }
+
         let pinned = self.pinned.upgrade();
         let tables = self
             .trees
@@ -101,22 +102,23 @@ impl Merged {
     /// Returns the source with the next item, and skips the items that it shadows in other sources.
     fn next_source(&mut self) -> Option<&mut Source> {
         let mut next: Option<(usize, Bytes)> = None;
-        for (at, source) in self.sources.iter_mut().enumerate() {
+        for (index, source) in self.sources.iter_mut().enumerate() {
             let key = match &source.first {
                 None => continue,
                 // Return errors before any further items.
                 Some(Err(_)) => {
-                    next = Some((at, Bytes::new()));
+                    next = Some((index, Bytes::new()));
                     break;
                 }
                 Some(Ok((key, _))) => key.clone(),
             };
+
             let order = next.as_ref().map(|(_, next)| match self.direction {
                 Direction::Forward => key.cmp(next),
                 Direction::Backward => next.cmp(&key),
             });
             match order {
-                None | Some(Ordering::Less) => next = Some((at, key)),
+                None | Some(Ordering::Less) => next = Some((index, key)),
                 Some(Ordering::Equal) => drop(source.next()),
                 Some(Ordering::Greater) => {}
             }

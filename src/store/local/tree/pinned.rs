@@ -38,7 +38,7 @@ impl PinnedTables {
                 let newest = runs
                     .filter_map(|run| run.get_for_key(key)?.get(key, seqno, hash).transpose())
                     .next();
-                Ok(newest.transpose()?.filter(|it| !it.is_tombstone()))
+                Ok(newest.transpose()?.filter(|entry| !entry.is_tombstone()))
             }),
             range: Box::new(move |(start, end), seqno| {
                 let range = (start.map(<[u8]>::to_vec), end.map(<[u8]>::to_vec));

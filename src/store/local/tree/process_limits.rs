@@ -67,6 +67,6 @@ impl Descriptors {
     /// Returns the descriptors for the hard limit of this process, to which a server raises its own.
     pub(super) fn of_process() -> Self {
         let files = getrlimit(Resource::Nofile).maximum;
-        Self::within(files.map_or(usize::MAX, |it| it as usize))
+        Self::within(files.map_or(usize::MAX, |limit| limit as usize))
     }
 }

@@ -58,15 +58,17 @@ impl Tree {
                 .min(tree.disk_space().saturating_sub(stored));
             is_excessive(dead, measurement.live_bytes())
         }));
+
         // The tombstones may still be in a memtable. An old journal is deleted by the next flush.
         if !due.is_empty() || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
             flush()?;
         }
+
         // The tree that needs the least space goes first, and frees space for the other.
         due.sort_by_key(|(_, measurement)| measurement.table_bytes);
         let shrunk = due
             .iter()
-            .map(|(tree, it)| self.shrink_tree(tree, it, flush));
+            .map(|(tree, measurement)| self.shrink_tree(tree, measurement, flush));
         // A failure must not keep the other tree from shrinking.
         let results = Vec::from_iter(shrunk);
         results
@@ -82,6 +84,7 @@ impl Tree {
     ) -> fjall::Result<()> {
         let path = &tree.tree_config().path;
         self.drop_dead_blob_files(tree)?;
+
         let live_tables =
             tables_bytes(tree).min(measurement.table_bytes + measurement.memtable_bytes);
         let stalls_writes = matches!(self, Self::Journaled(_))
@@ -93,21 +96,24 @@ impl Tree {
                 // overlap.
                 flush()?;
                 if !self.push_down(tree)? {
-                    // No step is small enough, so a major compaction must do with the least
+                    // No step fits on the disk, so a major compaction runs with the smallest
                     // reserve.
                     let needed = tables_bytes(tree).min(live_tables) + rewritten_blob_bytes(tree);
                     self.major_compact_tree(tree, spare_bytes_at_least(path, needed)?)?;
                 }
             }
         }
-        let mut before = u64::MAX;
+
+        let mut stale_before = u64::MAX;
         for _ in 0..BLOB_ROUNDS_MAX {
             self.drop_dead_blob_files(tree)?;
             let stale = tree.stale_blob_bytes();
-            if stale >= before || !is_excessive(stale, tree.disk_space().saturating_sub(stale)) {
+            if stale >= stale_before
+                || !is_excessive(stale, tree.disk_space().saturating_sub(stale))
+            {
                 break;
             }
-            before = stale;
+            stale_before = stale;
             let spare = spare_bytes(path, major_compaction_bytes(tree))?;
             self.major_compact_tree(tree, spare)?;
         }
@@ -131,22 +137,25 @@ impl Tree {
         let last = usize::from(tree.tree_config().level_count) - 1;
         let is_done = |from| (from..last).all(|level| table_count(tree, level) == 0);
         // Level 0 is emptied only once, because writes may keep filling it.
-        let newest = tree.get_next_table_id();
+        let first_new_id = tree.get_next_table_id();
         let has_old_l0 = || {
             let version = tree.current_version();
-            version.l0().list_ids().iter().any(|id| *id < newest)
+            version.l0().list_ids().iter().any(|id| *id < first_new_id)
         };
+
         let mut pauses = 0;
         while has_old_l0() || !is_done(1) {
-            let room = spare_bytes_at_least(path, 0)?;
-            let mut target = (room / STEP_DIVISOR).min(target_table_bytes(tree));
+            let spare = spare_bytes_at_least(path, 0)?;
+            let mut target = (spare / STEP_DIVISOR).min(target_table_bytes(tree));
             if table_count(tree, last - 1) == 0 {
                 target = target.min(TABLE_BYTES) / UPPER_TABLE_DIVISOR;
             }
+
             let before = tree.current_version().id();
             // With this threshold, every level but the last counts as overfull.
             let strategy = Leveled::default().with_l0_threshold(0);
             self.compact(tree, strategy.with_table_target_size(target))?;
+
             if tree.current_version().id() != before {
                 pauses = 0;
             } else if pauses < BUSY_PAUSES_MAX && !self.shutdown().has_begun() {

@@ -79,9 +79,9 @@ pub(super) enum Side {
 
 impl Side {
     pub(super) fn of_key(key: &[u8]) -> Self {
-        let at =
+        let contains_key =
             |(start, end): ([u8; _], [u8; _])| (start.as_slice()..end.as_slice()).contains(&key);
-        match appended(key).is_some_and(at) {
+        match appended(key).is_some_and(contains_key) {
             true => Self::Appended,
             false => Self::Rest,
         }
@@ -194,6 +194,7 @@ impl Trees {
         let has_blobs =
             matches!(range.0, Bound::Included(key) | Bound::Excluded(key) if is_blob(key));
         let pinned = pinned.filter(|_| read == Read::KeyOnly || !has_blobs);
+
         let items = |tree: &AnyTree, tables: Option<&PinnedTables>| {
             let tree = tree.clone();
             if let Some(tables) = tables {
@@ -207,6 +208,7 @@ impl Trees {
                 });
                 return directed(items, direction);
             }
+
             let items = tree.range::<&[u8], _>(range, seqno, None).map(move |item| {
                 if read == Read::KeyOnly {
                     return Ok((item.key()?.into(), Some(Bytes::new())));
@@ -217,8 +219,9 @@ impl Trees {
             });
             directed(items, direction)
         };
-        let rest = || items(&self.rest, pinned.map(|it| &it.0));
-        let appended = |tree| items(tree, pinned.and_then(|it| it.1.as_ref()));
+
+        let rest = || items(&self.rest, pinned.map(|pinned| &pinned.0));
+        let appended = |tree| items(tree, pinned.and_then(|pinned| pinned.1.as_ref()));
         match (&self.appended, Side::of(range)) {
             (None, _) | (_, Side::Rest) => vec![rest()],
             (Some(tree), Side::Appended) => vec![appended(tree)],

@@ -11,7 +11,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// Reads are given up for another member once one of them has made no progress for this long.
+/// Reads move to another member once one of them has made no progress for this long.
 const HUNG_AFTER: Duration = Duration::from_secs(1);
 /// How often a waiting caller checks that.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -47,6 +47,7 @@ impl LocalView {
         if let Some(value) = self.read(|_, snapshot| Ok(snapshot.get_unflushed(key)))? {
             return Ok(value);
         }
+
         let key = key.to_vec();
         self.on_thread(move |view| view.get(&key)).await
     }
@@ -61,12 +62,14 @@ impl LocalView {
         if self.waiting == Waiting::Blocks {
             return self.get_many(keys);
         }
+
         let mut values: Vec<_> = self.read(|_, snapshot| {
             Ok(keys
                 .iter()
                 .map_while(|key| snapshot.get_unflushed(key))
                 .collect())
         })?;
+
         let rest = keys[values.len()..].to_vec();
         if !rest.is_empty() {
             values.extend(self.on_thread(move |view| view.get_many(&rest)).await?);
@@ -87,23 +90,26 @@ impl LocalView {
         {
             return self.scan(start, end, limit, direction);
         }
+
         let [start, end] = [start, end].map(<[u8]>::to_vec);
         self.on_thread(move |view| view.scan(&start, &end, limit, direction))
             .await
     }
 
-    /// For a view of another member, returns the values in the own copy if that gives them in time.
+    /// If this is a view of another member, tries to read the keys from this member's own store.
+    /// Returns `None` if that fails or takes too long.
     pub(in crate::store) async fn read_own(&self, keys: &[Bytes]) -> Option<Vec<Option<Bytes>>> {
         match self.source {
-            Source::Remote(_, patience) if !patience.is_zero() && self.shared.reads_well() => {
+            Source::Remote(_, wait_max) if !wait_max.is_zero() && self.shared.reads_well() => {
                 let own = Self::of(&self.shared).ok()?.waiting(Waiting::Suspends);
-                timeout(patience, own.read_many(keys)).await.ok()?.ok()
+                timeout(wait_max, own.read_many(keys)).await.ok()?.ok()
             }
             _ => None,
         }
     }
 
-    /// The box keeps the futures of all other reads small.
+    /// Runs `read` on a thread that may block. The future is boxed, which keeps the futures of all
+    /// other reads small.
     fn on_thread<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Self) -> Result<T, StoreError> + Send + 'static,
