@@ -43,12 +43,13 @@ impl DataDir {
             let message = "the data directory is only partly initialized: move it aside";
             return Err(unreadable(message).into());
         }
-        if let Some((log, votes)) = wal.group(GROUP)?
-            && (log.last_index() > log.cut().0 || votes != HardState::default())
+        if let Some((log, hard_state)) = wal.group(GROUP)?
+            && (log.last_index() > log.cut().0 || hard_state != HardState::default())
         {
             let message = "the data directory has a Raft log, but its state is missing";
             return Err(unreadable(message).into());
         }
+
         let mut point = Point::default();
         if !founders.is_empty() {
             (point.index, point.term) = (FIRST, FIRST);
@@ -68,14 +69,17 @@ impl DataDir {
         members: Members,
     ) -> Result<Self, Failure> {
         let (log, hard_state) = wal.reset(GROUP, id, &point)?;
+
         let record = wal::encode_point(&point).into();
         let changes = [
             (POINT_KEY.into(), Some(record)),
             (MEMBERS_KEY.into(), Some(members.encode())),
         ];
-        let made = engine.commit(changes.into());
-        made.map_err(|error| engine.store_error("bootstrapping the cluster", &error))
+        let committed = engine.commit(changes.into());
+        committed
+            .map_err(|error| engine.store_error("bootstrapping the cluster", &error))
             .map_err(Failure::of_state)?;
+
         Ok(Self {
             history: load_history(engine, members.cluster_id, &point)?,
             log,
@@ -89,12 +93,14 @@ impl DataDir {
     pub(super) fn load(engine: &Engine, wal: &Wal, point: &[u8]) -> Result<Self, Failure> {
         let corrupt = || unreadable("the applied index record is corrupt");
         let point = wal::decode_point(point).ok_or_else(corrupt)?;
+
         let record = engine.record(MEMBERS_KEY);
         let record = record
             .map_err(|error| engine.store_error("reading the membership", &error))
             .map_err(Failure::of_state)?;
         let members = Members::decode(record.unwrap_or_default())
             .map_err(|_| unreadable("the membership record is corrupt"))?;
+
         let (log, hard_state) = wal.group(GROUP)?.ok_or_else(log_lost)?;
         engine.check_log(log.last_index().max(point.index))?;
         let fit = point.fit(&log);
@@ -103,15 +109,18 @@ impl DataDir {
             Fit::LogBehind => wal.reset(GROUP, log.owner, &point)?,
             Fit::Gap => return Err(log_lost().into()),
         };
-        let reach = max_applied_index(engine).map_err(Failure::of_state)?;
-        let reach = reach.max(point.index);
-        if reach > log.last_index() {
+
+        let max_applied = max_applied_index(engine).map_err(Failure::of_state)?;
+        let max_applied = max_applied.max(point.index);
+        if max_applied > log.last_index() {
             return Err(log_lost().into());
         }
+
         // Applied entries were committed, unless an interrupted force-new-cluster applied them.
         if !log.is_half_forced(&point) {
-            hard_state.commit = hard_state.commit.max(reach);
+            hard_state.commit = hard_state.commit.max(max_applied);
         }
+
         Ok(Self {
             history: load_history(engine, members.cluster_id, &point)?,
             log,
@@ -132,17 +141,20 @@ pub(super) fn open_placeholder(
     let Some((point, members)) = position::load(path) else {
         return Err(cause);
     };
+
     let mut loaded = None;
     let local = Local::open_placeholder(path, blocks, || {
         marker::check(path)?;
         let (log, hard_state) = Wal::open(&path.join(LOG))?
             .group(GROUP)?
             .ok_or_else(log_lost)?;
+
         let has_source = point.members.voters.iter().any(|id| *id != log.owner);
         let fits = matches!(point.fit(&log), Ok(Fit::Whole)) && !log.is_forced_since(&point);
         if !has_source || !fits {
             return Err(cause.clone());
         }
+
         let records = [
             (POINT_KEY.into(), Some(wal::encode_point(&point).into())),
             (MEMBERS_KEY.into(), Some(members.encode())),
@@ -157,6 +169,7 @@ pub(super) fn open_placeholder(
         });
         Ok((last_index, records.into()))
     })?;
+
     tracing::error!("{cause}");
     tracing::warn!(
         "starting without the corrupt state, which stays in data.corrupt until it is repaired"
@@ -173,6 +186,7 @@ pub(super) fn load_history(
     if point.index == 0 {
         return Ok(None);
     }
+
     let fault = |error| Failure::of_state(engine.store_error("reading the generation", &error));
     let record = engine.record(HISTORY_KEY).map_err(fault)?;
     let malformed = || unreadable("the generation's record is corrupt or needs a newer kvtool");

@@ -114,7 +114,7 @@ pub(super) struct Driver {
     closing: Option<CloseReply>,
 }
 
-/// What the input that began an iteration leaves for the later steps of that iteration.
+/// The work that the first input of an iteration leaves for the later steps of that iteration.
 #[derive(Default)]
 struct Deferred {
     /// The first request, which is handled after the pending messages.
@@ -141,6 +141,7 @@ impl Driver {
             history,
         } = data_dir;
         let id = log.owner;
+
         let settings = Settings {
             id,
             opening: rand::random(),
@@ -153,9 +154,11 @@ impl Driver {
         if is_alone {
             node.campaign();
         }
+
         let publisher = Publisher::new(members);
         let (snapshots, reports) = Snapshots::new();
         let (handle, inbox) = DriverHandle::new(&publisher, &snapshots, reports);
+
         let driver = Self {
             id,
             writer: LogWriter::start(node.log().files(), publisher.status.writer.clone())?,
@@ -218,6 +221,7 @@ impl Driver {
             .enable_time()
             .build()
             .map_err(fault)?;
+
         let thread = std::thread::Builder::new().name("kvtool-raft".into());
         // The driver and the inbox hold the replies of waiting callers. After a failure they must
         // be dropped after the store has shut down, so that those callers find the reason. The
@@ -236,8 +240,8 @@ impl Driver {
         inbox: &mut Inbox,
     ) -> Result<Option<CloseReply>, Failure> {
         // The Raft and log libraries panic when they cannot uphold their guarantees.
-        let ran = catch_unwind(AssertUnwindSafe(|| runtime.block_on(self.run(inbox))));
-        ran.unwrap_or_else(|_| {
+        let result = catch_unwind(AssertUnwindSafe(|| runtime.block_on(self.run(inbox))));
+        result.unwrap_or_else(|_| {
             // raft-rs panics after some failed reads, and their error has the cause.
             self.node.log().check_reads()?;
             let message = "the Raft log or state could not be maintained: restart kvtool";
@@ -249,12 +253,14 @@ impl Driver {
     fn close(self, reply: Option<CloseReply>) {
         let shared = self.shared.clone();
         drop(self);
+
         // This is optional: it saves replaying the log at the next start.
         if let Ok(engine) = shared.engine()
             && let Err(error) = engine.sync()
         {
             tracing::warn!(%error, "failed to sync the state on shutdown; the Raft log is durable");
         }
+
         shared.shut_down(closed());
         if let Some(reply) = reply {
             let _ = reply.send(());
@@ -273,24 +279,29 @@ impl Driver {
     async fn run(&mut self, inbox: &mut Inbox) -> Result<Option<CloseReply>, Failure> {
         let mut ticks = tokio::time::interval(self.tick);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
         loop {
             *self.publisher.status.remote.busy_since.lock() = None;
             let Some(deferred) = self.wait_for_input(inbox, &mut ticks).await? else {
                 return Ok(None);
             };
             *self.publisher.status.remote.busy_since.lock() = Some(Instant::now());
+
             if self.stop_deadline.is_some_and(|at| at <= Instant::now()) {
                 return Err(Failure::Removed(self.id));
             }
+
             self.step_pending(&mut inbox.messages)?;
             // Timers do not fire while there is always input, but the heartbeats must go out.
             if self.last_tick.elapsed() >= 2 * self.tick {
                 ticks.reset();
                 self.handle_tick()?;
             }
+
             self.propose_held();
             let close = self.handle_requests(deferred.request, &mut inbox.requests)?;
             while self.process_ready()? {}
+
             if let Some(reply) = deferred.snapshot_reply {
                 if self.snapshots.arrived.is_none() {
                     self.save_position();
@@ -300,6 +311,7 @@ impl Driver {
                 // The snapshot is still here if the node ignored it as stale.
                 let _ = reply.send(self.snapshots.arrived.take());
             }
+
             if self.stop_deadline.is_some() {
                 // Peers no longer respond to a removed member, so its callers must retry on another
                 // one.
@@ -325,6 +337,7 @@ impl Driver {
         let mut deferred = Deferred::default();
         let disk_check = self.node.next_disk_check();
         let disk_check = OptionFuture::from(disk_check.map(tokio::time::sleep));
+
         tokio::select! {
             () = self.publisher.status.writer.finished() => {}
             Some(()) = disk_check => {}

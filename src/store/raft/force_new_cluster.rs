@@ -45,7 +45,8 @@ pub(crate) struct Force {
     /// Whether a member without other members starts a generation too.
     pub(crate) even_if_alone: bool,
     pub(crate) raise_revision: Option<RaiseRevision>,
-    /// The least term of the member. The others may have held elections without it.
+    /// The lowest term that the member may have afterwards. The others may have held elections
+    /// without it.
     pub(crate) term: u64,
     pub(crate) abandoned: Vec<Abandoned>,
 }
@@ -84,6 +85,7 @@ pub(crate) fn force_with(path: &Path, options: Force) -> Result<Option<ForcedClu
     if !options.dry_run {
         return force(path, options);
     }
+
     // Opening a store writes files, which its server could not read if they belonged to root.
     let copy = scratch::Scratch::new(path)?;
     scratch::fill(path, &copy.path())?;
@@ -98,7 +100,7 @@ pub(crate) fn force_with(path: &Path, options: Force) -> Result<Option<ForcedClu
     })
 }
 
-/// Works in `path` even for a dry run.
+/// Does the work of [`force_with`]. It opens `path` itself, and not a copy, even for a dry run.
 pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>, StoreError> {
     let (stopped, dry_run) = (Stopped::open(path)?, options.dry_run);
     let DataDir {
@@ -109,6 +111,7 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         history,
     } = &stopped.data_dir;
     let (id, last_index, entries) = (log.owner, log.last_index(), stopped.unapplied()?);
+
     // After a crash, the state may predate member additions that are in the log.
     let mut known = members.clone();
     for member in changed_members(&entries)? {
@@ -122,6 +125,7 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
             "the member has not received the cluster's state yet",
         ));
     };
+
     let clear_markers = || {
         marker::clear(path).map_err(|error| {
             let directory = path.display();
@@ -135,16 +139,19 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         }
         return Ok(None);
     }
+
     let own = Member {
         is_learner: false,
         ..own.clone()
     };
     let uncertain = last_index - hard_state.commit.clamp(point.index, last_index);
+
     let committed = Vec::from_iter(entries.into_iter().map(to_committed));
     history.extend(&committed);
     let now_ms = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as i64;
     history.generation = (history.generation).forced(rand::random(), now_ms, last_index);
     history.generation.abandoned = options.abandoned;
+
     let mut outcome = stopped.evaluate(committed)?;
     if let Some(raise) = options.raise_revision {
         for prefix in directory::prefixes(&|key| stopped.get(&outcome, key))? {
@@ -153,12 +160,14 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
             }
         }
     }
+
     outcome.point.members = ConfState {
         voters: vec![id],
         ..ConfState::default()
     };
     let mut alone = known.clone();
     alone.change(&outcome.point.members, own.clone());
+
     let records = [
         (POINT_KEY, wal::encode_point(&outcome.point).into()),
         (MEMBERS_KEY, alone.encode()),
@@ -166,6 +175,7 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     ];
     let records = records.map(|(key, record)| (Bytes::from_static(key), Some(record)));
     outcome.changes.extend(records);
+
     if !dry_run {
         stopped.wal.force(GROUP, last_index)?;
         stopped.wal.raise_term(GROUP, hard_state, options.term)?;
@@ -175,6 +185,7 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         position::save(path, &outcome.point, &alone);
         clear_markers()?;
     }
+
     let Members { mut members, .. } = known;
     members.remove(&id);
     Ok(Some(ForcedCluster {
@@ -195,7 +206,8 @@ fn changed_members(entries: &[Entry]) -> Result<Vec<Member>, StoreError> {
     for entry in entries.iter().filter(is_change) {
         let change = ConfChangeV2::parse_from_bytes(&entry.data).map_err(|_| corrupt())?;
         // A removal records only the member ID.
-        let is_removal = |it: &ConfChangeSingle| it.get_change_type() == ConfChangeType::RemoveNode;
+        let is_removal =
+            |step: &ConfChangeSingle| step.get_change_type() == ConfChangeType::RemoveNode;
         if !change.changes.iter().any(is_removal) {
             changed.push(Member::decode(change.context).map_err(|_| corrupt())?);
         }

@@ -75,6 +75,7 @@ impl EntryId {
             let (term, id) = (log.term(index).ok()?, UNKNOWN);
             return Some(Self { index, term, id });
         }
+
         let entries = log.slice(index, index + 1, None, GetEntriesContext::empty(false));
         entries.ok()?.first().map(Self::of)
     }
@@ -85,6 +86,7 @@ impl EntryId {
         if term == UNKNOWN {
             return Ok(());
         }
+
         match Self::at(log, index) {
             // A leader may replace an uncommitted entry with one of another term.
             Some(own) if own.term != term && index <= log.committed => Err(Fork::Term {
@@ -140,6 +142,7 @@ impl Detector {
                 false => self.conflicts.push_back(index),
             }
         }
+
         let excess = self.conflicts.len().saturating_sub(CONFLICTS_MAX);
         self.conflicts.drain(..excess);
     }
@@ -154,6 +157,7 @@ impl Detector {
             if kind == MessageType::MsgHeartbeat {
                 message.index = self.held;
             }
+
             let entry = match kind {
                 // A later leader may have replaced the entry since the message was queued.
                 MessageType::MsgAppend => {
@@ -182,6 +186,7 @@ impl Detector {
             term: message.log_term,
             id: message.reject_hint,
         };
+
         match message.get_msg_type() {
             MessageType::MsgAppend => {
                 described.compare(log)?;
@@ -221,7 +226,9 @@ impl Detector {
                 return Err(Fork::Guard { index });
             }
         }
-        // Under load, every report is about an entry that this member has yet to apply.
+
+        // Under load, every report is about an entry that this member has yet to apply. One report
+        // is therefore kept until its entry has been applied, so that it can be checked.
         if self.awaited <= applied {
             self.awaited = held;
         }

@@ -54,6 +54,7 @@ impl Contents {
         if is_new_directory(path)? {
             return Ok(Self::Nothing);
         }
+
         let local = Local::open_replica(path, BlockCache::default())?;
         let engine = local.shared().engine().map_err(StoreError::Fatal)?;
         let fault = |error| engine.store_error("checking for existing Raft state", &error);
@@ -109,6 +110,7 @@ impl Raft {
         (local, data_dir): (Local, DataDir),
     ) -> Result<Self, Failure> {
         check_may_start(path, &data_dir)?;
+
         let id = data_dir.log.owner;
         let committed = data_dir.hard_state.commit;
         let empty_log_start = empty_log_start(&data_dir.log);
@@ -122,12 +124,14 @@ impl Raft {
             shared,
             data_dir,
         )?;
+
         // Catch up before exposing the membership, or a state in which some parts are ahead of
         // others.
         driver.recover(committed)?;
         *handle.status.usage.lock() = local.usage().unwrap_or_default();
         local.start_reclaimer(path)?;
         driver.spawn(inbox)?;
+
         Ok(Self {
             id,
             path: path.into(),
@@ -163,11 +167,13 @@ fn load(path: &Path, options: &Options) -> Result<(Local, DataDir), Failure> {
         }
         Ok(())
     })?;
+
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
     let wal = match wal {
         Some(wal) => wal,
         None => create_log(path)?,
     };
+
     let fault = |error| Failure::of_state(engine.store_error("reading the applied index", &error));
     let data_dir = match engine.record(POINT_KEY).map_err(fault)? {
         Some(point) => DataDir::load(&engine, &wal, &point)?,

@@ -120,6 +120,7 @@ impl Driver {
             } else if stall == Stall::Queue {
                 break;
             }
+
             if let Some(committed) = self.unapplied.pop() {
                 self.apply(&engine, committed)?;
             }
@@ -134,28 +135,35 @@ impl Driver {
                 self.waiters.respond(token, Err(ApplyError::Unknown));
             }
         }
+
         let fault = |error| Failure::of_state(engine.store_error("applying", &error));
         let is_data = |entry: &&Committed| matches!(entry.payload, Payload::Data(_));
         let mut batches = committed.iter().filter(is_data).peekable();
         let has_batches = batches.peek().is_some();
         let has_remote_batches = batches.any(|entry| entry.token.is_none());
+
         let history = self.history.as_mut();
-        let history = history.and_then(|it| it.extend(&committed).then(|| it.record()));
+        let history =
+            history.and_then(|history| history.extend(&committed).then(|| history.record()));
+
         let outcome = evaluate(engine, self.node.point(), committed);
-        let mut outcome = outcome.map_err(|stop| match stop {
+        let mut outcome = outcome.map_err(|failure| match failure {
             ApplyFailure::State(error) => fault(error),
             ApplyFailure::Entry(error) => StoreError::Unreadable(error.to_string().into()).into(),
         })?;
         self.node.record_guards(&outcome.guards);
+
         let members = outcome.changes.get(MEMBERS_KEY).cloned().flatten();
         let members = members.map(decode_members).transpose()?;
         let record = Bytes::from(encode_point(&outcome.point));
         let key = Bytes::from_static(POINT_KEY);
         outcome.changes.insert(key, Some(record));
         (outcome.changes).extend(history.map(|record| (HISTORY_KEY.into(), Some(record))));
+
         self.writer.acknowledge(outcome.point.index)?;
         let keys = tracked(outcome.changes.keys());
         let has_new_members = members.is_some();
+
         // Callers may continue as soon as every new view includes the changes.
         let notify = || {
             self.node.applied(outcome.point);
@@ -170,6 +178,7 @@ impl Driver {
             }
         };
         engine.apply(outcome.changes, notify).map_err(fault)?;
+
         if has_new_members {
             self.save_position();
         }

@@ -23,15 +23,17 @@ pub(super) const SPARE_MEMTABLES_MIN: usize = 16;
 /// The index of an entry, and its term unless that has to be read from the log.
 type Position = (u64, Option<u64>);
 
-/// The next step of [`Driver::shorten_log`].
+/// A pending step of [`Driver::shorten_log`].
 pub(super) struct Shortening {
+    /// How many memtables' entries this step keeps.
     memtables: usize,
+    /// Receives the result of the size check, which runs on the log's thread.
     is_oversized: oneshot::Receiver<bool>,
 }
 
 /// The log positions of the recent memtables.
 pub(super) struct Flushes {
-    /// The number of each sealed memtable and the index of its last entry.
+    /// The number of each sealed memtable and the position of its last entry.
     sealed: VecDeque<(u64, Position)>,
     /// The durable applied index after each recent memtable flush. At startup, log file boundaries
     /// stand in for the flushes of earlier runs.
@@ -44,7 +46,7 @@ impl Flushes {
     pub(super) fn at_startup(log: &GroupLog, applied: u64) -> Self {
         Self {
             sealed: VecDeque::new(),
-            durable: log.file_ends(applied).map(|it| (it, None)).collect(),
+            durable: log.file_ends(applied).map(|index| (index, None)).collect(),
         }
     }
 
@@ -72,8 +74,8 @@ impl Flushes {
         self.durable = [(point.index, Some(point.term))].into();
     }
 
-    /// Drops the oldest flushes while there are more than `kept` returns for the oldest one's index.
-    /// Returns the last one dropped, up to which the log can be compacted.
+    /// Drops the oldest flushes until no more are left than `kept` allows, which is called with the
+    /// index of the oldest one. Returns the last one dropped, up to which the log can be compacted.
     fn trim(&mut self, kept: impl Fn(u64) -> usize) -> Option<Position> {
         let mut cut = None;
         while let Some(&(index, _)) = self.durable.front() {
@@ -87,8 +89,11 @@ impl Flushes {
 }
 
 impl Driver {
-    /// Frees the log's space after a deletion has left the log large beside the state. A snapshot
-    /// of such a state costs a lagging member little more than the entries would.
+    /// Frees the log's space after a deletion has left the log large compared with the state. A
+    /// snapshot of such a state costs a lagging member little more than the entries would.
+    ///
+    /// This works in steps, at most one for each call. While the log is too large, each step
+    /// compacts it and keeps one memtable fewer than the step before, down to none.
     pub(super) fn shorten_log(&mut self) -> Result<(), StoreError> {
         let next = match &mut self.shortening {
             None => self.shared.take_log_check().then_some(LOG_MEMTABLES),

@@ -77,6 +77,7 @@ impl DriverHandle {
         let (request_sender, request_receiver) = mpsc::channel(QUEUE_REQUESTS);
         let (message_sender, message_receiver) = message_queue(QUEUE_MESSAGES);
         let (snapshot_sender, snapshot_receiver) = mpsc::channel(1);
+
         let handle = Self {
             requests: request_sender,
             messages: message_sender,

@@ -15,6 +15,7 @@ impl Driver {
             tracing::warn!("ignoring a snapshot message that arrived without snapshot data");
             return Ok(());
         }
+
         let from = message.from;
         if let Some((own, leader)) = self.history.as_ref().zip(self.history_in(&message))
             && leader.compare(own) == Relation::Forked
@@ -26,9 +27,11 @@ impl Driver {
                 false => Err(self.stop_forked(from, Fork::Snapshot { index })),
             };
         }
+
         if self.would_elect_outdated_log(&message) {
             return Ok(());
         }
+
         match self.node.step(message) {
             Ok(()) => {
                 self.handle_forwarded_changes();
@@ -56,8 +59,9 @@ impl Driver {
             }
             _ => return false,
         };
+
         let management = self.publisher.status.management.get();
-        management.is_some_and(|it| candidate < *it.committed_elsewhere.lock())
+        management.is_some_and(|management| candidate < *management.committed_elsewhere.lock())
     }
 
     /// Stops the member for good if a rejected message shows that its log cannot be trusted.

@@ -95,7 +95,10 @@ impl Driver {
     }
 
     pub(super) fn publish_generation(&self) {
-        let generation = self.history.as_ref().map(|it| it.generation.clone());
+        let generation = self
+            .history
+            .as_ref()
+            .map(|history| history.generation.clone());
         *self.publisher.status.generation.lock() = generation;
     }
 
@@ -125,6 +128,7 @@ impl Driver {
             && members.learners.is_empty();
         // An entry of the leader's own term comes after every entry that was committed earlier.
         let is_leading = status.role == Role::Leader && status.term == *term;
+
         let before = self.publisher.status.progress.load().alone_since;
         self.publisher.status.progress.store(Arc::new(Progress {
             committed: self.node.committed_index(),
@@ -177,8 +181,9 @@ impl Driver {
             self.logged_term = status.term;
             self.log_leader(leader, status.term);
         }
+
         let is_cut_off = self.publish_cut_off();
-        let now = Leadership {
+        let current = Leadership {
             is_leader,
             leader: status.leader.filter(|_| !is_cut_off),
             is_heard: true,
@@ -187,11 +192,12 @@ impl Driver {
             // A paused process does not tick, so leadership also needs a deadline.
             until: (is_leader && !is_alone).then(|| Instant::now() + self.election_timeout),
         };
+
         self.publisher.leadership.send_if_modified(|published| {
-            let is_same = published.is_leader == now.is_leader
-                && published.leader == now.leader
-                && published.term == now.term;
-            *published = now;
+            let is_same = published.is_leader == current.is_leader
+                && published.leader == current.leader
+                && published.term == current.term;
+            *published = current;
             !is_same
         });
     }

@@ -20,10 +20,12 @@ impl Driver {
     pub(super) fn process_ready(&mut self) -> Result<bool, Failure> {
         let members = &self.node.point().members;
         self.writer.is_inline = members.voters == [self.id] && members.learners.is_empty();
+
         let had_ready = pipeline::advance(self)?;
         self.node.log().check_reads()?;
         self.respond_to_lost();
         self.respond_to_reads();
+
         if had_ready {
             self.publish_progress();
             self.publish_leadership();

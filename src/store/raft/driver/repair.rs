@@ -28,6 +28,7 @@ impl Driver {
         let Some(attempts) = &mut self.attempts else {
             return Ok(());
         };
+
         let is_corrupt = self.shared.corruption().is_some();
         let was_repairing = self.node.wants_state();
         if !is_corrupt {
@@ -39,11 +40,13 @@ impl Driver {
         {
             attempts.wait(self.tick);
         }
+
         let voters = &self.node.point().members.voters;
         let is_possible = attempts.are_left() && voters.iter().any(|id| *id != self.id);
         let status = &self.publisher.status.repairs.is_possible;
         status.store(is_possible, Ordering::Relaxed);
         self.node.want_state(is_corrupt && is_possible);
+
         match (is_corrupt, was_repairing, is_possible) {
             (true, false, true) => {
                 tracing::warn!("asking the leader for a snapshot to repair the state");
@@ -51,6 +54,7 @@ impl Driver {
             (true, true, false) => tracing::error!("giving up the repair of the state"),
             _ => {}
         }
+
         if is_possible || !self.shared.has_placeholder() {
             return Ok(());
         }
@@ -68,10 +72,12 @@ impl Driver {
         if !self.node.wants_state() || self.snapshots.arrived.is_none() {
             return Ok(());
         }
+
         self.apply_committed(Stall::Wait)?;
         let Some(mut snapshot) = self.snapshots.arrived.take() else {
             return Ok(());
         };
+
         let (applied, log) = (self.node.point(), self.node.log());
         let records: ChangeSet = [
             (POINT_KEY, encode_point(applied).into()),
@@ -79,6 +85,7 @@ impl Driver {
         ]
         .map(|(key, record)| (Bytes::from_static(key), Some(record)))
         .into();
+
         let (from, staged) = snapshot.parts();
         let replayed = replay(staged, from, applied.index, log, Staged::write);
         log.check_reads()?;
@@ -98,6 +105,7 @@ impl Driver {
     pub(super) fn replace_state(&mut self, staged: Staged, point: &Point) -> Result<(), Failure> {
         let was_corrupt = self.shared.corruption().is_some();
         self.shared.replace(staged).map_err(Failure::of_state)?;
+
         let engine = self.shared.engine().map_err(StoreError::Fatal)?;
         let cluster_id = self.members().cluster_id;
         self.history = load_history(&engine, cluster_id, point)?;
@@ -105,6 +113,7 @@ impl Driver {
         self.publisher.status.remote_changes.notify();
         self.publisher.status.remote.report(None);
         self.flushes.forget_sealed();
+
         if was_corrupt {
             self.end_attempt();
             self.node.want_state(false);

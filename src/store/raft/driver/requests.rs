@@ -38,6 +38,7 @@ impl Driver {
             if let Some(reply) = self.handle_request(request)? {
                 return Ok(Some(reply));
             }
+
             handled += 1;
             let is_full = handled >= BATCH_REQUESTS_MAX || self.held.len() >= HELD_MAX;
             next = match is_full {
@@ -104,6 +105,7 @@ impl Driver {
         if !self.held.is_empty() {
             return self.held.push_back(held);
         }
+
         let token = self.waiters.new_token();
         match self.node.propose(held.data.clone(), token) {
             Ok(()) => self.waiters.insert(token, Waiter::Write(held.reply)),
@@ -130,6 +132,7 @@ impl Driver {
             true => self.plan(change),
             false => Ok(change.to_bytes()),
         };
+
         let token = self.waiters.new_token();
         let proposed = planned.map_err(NotChanged::Refused).and_then(|data| {
             let proposed = self.node.propose_change(data.into(), token);
@@ -155,9 +158,11 @@ impl Driver {
                 };
                 let active = health.active.iter().copied();
                 health.steady = active.filter(is_steady).collect();
+
                 // A learner does not count against the quorum, and may be what replaces a dead member.
                 let is_managed = self.publisher.status.management.get().is_some();
-                let is_safe = is_managed && matches!(&change, Change::Add(it) if it.is_learner);
+                let is_safe =
+                    is_managed && matches!(&change, Change::Add(member) if member.is_learner);
                 let policy = Policy {
                     is_strict: self.policy.is_strict && !is_safe,
                     ..self.policy

@@ -43,6 +43,7 @@ impl Driver {
         message.set_snapshot(self.node.point().snapshot());
         let history = self.history.as_ref().map(History::record);
         message.mut_snapshot().data = history.unwrap_or_default();
+
         let reporting = self.snapshots.reporting.clone();
         self.transport
             .send_state(Outgoing::new(message, view, reporting));
@@ -55,12 +56,15 @@ impl Driver {
             let message = "cannot install a snapshot that was not received";
             return Err(StoreError::Fatal(message.into()).into());
         };
+
         self.replace_state(state.into_staged(), point)?;
         self.flushes.restart_at(point);
+
         // The snapshot includes these entries, but not their individual results.
         for token in self.unapplied.take_all().filter_map(|entry| entry.token) {
             self.waiters.respond(token, Err(ApplyError::Unknown));
         }
+
         let engine = self.shared.engine().map_err(StoreError::Fatal)?;
         let record = engine.record(MEMBERS_KEY);
         let record = record

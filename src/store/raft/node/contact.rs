@@ -21,11 +21,13 @@ pub(super) struct Contact {
     /// The term and the highest readable index at the last tick. Neither rises without a quorum.
     position: (u64, u64),
     read_from_peer: u64,
-    /// The first and the last of a leader's messages that have arrived without a long gap.
+    /// The arrival of the first of a leader's messages since the last long gap.
     steady_since: u64,
+    /// The arrival of the last message from a leader.
     heard: u64,
-    /// The last term that has begun with a transfer, and the last that was asked for by a pre-vote.
+    /// The last term that has begun with a leadership transfer.
     transfer_term: u64,
+    /// The last term that a pre-vote has asked for.
     pre_vote_term: u64,
 }
 
@@ -67,6 +69,7 @@ impl<L: Log> Node<L> {
         let is_leader = self.is_leader();
         let contact = &mut self.contact;
         let now = contact.ticks;
+
         match message.get_msg_type() {
             _ if message.term < self.raw.raft.term => {}
             MsgTimeoutNow => contact.transfer_term = message.term + 1,
@@ -77,11 +80,13 @@ impl<L: Log> Node<L> {
             // A leader that hears too few members steps down.
             _ if is_leader => contact.progressed = now,
             kind if fork::is_from_leader(message) => {
-                // Keepalives arrive steadily while a large entry or a snapshot is on its way. This
-                // judges the time before a gap, because only repeated gaps show a fault.
+                // Keepalives arrive steadily while a large entry or a snapshot is on its way, so
+                // steady messages count as progress. Only repeated gaps show a fault, so the first
+                // message after a gap counts too if the messages before the gap were steady.
                 let has_gap = now >= contact.heard + timeout;
                 let steady_until = if has_gap { contact.heard } else { now };
                 let is_steady = steady_until >= contact.steady_since + CUT_OFF_TIMEOUTS * timeout;
+
                 if has_gap {
                     contact.steady_since = now;
                 }
@@ -112,6 +117,7 @@ impl<L: Log> Node<L> {
         {
             return Some(reason.to_string());
         }
+
         let reasons = [
             (
                 Some(self.contact.transfer_term),

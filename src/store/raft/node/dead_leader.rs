@@ -25,21 +25,25 @@ impl<L: Log> Node<L> {
         if raft.term != report.term || ![report.leader, 0].contains(&raft.leader_id) {
             return;
         }
+
         // The members begin one after another, so that they do not split their votes.
         let is_before = |id: &&u64| **id < raft.id && **id != report.leader;
-        let place = voters.iter().filter(is_before).count()
+        let rank = voters.iter().filter(is_before).count()
             + voters.len() * usize::from(self.disk.is_slow());
+
         if raft.leader_id != 0 {
             self.raw.raft.become_follower(report.term, 0);
         }
         self.dead_leader_term = Some(report.term);
-        if report.repeats >= place && self.raw.raft.promotable() && !self.would_lead_unsynced() {
+
+        if report.repeats >= rank && self.raw.raft.promotable() && !self.would_lead_unsynced() {
             self.campaign();
         }
         self.override_timeout();
     }
 
-    /// Ends this member's pre-vote if it has crossed that of a member with a lower ID, which it grants.
+    /// Ends this member's pre-vote if a member with a lower ID and an up-to-date log asks for one
+    /// at the same time. Otherwise both could become candidates and split the vote.
     pub(super) fn avoid_split_vote(&mut self, message: &Message) {
         let raft = &mut self.raw.raft;
         if message.get_msg_type() == MessageType::MsgRequestPreVote

@@ -84,10 +84,12 @@ impl<L: Log> Node<L> {
     ) -> Result<(), NotProposed> {
         let NodeStatus { leader, term, .. } = self.status();
         let leader = leader.ok_or(NotProposed::NoLeader)?;
+
         let mut entry = Entry::default();
         entry.set_entry_type(kind);
         entry.data = data;
         entry.context = self.proposals.next_id();
+
         if leader == self.raw.raft.id {
             self.append(entry)?;
         } else {
@@ -99,6 +101,7 @@ impl<L: Log> Node<L> {
             message.set_entries(vec![entry].into());
             self.outbox.push(message);
         }
+
         self.proposals.record(term, token);
         Ok(())
     }
@@ -108,6 +111,7 @@ impl<L: Log> Node<L> {
         if entry.get_entry_type() == EntryType::EntryConfChangeV2 && self.is_changing() {
             return Err(NotProposed::Busy);
         }
+
         let raft = &mut self.raw.raft;
         let mut message = Message::default();
         message.set_msg_type(MessageType::MsgPropose);
@@ -132,10 +136,12 @@ impl<L: Log> Node<L> {
             }
             return;
         }
+
         let term = self.raw.raft.term;
         if !self.is_leader() || message.term != term {
             return;
         }
+
         for entry in message.entries {
             if !self.forwarding.seen.is_new(term, &entry.context) {
                 continue;

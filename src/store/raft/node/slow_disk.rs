@@ -10,16 +10,18 @@ use raft::eraftpb::{Message, MessageType};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// After the commit, a write may take this many times as long again, within these limits.
+/// After the commit, a write has a grace period of N times the commit's duration, within the limits
+/// below.
 const GRACE_FACTOR: u32 = 3;
 const GRACE_MIN: Duration = Duration::from_millis(10);
 const GRACE_MAX: Duration = Duration::from_secs(2);
-/// Further time for the data that waits, which amounts to 50 MB a second.
+/// The grace period grows with the data that waits to be written, assuming 50 MB a second.
 const GRACE_NANOS_PER_BYTE: u64 = 20;
 /// The assumed duration of a commit until one has been measured.
 const FIRST_COMMIT_TIME: Duration = Duration::from_millis(100);
-/// The lag at which clients are served from another member, and that at which the disk is slow.
+/// The lag at which clients are served from another member.
 const LAGGING: Duration = Duration::from_millis(60);
+/// The lag at which the disk counts as slow.
 const SLOW: Duration = Duration::from_millis(250);
 /// The lag grows while a write is late, and otherwise shrinks by 1/N of the time that passes.
 const RECOVERY_DIVISOR: u32 = 10;
@@ -85,17 +87,23 @@ impl DiskMonitor {
         if index > self.committed {
             return self.uncommitted.push_back(write);
         }
+
         let late_at = write.late_at(self.commit_time.unwrap_or(FIRST_COMMIT_TIME));
         self.overtaken.push_back((write, late_at));
     }
 
     pub(super) fn finish_writes(&mut self, number: u64) {
-        while let Some(write) = self.uncommitted.front().filter(|it| it.number <= number) {
+        while let Some(write) = self
+            .uncommitted
+            .front()
+            .filter(|write| write.number <= number)
+        {
             // The commit takes at least as long.
             self.commit_time = self.commit_time.max(Some(self.now - write.started));
             self.uncommitted.pop_front();
             self.finished_at = self.now;
         }
+
         while (self.overtaken.front()).is_some_and(|it| it.0.number <= number) {
             self.overtaken.pop_front();
             self.finished_at = self.now;
@@ -114,12 +122,14 @@ impl DiskMonitor {
     pub(super) fn advance(&mut self, now: Duration, committed: u64) {
         let passed = now - std::mem::replace(&mut self.now, now);
         self.committed = self.committed.max(committed);
-        while (self.uncommitted.front()).is_some_and(|it| it.index <= self.committed)
+
+        while (self.uncommitted.front()).is_some_and(|write| write.index <= self.committed)
             && let Some(write) = self.uncommitted.pop_front()
         {
             let late_at = write.late_at(*self.commit_time.insert(now - write.started));
             self.overtaken.push_back((write, late_at));
         }
+
         self.lag = match self.lateness(0) {
             Some(lateness) => SLOW.min(self.lag + lateness.min(passed).min(STEP_MAX)),
             None => self.lag.saturating_sub(passed / RECOVERY_DIVISOR),
@@ -135,7 +145,7 @@ impl DiskMonitor {
         writes.find_map(|(_, late_at)| self.now.checked_sub(*late_at))
     }
 
-    /// Returns how long the log has had a write to finish, and has finished none.
+    /// Returns how long the log has had unfinished writes without finishing any.
     pub(super) fn write_wait(&self) -> Duration {
         let overtaken = self.overtaken.front().map(|(write, _)| write);
         let oldest = overtaken.into_iter().chain(self.uncommitted.front());

@@ -47,7 +47,7 @@ pub(in crate::store::raft) struct WriterStatus {
 impl WriterStatus {
     /// Returns how long the write in progress has taken so far.
     pub(in crate::store::raft) fn busy_for(&self) -> Duration {
-        (self.busy_since.lock()).map_or(Duration::ZERO, |it| it.elapsed())
+        (self.busy_since.lock()).map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     /// Returns the number of the last durable write, or the error after which nothing is written.
@@ -166,7 +166,7 @@ impl Shared {
         while !is_closed {
             {
                 let mut queue = self.queue.lock();
-                (self.due).wait_while(&mut queue, |it| !it.is_due && !it.is_closed);
+                (self.due).wait_while(&mut queue, |queue| !queue.is_due && !queue.is_closed);
                 (queue.is_due, is_closed) = (false, queue.is_closed);
             }
             if self.work() {
@@ -182,12 +182,14 @@ impl Shared {
         if status.failure.get().is_some() {
             return false;
         }
+
         let number = work.number;
         *status.busy_since.lock() = Some(Instant::now());
         #[cfg(test)]
         while status.stall.try_lock().is_err() {
             std::thread::sleep(Duration::from_millis(1));
         }
+
         // The log library panics if a sync fails.
         let result = catch_unwind(AssertUnwindSafe(|| {
             (work.acknowledged.into_iter()).try_for_each(|index| files.acknowledge(index))?;
@@ -195,13 +197,14 @@ impl Shared {
             files.write(&work.write)
         }));
         *status.busy_since.lock() = None;
+
         let message = "the Raft log could not be written: repair the disk and restart kvtool";
         if let Err(error) = result.unwrap_or_else(|_| Err(StoreError::Fatal(message.into()))) {
             status.failure.get_or_init(|| error);
             return true;
         }
         number
-            .inspect(|it| status.durable.store(*it, Ordering::Release))
+            .inspect(|number| status.durable.store(*number, Ordering::Release))
             .is_some()
     }
 }
