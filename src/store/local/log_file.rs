@@ -41,7 +41,8 @@ impl<'a> LogFile<'a> {
         let file = File::open(path)?;
         let length = file.metadata()?.len();
 
-        let (zeros, mut chunk) = (vec![0; CHUNK_BYTES], vec![0; CHUNK_BYTES]);
+        let zeros = vec![0; CHUNK_BYTES];
+        let mut chunk = vec![0; CHUNK_BYTES];
         let mut end = length;
         while let Some(start) = end.checked_sub(CHUNK_BYTES as u64) {
             file.read_exact_at(&mut chunk, start)?;
@@ -79,7 +80,10 @@ impl<'a> LogFile<'a> {
         while at < self.bytes.len() {
             match frame(at) {
                 Some(_) if is_synced => return true,
-                Some(frame) => (at, is_synced) = (frame.end, frame.is_synced),
+                Some(frame) => {
+                    at = frame.end;
+                    is_synced = frame.is_synced;
+                }
                 None => at += 1,
             }
         }

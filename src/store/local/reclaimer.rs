@@ -35,7 +35,8 @@ pub(super) struct Ledger {
 impl Ledger {
     /// Counts a write.
     pub(super) fn note(&self, changes: &ChangeSet) {
-        let (mut bytes, mut tombstones) = (0, 0);
+        let mut bytes = 0;
+        let mut tombstones = 0;
         for (key, value) in changes {
             match value {
                 Some(value) => bytes += entry_bytes(key, value),
@@ -155,12 +156,9 @@ impl Shared {
             }
         }
 
-        *next_measurement = Some(
-            Instant::now()
-                + timers::MEASUREMENT_PAUSE_MAX
-                    .get()
-                    .min(begun.elapsed() * MEASUREMENT_SHARE),
-        );
+        let pause_max = timers::MEASUREMENT_PAUSE_MAX.get();
+        let pause = pause_max.min(begun.elapsed() * MEASUREMENT_SHARE);
+        *next_measurement = Some(Instant::now() + pause);
     }
 
     /// Removes the dead data that the last measurement has found. Returns whether there was enough
@@ -172,10 +170,13 @@ impl Shared {
         };
 
         let last = engine.ledger.last.lock().clone();
-        // A compaction would fail at a corrupt file.
-        let Some((measurements, _)) = last.filter(|_| self.corruption().is_none()) else {
+        let Some((measurements, _)) = last else {
             return false;
         };
+        // A compaction would fail at a corrupt file.
+        if self.corruption().is_some() {
+            return false;
+        }
 
         let shrunk = engine.tree.shrink(&measurements, &|| engine.flush());
         shrunk.unwrap_or_else(|error| {
@@ -220,7 +221,8 @@ fn run(shared: &Weak<Shared>, woken: &mpsc::Receiver<()>) {
             let begun = Instant::now();
             // The Raft log is shortened first, because that needs no free disk space.
             shared.reclaimer.checks_log.store(true, Relaxed);
-            shrunk_at = shared.shrink().then_some(begun);
+            let had_work = shared.shrink();
+            shrunk_at = had_work.then_some(begun);
         }
     }
 }

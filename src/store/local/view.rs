@@ -133,15 +133,13 @@ impl LocalView {
         limit: PageLimit,
         direction: Direction,
     ) -> Result<Page, StoreError> {
-        let (start, end) = (bound(start), bound(end));
+        let start = bound(start);
+        let end = bound(end);
         if start >= end {
             return Ok(Page::default());
         }
-        self.page(
-            (Bound::Included(start), Bound::Excluded(end)),
-            limit,
-            direction,
-        )
+        let range = (Bound::Included(start), Bound::Excluded(end));
+        self.page(range, limit, direction)
     }
 
     /// Returns one page of all keys after `key`, including the engine's internal keys.

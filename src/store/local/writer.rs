@@ -97,11 +97,10 @@ impl CommitGroup {
             }
 
             let is_full = group.batches.len() >= GROUP_BATCHES_MAX || bytes >= GROUP_BYTES;
-            next = if is_full {
-                None
-            } else {
-                waiting.try_recv().ok()
-            };
+            if is_full {
+                break;
+            }
+            next = waiting.try_recv().ok();
         }
         group
     }

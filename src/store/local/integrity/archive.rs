@@ -49,23 +49,28 @@ pub(super) fn sections(file: &File) -> io::Result<Option<Vec<Section>>> {
 fn parse(end: &[u8], start: u64) -> Option<Vec<Section>> {
     let (before, trailer) = end.split_last_chunk::<TRAILER_BYTES>()?;
     let mut trailer = trailer.strip_prefix(TRAILER_START)?;
-    let (expected, offset) = (trailer.get_u128_le(), trailer.get_u64_le());
-    let contents = before.get(usize::try_from(offset.checked_sub(start)?).ok()?..)?;
+    let expected = trailer.get_u128_le();
+    let offset = trailer.get_u64_le();
+
+    let contents_start = usize::try_from(offset.checked_sub(start)?).ok()?;
+    let contents = before.get(contents_start..)?;
     if checksum(contents).ok()? != expected {
         return None;
     }
 
     let mut rest = contents.strip_prefix(b"TOC!")?;
     let count = rest.try_get_u32_le().ok()?;
-    let next_section = |_| {
-        let (offset, length) = (rest.try_get_u64_le().ok()?, rest.try_get_u64_le().ok()?);
+    let mut sections = Vec::new();
+    for _ in 0..count {
+        let offset = rest.try_get_u64_le().ok()?;
+        let length = rest.try_get_u64_le().ok()?;
         let name_bytes = rest.try_get_u16_le().ok()?;
-        let name;
-        (name, rest) = rest.split_at_checked(name_bytes.into())?;
-        Some(Section {
+        let (name, after_name) = rest.split_at_checked(name_bytes.into())?;
+        rest = after_name;
+        sections.push(Section {
             name: name.to_vec(),
             range: offset..offset.checked_add(length)?,
-        })
-    };
-    (0..count).map(next_section).collect()
+        });
+    }
+    Some(sections)
 }

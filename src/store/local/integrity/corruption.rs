@@ -75,10 +75,10 @@ impl Corruption {
         let mut total = 0;
         let mut limit = |bytes| {
             total += bytes;
-            match total > WAITED_BYTES_MAX {
-                true => Err(io::Error::other("the search has reached its limit")),
-                false => Ok(()),
+            if total > WAITED_BYTES_MAX {
+                return Err(io::Error::other("the search has reached its limit"));
             }
+            Ok(())
         };
 
         for file in self.files() {
@@ -112,15 +112,16 @@ impl Corruption {
     pub(super) fn files(&self) -> Vec<DataFile> {
         let mut files = Vec::new();
         for tree in self.trees.each() {
-            let (path, version) = (&tree.tree_config().path, tree.current_version());
-            let tables = version.iter_tables();
-            files.extend(
-                tables.map(|table| DataFile::table(path, table.id(), table.checksum().into_u128())),
-            );
-            let blobs = version.blob_files.iter();
-            files.extend(
-                blobs.map(|blob| DataFile::blobs(path, blob.id(), blob.checksum().into_u128())),
-            );
+            let path = &tree.tree_config().path;
+            let version = tree.current_version();
+            for table in version.iter_tables() {
+                let checksum = table.checksum().into_u128();
+                files.push(DataFile::table(path, table.id(), checksum));
+            }
+            for blob_file in version.blob_files.iter() {
+                let checksum = blob_file.checksum().into_u128();
+                files.push(DataFile::blobs(path, blob_file.id(), checksum));
+            }
         }
         files
     }
@@ -131,10 +132,13 @@ impl Corruption {
         file: &DataFile,
         report: &mut dyn FnMut(u64) -> io::Result<()>,
     ) -> io::Result<()> {
-        // A merge may have deleted the file in the meantime.
-        let Some(fault) = file.verify(report)?.filter(|_| self.files().contains(file)) else {
+        let Some(fault) = file.verify(report)? else {
             return Ok(());
         };
+        // A merge may have deleted the file in the meantime.
+        if !self.files().contains(file) {
+            return Ok(());
+        }
 
         let mut faults = self.faults.lock();
         let is_usable = fault.is_contained || self.accepts_all;

@@ -63,12 +63,16 @@ impl fmt::Display for Fault {
 }
 
 /// Reports the size of each read, and stops if the callback fails.
-struct Reported<'a>(&'a File, &'a mut dyn FnMut(u64) -> io::Result<()>);
+struct Reported<'a> {
+    file: &'a File,
+    report: &'a mut dyn FnMut(u64) -> io::Result<()>,
+}
 
 impl Read for Reported<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let bytes = self.0.read(buffer)?;
-        self.1(bytes as u64).map(|()| bytes)
+        let bytes = self.file.read(buffer)?;
+        (self.report)(bytes as u64)?;
+        Ok(bytes)
     }
 }
 
@@ -110,28 +114,33 @@ impl DataFile {
         &self,
         report: &mut dyn FnMut(u64) -> io::Result<()>,
     ) -> io::Result<Option<Fault>> {
-        let fault = |problem, is_contained| Fault {
-            is_contained,
+        let contained = |problem| Fault {
+            is_contained: true,
             ..Fault::new(&self.path, problem)
         };
 
         let verified = File::open(&self.path).and_then(|file| {
-            let reader = BufReader::with_capacity(CHUNK_BYTES, Reported(&file, report));
+            let reported = Reported {
+                file: &file,
+                report,
+            };
+            let reader = BufReader::with_capacity(CHUNK_BYTES, reported);
             if checksum(reader)? == self.checksum {
                 return Ok(None);
             }
-            Ok(Some(match self.has_corrupt_block(&file)? {
-                true => fault("does not match its checksum", true),
-                false => fault("is not the file that the table list describes", false),
-            }))
+            if self.has_corrupt_block(&file)? {
+                return Ok(Some(contained("does not match its checksum")));
+            }
+
+            // Every block is valid, so the engine would read this file without an error.
+            let problem = "is not the file that the table list describes";
+            Ok(Some(Fault::new(&self.path, problem)))
         });
 
         match verified {
-            Err(error) if error.kind() == ErrorKind::NotFound => {
-                Ok(Some(fault("is missing", true)))
-            }
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Some(contained("is missing"))),
             Err(error) if error.raw_os_error() == Some(libc::EIO) => {
-                Ok(Some(fault("cannot be read from the disk", true)))
+                Ok(Some(contained("cannot be read from the disk")))
             }
             verified => verified,
         }
@@ -144,17 +153,19 @@ impl DataFile {
         };
 
         for section in sections {
-            let has_blocks = match self.is_table {
-                true => !PLAIN_SECTIONS.contains(&section.name.as_slice()),
-                false => section.name == b"data",
+            let has_blocks = if self.is_table {
+                !PLAIN_SECTIONS.contains(&section.name.as_slice())
+            } else {
+                section.name == b"data"
             };
 
             file.seek(SeekFrom::Start(section.range.start))?;
             let mut rest = BufReader::new(file).take(section.range.end - section.range.start);
             while has_blocks && rest.limit() > 0 {
-                let header = match self.is_table {
-                    true => block_header(&mut rest),
-                    false => blob_header(&mut rest),
+                let header = if self.is_table {
+                    block_header(&mut rest)
+                } else {
+                    blob_header(&mut rest)
                 };
                 let Some((bytes, expected)) = header else {
                     return Ok(true);
@@ -178,11 +189,12 @@ fn block_header(reader: &mut impl Read) -> Option<(u64, u128)> {
 fn blob_header(reader: &mut impl Read) -> Option<(u64, u128)> {
     let mut header = [0; BLOB_HEADER_BYTES];
     reader.read_exact(&mut header).ok()?;
+
     let mut rest = header.strip_prefix(b"BLOB")?;
-    let (expected, _seqno) = (rest.get_u128_le(), rest.get_u64_le());
-    let (key_bytes, _value_bytes) = (rest.get_u16_le(), rest.get_u32_le());
-    Some((
-        u64::from(key_bytes) + u64::from(rest.get_u32_le()),
-        expected,
-    ))
+    let expected = rest.get_u128_le();
+    let _seqno = rest.get_u64_le();
+    let key_bytes = rest.get_u16_le();
+    let _value_bytes = rest.get_u32_le();
+    let stored_bytes = rest.get_u32_le();
+    Some((u64::from(key_bytes) + u64::from(stored_bytes), expected))
 }

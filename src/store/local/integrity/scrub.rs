@@ -78,7 +78,8 @@ impl Scrubber {
                 self.verify(&file);
                 last_read = Instant::now();
             } else if last_read.elapsed() >= PASS_PAUSE {
-                (files, last_read) = (self.corruption.files(), Instant::now());
+                files = self.corruption.files();
+                last_read = Instant::now();
             } else {
                 thread::park_timeout(POLL_INTERVAL);
             }
@@ -114,10 +115,10 @@ impl Scrubber {
             if !self.must_search() {
                 thread::park_timeout(Duration::from_secs_f64(bytes as f64 / BYTES_PER_SECOND));
             }
-            match self.is_stopped() {
-                true => Err(io::Error::other("the store is closing")),
-                false => Ok(()),
+            if self.is_stopped() {
+                return Err(io::Error::other("the store is closing"));
             }
+            Ok(())
         });
         if let Err(error) = verified
             && !self.is_stopped()

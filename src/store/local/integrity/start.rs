@@ -54,7 +54,8 @@ impl Checked {
             }
         }
 
-        let (mut lists, mut files) = (Vec::new(), Vec::new());
+        let mut lists = Vec::new();
+        let mut files = Vec::new();
         for tree in layout.settings.iter().chain(&layout.trees) {
             let list = match TableList::read(tree)? {
                 Ok(list) => list,
@@ -87,10 +88,13 @@ impl Checked {
         let mut total = 0;
         for (file, bytes) in files {
             total += bytes;
-            if total > WAITED_BYTES_MAX && !is_setting(&file.path) && !known.contains(&file.path) {
+            let can_wait =
+                total > WAITED_BYTES_MAX && !is_setting(&file.path) && !known.contains(&file.path);
+            if can_wait {
                 checked.unread.push(file);
             } else if let Some(fault) = file.verify(&mut |_| Ok(()))? {
-                if is_setting(&file.path) || !(fault.is_contained || checked.accepts_all) {
+                let is_usable = fault.is_contained || checked.accepts_all;
+                if is_setting(&file.path) || !is_usable {
                     return Ok(Err(fault));
                 }
                 checked.faults.push(fault);

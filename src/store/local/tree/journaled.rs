@@ -291,12 +291,13 @@ impl Tree {
         self.keyspace.rotate_memtable()?;
         rotation.memtables += 1;
 
-        let merge = rotation.merge.as_ref();
-        if merge.is_none_or(JoinHandle::is_finished)
+        let last_merge = rotation.merge.as_ref();
+        if last_merge.is_none_or(JoinHandle::is_finished)
             && tree.disk_space() < AUTO_MAJOR_COMPACTION_BYTES_MAX
             && rotation.next_merge.start_if_due(tree, rotation.memtables)
         {
-            let (keyspace, shutdown) = (self.keyspace.clone(), self.shutdown.clone());
+            let keyspace = self.keyspace.clone();
+            let shutdown = self.shutdown.clone();
             let suspicion = self.trees.suspicion.clone();
             let merge = move || {
                 reclaim(&keyspace.tree, &shutdown, |_| {

@@ -34,12 +34,18 @@ impl Layout {
             });
         }
 
-        let has_two = has_two_trees(data)?;
-        let appended = has_two.then(|| data.join(APPENDED));
+        if has_two_trees(data)? {
+            return Ok(Self {
+                markers: vec![(data.join(WATERMARK), None)],
+                settings: None,
+                trees: vec![data.join(APPENDED), data.to_owned()],
+            });
+        }
+
         Ok(Self {
-            markers: Vec::from_iter(has_two.then(|| (data.join(WATERMARK), None))),
+            markers: Vec::new(),
             settings: None,
-            trees: appended.into_iter().chain([data.to_owned()]).collect(),
+            trees: vec![data.to_owned()],
         })
     }
 }

@@ -37,14 +37,19 @@ impl MajorCompactionSchedule {
     /// Returns whether a major compaction should start at this memtable count. If so, defers the
     /// next one until enough has been written to amortize the cost.
     pub(super) fn start_if_due(&mut self, tree: &AnyTree, memtables: u64) -> bool {
-        let (tables, total) = (tables_bytes(tree), tree.disk_space());
-        let divisor = match total > 2 * tables {
-            true => BLOB_TOMBSTONE_DIVISOR,
-            false => TOMBSTONE_DIVISOR,
+        let tables = tables_bytes(tree);
+        let total = tree.disk_space();
+        let is_mostly_blobs = total > 2 * tables;
+        let divisor = if is_mostly_blobs {
+            BLOB_TOMBSTONE_DIVISOR
+        } else {
+            TOMBSTONE_DIVISOR
         };
-        let is_due = memtables >= self.0
-            && (tree.tombstone_count() * divisor > tree.approximate_len() as u64
-                || tree.stale_blob_bytes() * STALE_DIVISOR > total);
+
+        let has_many_tombstones =
+            || tree.tombstone_count() * divisor > tree.approximate_len() as u64;
+        let has_many_dead_blobs = || tree.stale_blob_bytes() * STALE_DIVISOR > total;
+        let is_due = memtables >= self.0 && (has_many_tombstones() || has_many_dead_blobs());
 
         if is_due {
             let pause_bytes = total.min(TABLE_REWRITE_DIVISOR * tables);
@@ -121,7 +126,8 @@ fn free_after(path: &Path, needed: u64) -> io::Result<u64> {
 
     let free = disk.f_bavail * disk.f_frsize;
     free.checked_sub(needed).ok_or_else(|| {
-        let (needed, free) = (needed.div_ceil(1 << 20), free >> 20);
+        let needed = needed.div_ceil(1 << 20);
+        let free = free >> 20;
         let cause = format!(
             "{needed} MiB of free disk space are needed, but only {free} MiB are available"
         );

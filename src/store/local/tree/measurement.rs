@@ -43,14 +43,21 @@ fn blob_bytes(entry: &InternalValue) -> u64 {
     numbers.nth(2).unwrap_or(0)
 }
 
+/// The uncompressed size of all entries of a table or a memtable, and that of the live ones.
+#[derive(Clone, Copy, Default)]
+struct Sizes {
+    all: u64,
+    live: u64,
+}
+
 /// A memtable, or a run of tables that do not overlap.
 struct Source<'a> {
     /// The entries, each with the position of its table in the run.
     entries: Box<dyn Iterator<Item = lsm_tree::Result<(usize, InternalValue)>> + 'a>,
     /// The tables, of which a memtable has none.
     tables: &'a [Table],
-    /// The uncompressed size of each table's entries, and of its live entries.
-    sizes: Vec<(u64, u64)>,
+    /// The sizes of each table, or those of the memtable.
+    sizes: Vec<Sizes>,
 }
 
 impl<'a> Source<'a> {
@@ -58,7 +65,7 @@ impl<'a> Source<'a> {
         Self {
             entries: Box::new(entries.map(|entry| Ok((0, entry)))),
             tables: &[],
-            sizes: vec![(0, 0)],
+            sizes: vec![Sizes::default()],
         }
     }
 
@@ -75,13 +82,13 @@ impl<'a> Source<'a> {
         Self {
             entries: Box::new(entries),
             tables,
-            sizes: vec![(0, 0); tables.len()],
+            sizes: vec![Sizes::default(); tables.len()],
         }
     }
 
     /// Returns the live share of the size of each table file, added up.
     fn live_table_bytes(&self) -> u64 {
-        let share = |(table, &(all, live)): (&Table, &(u64, u64))| {
+        let share = |(table, &Sizes { all, live }): (&Table, &Sizes)| {
             (table.metadata.file_size as f64 * live as f64 / all.max(1) as f64) as u64
         };
         self.tables.iter().zip(&self.sizes).map(share).sum()
@@ -128,11 +135,12 @@ impl Measurement {
             order.extend(next_key.map(|key| Reverse((key, number))));
 
             if let Some((position, entry)) = std::mem::replace(&mut heads[number], next) {
-                let (all, live) = &mut source.sizes[position];
+                let sizes = &mut source.sizes[position];
                 let bytes = entry_bytes(&key, &entry.value);
-                *all += bytes;
-                if previous.as_ref() != Some(&key) && !entry.is_tombstone() {
-                    *live += bytes;
+                sizes.all += bytes;
+                let is_newest = previous.as_ref() != Some(&key);
+                if is_newest && !entry.is_tombstone() {
+                    sizes.live += bytes;
                     measurement.blob_bytes += blob_bytes(&entry);
                 }
             }
@@ -142,7 +150,7 @@ impl Measurement {
         let mut file_bytes = version.blob_files.on_disk_size();
         for source in &sources {
             match source.tables {
-                [] => measurement.memtable_bytes += source.sizes[0].1,
+                [] => measurement.memtable_bytes += source.sizes[0].live,
                 _ => measurement.table_bytes += source.live_table_bytes(),
             }
             let sizes = source.tables.iter().map(|table| table.metadata.file_size);

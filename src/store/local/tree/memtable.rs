@@ -97,10 +97,15 @@ impl Keys {
     fn write(&mut self, key: Bytes, version: Version, newest_view: Option<SeqNo>) {
         let keys = match Side::of_key(&key) {
             Side::Appended if self.run.last().is_none_or(|(last, _)| *last < key) => {
-                return self.run.push((key, Versions::new(version)));
+                self.run.push((key, Versions::new(version)));
+                return;
             }
             Side::Appended => match self.search_run(&key) {
-                Ok(index) => return self.run[index].1.add(version, newest_view),
+                Ok(index) => {
+                    let (_, versions) = &mut self.run[index];
+                    versions.add(version, newest_view);
+                    return;
+                }
                 Err(_) => &mut self.late,
             },
             _ => &mut self.rest,
@@ -274,7 +279,8 @@ impl Memtable {
         };
 
         let mut items = items.peekable();
-        let (mut tables, mut blob_files) = (Vec::new(), Vec::new());
+        let mut tables = Vec::new();
+        let mut blob_files = Vec::new();
         while items.peek().is_some()
             && let Some(written) = tree.flush_to_tables(items.by_ref().take(entries_max))?
         {

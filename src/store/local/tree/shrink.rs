@@ -60,20 +60,20 @@ impl Tree {
         }));
 
         // The tombstones may still be in a memtable. An old journal is deleted by the next flush.
-        if !due.is_empty() || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
+        let is_any_due = !due.is_empty();
+        if is_any_due || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
             flush()?;
         }
 
         // The tree that needs the least space goes first, and frees space for the other.
         due.sort_by_key(|(_, measurement)| measurement.table_bytes);
-        let shrunk = due
-            .iter()
-            .map(|(tree, measurement)| self.shrink_tree(tree, measurement, flush));
-        // A failure must not keep the other tree from shrinking.
-        let results = Vec::from_iter(shrunk);
-        results
-            .into_iter()
-            .try_fold(false, |_, shrunk| shrunk.map(|()| true))
+        let mut result = Ok(());
+        for (tree, measurement) in due {
+            // A failure must not keep the other tree from shrinking. The first error is returned.
+            let shrunk = self.shrink_tree(tree, measurement, flush);
+            result = result.and(shrunk);
+        }
+        result.map(|()| is_any_due)
     }
 
     fn shrink_tree(
@@ -104,6 +104,13 @@ impl Tree {
             }
         }
 
+        self.rewrite_blob_files(tree)
+    }
+
+    /// Repeats major compactions while the blob files have too many dead bytes, and each round
+    /// reduces them.
+    fn rewrite_blob_files(&self, tree: &AnyTree) -> fjall::Result<()> {
+        let path = &tree.tree_config().path;
         let mut stale_before = u64::MAX;
         for _ in 0..BLOB_ROUNDS_MAX {
             self.drop_dead_blob_files(tree)?;
@@ -123,10 +130,10 @@ impl Tree {
     /// Deletes the blob files that compactions have found to be entirely dead. The engine does that
     /// at the end of a merge, so this merges an empty level, which writes no table.
     pub(super) fn drop_dead_blob_files(&self, tree: &AnyTree) -> fjall::Result<()> {
-        match tree.stale_blob_bytes() > 0 && table_count(tree, 1) == 0 {
-            true => self.compact(tree, PullDown(1, 1)),
-            false => Ok(()),
+        if tree.stale_blob_bytes() > 0 && table_count(tree, 1) == 0 {
+            self.compact(tree, PullDown(1, 1))?;
         }
+        Ok(())
     }
 
     /// Moves all tables to the last level, a few at a time. Each step frees the dead data that it

@@ -37,11 +37,10 @@ impl Factory for ShutdownSignal {
 
 impl CompactionFilter for ShutdownSignal {
     fn filter_item(&mut self, _: ItemAccessor<'_>, _: &Context) -> lsm_tree::Result<Verdict> {
-        match self.has_begun() {
-            true => {
-                Err(io::Error::new(ErrorKind::Interrupted, "the compaction was cancelled").into())
-            }
-            false => Ok(Verdict::Keep),
+        if self.has_begun() {
+            let error = io::Error::new(ErrorKind::Interrupted, "the compaction was cancelled");
+            return Err(error.into());
         }
+        Ok(Verdict::Keep)
     }
 }

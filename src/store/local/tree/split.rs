@@ -28,7 +28,20 @@ pub(super) enum Read {
 }
 
 /// The pinned tables of the main tree, and of the tree of appended keys.
-pub(super) type Pinned = (PinnedTables, Option<PinnedTables>);
+pub(super) struct Pinned {
+    rest: PinnedTables,
+    appended: Option<PinnedTables>,
+}
+
+impl Pinned {
+    /// Returns the tables of the tree that holds `key`.
+    fn of(&self, key: &[u8]) -> &PinnedTables {
+        match &self.appended {
+            Some(appended) if Side::of_key(key) == Side::Appended => appended,
+            _ => &self.rest,
+        }
+    }
+}
 
 /// Reads a value through the engine, which alone can read blob files.
 fn get(tree: &AnyTree, key: &[u8], seqno: SeqNo) -> fjall::Result<Option<Bytes>> {
@@ -54,9 +67,9 @@ fn is_blob(key: &[u8]) -> bool {
 }
 
 /// Returns whether a range has only appended keys, all of which are too new to be in a table.
-pub(super) fn is_unflushed((_, appended): &Pinned, range: Range<'_>) -> bool {
+pub(super) fn is_unflushed(pinned: &Pinned, range: Range<'_>) -> bool {
     let has_none = |tables: &PinnedTables| !(tables.overlaps)(range);
-    Side::of(range) == Side::Appended && appended.as_ref().is_some_and(has_none)
+    Side::of(range) == Side::Appended && pinned.appended.as_ref().is_some_and(has_none)
 }
 
 fn directed(
@@ -81,9 +94,10 @@ impl Side {
     pub(super) fn of_key(key: &[u8]) -> Self {
         let contains_key =
             |(start, end): ([u8; _], [u8; _])| (start.as_slice()..end.as_slice()).contains(&key);
-        match appended(key).is_some_and(contains_key) {
-            true => Self::Appended,
-            false => Self::Rest,
+        if appended(key).is_some_and(contains_key) {
+            Self::Appended
+        } else {
+            Self::Rest
         }
     }
 
@@ -160,10 +174,10 @@ impl Trees {
     }
 
     pub(super) fn pin(&self) -> Pinned {
-        (
-            PinnedTables::of(&self.rest),
-            self.appended.as_ref().map(PinnedTables::of),
-        )
+        Pinned {
+            rest: PinnedTables::of(&self.rest),
+            appended: self.appended.as_ref().map(PinnedTables::of),
+        }
     }
 
     /// Returns the value of a key.
@@ -174,12 +188,15 @@ impl Trees {
         seqno: SeqNo,
     ) -> fjall::Result<Option<Bytes>> {
         let tree = self.of(key);
-        let tables = match pinned.filter(|_| !is_blob(key)) {
-            Some((_, Some(appended))) if Side::of_key(key) == Side::Appended => appended,
-            Some((rest, _)) => rest,
-            None => return get(tree, key, seqno),
+        let tables = match pinned {
+            Some(pinned) if !is_blob(key) => pinned.of(key),
+            _ => return get(tree, key, seqno),
         };
-        (tables.get)(key, seqno)?.map_or(Ok(None), |item| value_of(tree, &item, seqno))
+
+        match (tables.get)(key, seqno)? {
+            Some(item) => value_of(tree, &item, seqno),
+            None => Ok(None),
+        }
     }
 
     /// Returns one sorted iterator for each tree that overlaps the range.
@@ -193,7 +210,8 @@ impl Trees {
     ) -> Vec<Box<dyn Iterator<Item = Item>>> {
         let has_blobs =
             matches!(range.0, Bound::Included(key) | Bound::Excluded(key) if is_blob(key));
-        let pinned = pinned.filter(|_| read == Read::KeyOnly || !has_blobs);
+        let reads_blobs = has_blobs && read == Read::KeyAndValue;
+        let pinned = if reads_blobs { None } else { pinned };
 
         let items = |tree: &AnyTree, tables: Option<&PinnedTables>| {
             let tree = tree.clone();
@@ -220,8 +238,8 @@ impl Trees {
             directed(items, direction)
         };
 
-        let rest = || items(&self.rest, pinned.map(|pinned| &pinned.0));
-        let appended = |tree| items(tree, pinned.and_then(|pinned| pinned.1.as_ref()));
+        let rest = || items(&self.rest, pinned.map(|pinned| &pinned.rest));
+        let appended = |tree| items(tree, pinned.and_then(|pinned| pinned.appended.as_ref()));
         match (&self.appended, Side::of(range)) {
             (None, _) | (_, Side::Rest) => vec![rest()],
             (Some(tree), Side::Appended) => vec![appended(tree)],

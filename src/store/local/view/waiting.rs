@@ -91,7 +91,8 @@ impl LocalView {
             return self.scan(start, end, limit, direction);
         }
 
-        let [start, end] = [start, end].map(<[u8]>::to_vec);
+        let start = start.to_vec();
+        let end = end.to_vec();
         self.on_thread(move |view| view.scan(&start, &end, limit, direction))
             .await
     }
