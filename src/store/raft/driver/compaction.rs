@@ -20,8 +20,22 @@ pub(super) const LOG_MEMTABLES_MAX: usize = if cfg!(test) { 8 } else { 64 };
 /// GiB). Table compactions need space too, and a full disk stops the member.
 pub(super) const SPARE_MEMTABLES_MIN: usize = 16;
 
-/// The index of an entry, and its term unless that has to be read from the log.
-type Position = (u64, Option<u64>);
+/// An entry at which the log may be cut.
+#[derive(Clone, Copy)]
+struct Position {
+    index: u64,
+    /// `None` if the term has to be read from the log.
+    term: Option<u64>,
+}
+
+impl Position {
+    fn of(point: &Point) -> Self {
+        Self {
+            index: point.index,
+            term: Some(point.term),
+        }
+    }
+}
 
 /// A pending step of [`Driver::shorten_log`].
 pub(super) struct Shortening {
@@ -44,21 +58,23 @@ impl Flushes {
     /// Starts from the log's file boundaries up to `applied`. Without them, a member that always
     /// restarts before filling enough memtables would never compact its log.
     pub(super) fn at_startup(log: &GroupLog, applied: u64) -> Self {
+        let position = |index| Position { index, term: None };
         Self {
             sealed: VecDeque::new(),
-            durable: log.file_ends(applied).map(|index| (index, None)).collect(),
+            durable: log.file_ends(applied).map(position).collect(),
         }
     }
 
     /// Records that a memtable was sealed after the entry at `point`.
     pub(super) fn record_sealed(&mut self, memtable: u64, point: &Point) {
-        self.sealed
-            .push_back((memtable, (point.index, Some(point.term))));
+        self.sealed.push_back((memtable, Position::of(point)));
     }
 
     /// Records that the memtables up to the number `flushed` are durable.
     fn record_flushed(&mut self, flushed: u64) {
-        while let Some(&(_, last)) = self.sealed.front().filter(|(number, _)| *number <= flushed) {
+        while let Some(&(number, last)) = self.sealed.front()
+            && number <= flushed
+        {
             self.sealed.pop_front();
             self.durable.push_back(last);
         }
@@ -71,17 +87,16 @@ impl Flushes {
 
     /// Records that the log starts after an installed snapshot at `point`.
     pub(super) fn restart_at(&mut self, point: &Point) {
-        self.durable = [(point.index, Some(point.term))].into();
+        self.durable = [Position::of(point)].into();
     }
 
     /// Drops the oldest flushes until no more are left than `kept` allows, which is called with the
     /// index of the oldest one. Returns the last one dropped, up to which the log can be compacted.
     fn trim(&mut self, kept: impl Fn(u64) -> usize) -> Option<Position> {
         let mut cut = None;
-        while let Some(&(index, _)) = self.durable.front() {
-            if self.durable.len() <= kept(index) {
-                break;
-            }
+        while let Some(oldest) = self.durable.front()
+            && self.durable.len() > kept(oldest.index)
+        {
             cut = self.durable.pop_front();
         }
         cut
@@ -95,33 +110,56 @@ impl Driver {
     /// This works in steps, at most one for each call. While the log is too large, each step
     /// compacts it and keeps one memtable fewer than the step before, down to none.
     pub(super) fn shorten_log(&mut self) -> Result<(), StoreError> {
-        let next = match &mut self.shortening {
-            None => self.shared.take_log_check().then_some(LOG_MEMTABLES),
-            Some(step) => match (step.is_oversized.try_recv(), step.memtables) {
-                (Err(_), _) => return Ok(()),
-                (Ok(false), _) => None,
-                (Ok(true), memtables) => {
-                    let engine = self.shared.engine().map_err(StoreError::Fatal)?;
-                    self.compact_log(&engine, memtables)?;
-                    self.writer.run(|files| {
-                        files.free_reusable_files();
-                        Ok(())
-                    });
-                    memtables.checked_sub(1)
-                }
-            },
-        };
-        self.shortening = next.map(|memtables| {
-            let (shared, (reply, is_oversized)) = (self.shared.clone(), oneshot::channel());
-            self.writer.run(move |files| {
-                let live_bytes = shared.engine().map(|it| it.live_bytes());
-                let _ = reply.send(live_bytes.is_ok_and(|it| files.is_oversized(it)));
-                Ok(())
-            });
-            Shortening {
-                memtables,
-                is_oversized,
+        let Some(step) = &mut self.shortening else {
+            if self.shared.take_log_check() {
+                self.start_size_check(LOG_MEMTABLES);
             }
+            return Ok(());
+        };
+
+        let Ok(is_oversized) = step.is_oversized.try_recv() else {
+            // The log's thread has not sent the result yet.
+            return Ok(());
+        };
+        if !is_oversized {
+            self.shortening = None;
+            return Ok(());
+        }
+
+        let memtables = step.memtables;
+        self.compact_and_free_log(memtables)?;
+        if memtables == 0 {
+            self.shortening = None;
+        } else {
+            self.start_size_check(memtables - 1);
+        }
+        Ok(())
+    }
+
+    /// Begins a step that keeps this many `memtables`, by asking the log's thread whether the log
+    /// is too large.
+    fn start_size_check(&mut self, memtables: usize) {
+        let shared = self.shared.clone();
+        let (reply, is_oversized) = oneshot::channel();
+        self.writer.run(move |files| {
+            let live_bytes = shared.engine().map(|engine| engine.live_bytes());
+            let _ = reply.send(live_bytes.is_ok_and(|bytes| files.is_oversized(bytes)));
+            Ok(())
+        });
+
+        self.shortening = Some(Shortening {
+            memtables,
+            is_oversized,
+        });
+    }
+
+    /// Compacts the log, and frees the space of the obsolete files that are kept for reuse.
+    fn compact_and_free_log(&mut self, memtables: usize) -> Result<(), StoreError> {
+        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        self.compact_log(&engine, memtables)?;
+        self.writer.run(|files| {
+            files.free_reusable_files();
+            Ok(())
         });
         Ok(())
     }
@@ -134,24 +172,51 @@ impl Driver {
         memtables: usize,
     ) -> Result<(), StoreError> {
         self.flushes.record_flushed(engine.flushed());
-        // A repair applies this member's log to a snapshot whose position is not known yet.
-        let spare = match self.node.wants_state() {
-            true => 0,
-            false => self.node.spare_index(),
+
+        // A repair applies this member's log to a snapshot whose position is not known yet, so it
+        // may need every entry.
+        let needed_after = if self.node.wants_state() {
+            0
+        } else {
+            self.node.spare_index()
         };
+
+        // Entries that a member still needs are kept for longer, as far as the disk has space.
         let free = self.disk_checks.free_memtables;
-        let kept = |index: u64| match index > spare {
-            true if self.node.keeps_log(index) && free >= LOG_MEMTABLES_MAX => usize::MAX,
-            true if free >= SPARE_MEMTABLES_MIN => LOG_MEMTABLES_MAX,
-            true => LOG_MEMTABLES,
-            false => memtables,
+        let kept = |index: u64| {
+            if index <= needed_after {
+                memtables
+            } else if self.node.keeps_log(index) && free >= LOG_MEMTABLES_MAX {
+                usize::MAX
+            } else if free >= SPARE_MEMTABLES_MIN {
+                LOG_MEMTABLES_MAX
+            } else {
+                LOG_MEMTABLES
+            }
         };
+
+        match self.flushes.trim(kept) {
+            Some(position) => self.cut_log_at(position),
+            None => Ok(()),
+        }
+    }
+
+    /// Removes the entries up to a position, unless they are already gone.
+    fn cut_log_at(&mut self, Position { index, term }: Position) -> Result<(), StoreError> {
         let log = self.node.log();
-        let Some((index, term)) = self.flushes.trim(kept).filter(|it| it.0 > log.cut().0) else {
+        let (last_cut, _) = log.cut();
+        if index <= last_cut {
             return Ok(());
+        }
+        let term = match term {
+            Some(term) => term,
+            None => log
+                .term(index)
+                .map_err(|error| StoreError::Fatal(error.to_string().into()))?,
         };
-        let term = term.map_or_else(|| log.term(index), Ok);
-        let term = term.map_err(|error| StoreError::Fatal(error.to_string().into()))?;
+
+        // A start without the state needs a saved position that the log still covers. The log's
+        // thread runs its tasks in order, so the position is saved before the entries are removed.
         self.save_position();
         self.node.log_mut().set_cut((index, term));
         self.writer
