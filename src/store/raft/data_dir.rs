@@ -52,7 +52,8 @@ impl DataDir {
 
         let mut point = Point::default();
         if !founders.is_empty() {
-            (point.index, point.term) = (FIRST, FIRST);
+            point.index = FIRST;
+            point.term = FIRST;
             point.members.voters = founders.iter().map(|member| member.id).collect();
             point.members.voters.sort_unstable();
         }

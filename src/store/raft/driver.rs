@@ -304,6 +304,7 @@ impl Driver {
 
             if let Some(reply) = deferred.snapshot_reply {
                 if self.snapshots.arrived.is_none() {
+                    // The node has installed the snapshot.
                     self.save_position();
                     self.writer.wait()?;
                 }

@@ -1,7 +1,8 @@
 //! Recovers from permanent quorum loss by turning one member into a single-member cluster.
 
+use super::apply::Outcome;
 use super::data_dir::{DataDir, unreadable};
-use super::history::{Abandoned, HISTORY_KEY};
+use super::history::{Abandoned, HISTORY_KEY, History};
 use super::log::Log;
 use super::members::{MEMBERS_KEY, Member, Members};
 use super::stopped::{Stopped, to_committed};
@@ -102,7 +103,7 @@ pub(crate) fn force_with(path: &Path, options: Force) -> Result<Option<ForcedClu
 
 /// Does the work of [`force_with`]. It opens `path` itself, and not a copy, even for a dry run.
 pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>, StoreError> {
-    let (stopped, dry_run) = (Stopped::open(path)?, options.dry_run);
+    let stopped = Stopped::open(path)?;
     let DataDir {
         log,
         hard_state,
@@ -110,7 +111,9 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         members,
         history,
     } = &stopped.data_dir;
-    let (id, last_index, entries) = (log.owner, log.last_index(), stopped.unapplied()?);
+    let id = log.owner;
+    let last_index = log.last_index();
+    let entries = stopped.unapplied()?;
 
     // After a crash, the state may predate member additions that are in the log.
     let mut known = members.clone();
@@ -126,16 +129,10 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         ));
     };
 
-    let clear_markers = || {
-        marker::clear(path).map_err(|error| {
-            let directory = path.display();
-            StoreError::Fatal(format!("cannot remove a marker file in {directory}: {error}").into())
-        })
-    };
     if known.members.len() == 1 && !options.even_if_alone {
         // An earlier run may have been interrupted before its last step.
-        if !dry_run {
-            clear_markers()?;
+        if !options.dry_run {
+            clear_markers(path)?;
         }
         return Ok(None);
     }
@@ -149,18 +146,48 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     let committed = Vec::from_iter(entries.into_iter().map(to_committed));
     history.extend(&committed);
     let now_ms = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as i64;
-    history.generation = (history.generation).forced(rand::random(), now_ms, last_index);
+    history.generation = history
+        .generation
+        .forced(rand::random(), now_ms, last_index);
     history.generation.abandoned = options.abandoned;
 
     let mut outcome = stopped.evaluate(committed)?;
     if let Some(raise) = options.raise_revision {
-        for prefix in directory::prefixes(&|key| stopped.get(&outcome, key))? {
-            for (key, record) in raise(prefix, &|key| stopped.get(&outcome, key))? {
-                outcome.changes.insert(key, Some(record));
-            }
-        }
+        raise_revisions(&stopped, &mut outcome, raise)?;
+    }
+    let alone = record_new_cluster(&mut outcome, id, &own, &known, &history);
+
+    if !options.dry_run {
+        stopped.wal.force(GROUP, last_index)?;
+        stopped.wal.raise_term(GROUP, hard_state, options.term)?;
+        let written = stopped.engine.commit(outcome.changes);
+        written.map_err(|error| stopped.engine.store_error("forcing a new cluster", &error))?;
+        // The next start learns from this file that it must first ask the former members.
+        position::save(path, &outcome.point, &alone);
+        clear_markers(path)?;
     }
 
+    let Members { mut members, .. } = known;
+    members.remove(&id);
+    Ok(Some(ForcedCluster {
+        cluster_id: alone.cluster_id,
+        member: own,
+        removed: members.into_values().collect(),
+        last_term: outcome.point.term,
+        last_index,
+        uncertain,
+    }))
+}
+
+/// Makes the member `id` the only voter in `outcome`, and adds the records of the new cluster's
+/// position, membership and history. Returns that membership.
+fn record_new_cluster(
+    outcome: &mut Outcome,
+    id: u64,
+    own: &Member,
+    known: &Members,
+    history: &History,
+) -> Members {
     outcome.point.members = ConfState {
         voters: vec![id],
         ..ConfState::default()
@@ -175,27 +202,30 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     ];
     let records = records.map(|(key, record)| (Bytes::from_static(key), Some(record)));
     outcome.changes.extend(records);
+    alone
+}
 
-    if !dry_run {
-        stopped.wal.force(GROUP, last_index)?;
-        stopped.wal.raise_term(GROUP, hard_state, options.term)?;
-        let written = stopped.engine.commit(outcome.changes);
-        written.map_err(|error| stopped.engine.store_error("forcing a new cluster", &error))?;
-        // The next start learns from this file that it must first ask the former members.
-        position::save(path, &outcome.point, &alone);
-        clear_markers()?;
+/// Adds the records that raise the revision of every instance to `outcome`.
+fn raise_revisions(
+    stopped: &Stopped,
+    outcome: &mut Outcome,
+    raise: RaiseRevision,
+) -> Result<(), StoreError> {
+    let prefixes = directory::prefixes(&|key| stopped.get(outcome, key))?;
+    for prefix in prefixes {
+        let records = raise(prefix, &|key| stopped.get(outcome, key))?;
+        for (key, record) in records {
+            outcome.changes.insert(key, Some(record));
+        }
     }
+    Ok(())
+}
 
-    let Members { mut members, .. } = known;
-    members.remove(&id);
-    Ok(Some(ForcedCluster {
-        cluster_id: alone.cluster_id,
-        member: own,
-        removed: members.into_values().collect(),
-        last_term: outcome.point.term,
-        last_index,
-        uncertain,
-    }))
+fn clear_markers(path: &Path) -> Result<(), StoreError> {
+    marker::clear(path).map_err(|error| {
+        let directory = path.display();
+        StoreError::Fatal(format!("cannot remove a marker file in {directory}: {error}").into())
+    })
 }
 
 /// Returns the members that the entries add or update, as recorded in each change.

@@ -72,8 +72,12 @@ impl EntryId {
             return None;
         }
         if index < first {
-            let (term, id) = (log.term(index).ok()?, UNKNOWN);
-            return Some(Self { index, term, id });
+            let term = log.term(index).ok()?;
+            return Some(Self {
+                index,
+                term,
+                id: UNKNOWN,
+            });
         }
 
         let entries = log.slice(index, index + 1, None, GetEntriesContext::empty(false));
@@ -87,18 +91,24 @@ impl EntryId {
             return Ok(());
         }
 
-        match Self::at(log, index) {
-            // A leader may replace an uncommitted entry with one of another term.
-            Some(own) if own.term != term && index <= log.committed => Err(Fork::Term {
+        let Some(own) = Self::at(log, index) else {
+            return Ok(());
+        };
+
+        // A leader may replace an uncommitted entry with one of another term.
+        if own.term != term && index <= log.committed {
+            return Err(Fork::Term {
                 index,
                 own: own.term,
                 leader: term,
-            }),
-            Some(own) if own.term == term && own.id != id && ![own.id, id].contains(&UNKNOWN) => {
-                Err(Fork::Entry { index, term })
-            }
-            _ => Ok(()),
+            });
         }
+
+        let are_ids_known = own.id != UNKNOWN && id != UNKNOWN;
+        if own.term == term && are_ids_known && own.id != id {
+            return Err(Fork::Entry { index, term });
+        }
+        Ok(())
     }
 }
 
@@ -137,9 +147,10 @@ impl Detector {
     /// Records, for applied entries that have a guard, the index and whether the guard held.
     pub(super) fn record(&mut self, guards: &[(u64, bool)]) {
         for &(index, has_held) in guards {
-            match has_held {
-                true => self.held = index,
-                false => self.conflicts.push_back(index),
+            if has_held {
+                self.held = index;
+            } else {
+                self.conflicts.push_back(index);
             }
         }
 
@@ -168,7 +179,8 @@ impl Detector {
                 _ => None,
             };
             if let Some(entry) = entry {
-                (message.log_term, message.reject_hint) = (entry.term, entry.id);
+                message.log_term = entry.term;
+                message.reject_hint = entry.id;
             }
         }
     }

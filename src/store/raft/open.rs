@@ -194,9 +194,12 @@ fn open_state(
     let opened = Local::open_replica_after(path, blocks, || {
         check_log().inspect_err(|_| has_log_failed = true)
     });
-    opened.map_err(|error| match has_log_failed {
-        true => Failure::Other(error),
-        false => Failure::of_state(error),
+    opened.map_err(|error| {
+        if has_log_failed {
+            Failure::Other(error)
+        } else {
+            Failure::of_state(error)
+        }
     })
 }
 

@@ -101,11 +101,15 @@ impl Driver {
         // The node already uses the new membership, so outgoing snapshots must include it.
         let is_urgent = committed.iter().any(is_change);
         self.unapplied.push(committed);
-        self.apply_committed(match is_urgent {
-            _ if self.unapplied.bytes >= 2 * UNAPPLIED_BYTES_MAX => Stall::Wait,
-            true => Stall::Overfill,
-            false => Stall::Queue,
-        })
+
+        let stall = if self.unapplied.bytes >= 2 * UNAPPLIED_BYTES_MAX {
+            Stall::Wait
+        } else if is_urgent {
+            Stall::Overfill
+        } else {
+            Stall::Queue
+        };
+        self.apply_committed(stall)
     }
 
     /// Applies queued entries in order.
@@ -142,9 +146,13 @@ impl Driver {
         let has_batches = batches.peek().is_some();
         let has_remote_batches = batches.any(|entry| entry.token.is_none());
 
-        let history = self.history.as_mut();
-        let history =
-            history.and_then(|history| history.extend(&committed).then(|| history.record()));
+        let mut history_record = None;
+        if let Some(history) = &mut self.history {
+            let must_store = history.extend(&committed);
+            if must_store {
+                history_record = Some(history.record());
+            }
+        }
 
         let outcome = evaluate(engine, self.node.point(), committed);
         let mut outcome = outcome.map_err(|failure| match failure {
@@ -158,7 +166,9 @@ impl Driver {
         let record = Bytes::from(encode_point(&outcome.point));
         let key = Bytes::from_static(POINT_KEY);
         outcome.changes.insert(key, Some(record));
-        (outcome.changes).extend(history.map(|record| (HISTORY_KEY.into(), Some(record))));
+        if let Some(record) = history_record {
+            outcome.changes.insert(HISTORY_KEY.into(), Some(record));
+        }
 
         self.writer.acknowledge(outcome.point.index)?;
         let keys = tracked(outcome.changes.keys());

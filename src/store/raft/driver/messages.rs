@@ -21,11 +21,11 @@ impl Driver {
             && leader.compare(own) == Relation::Forked
         {
             // After force-new-cluster, the sender may lead what is left of the old cluster.
+            if own.generation.ancestors.contains(&leader.generation.id) {
+                return Ok(());
+            }
             let index = own.committed;
-            return match own.generation.ancestors.contains(&leader.generation.id) {
-                true => Ok(()),
-                false => Err(self.stop_forked(from, Fork::Snapshot { index })),
-            };
+            return Err(self.stop_forked(from, Fork::Snapshot { index }));
         }
 
         if self.would_elect_outdated_log(&message) {
@@ -45,7 +45,10 @@ impl Driver {
     fn history_in(&self, message: &Message) -> Option<History> {
         let is_current = message.get_msg_type() == MessageType::MsgSnapshot
             && message.term >= self.node.status().term;
-        is_current.then(|| History::from_record(&message.get_snapshot().data))?
+        if !is_current {
+            return None;
+        }
+        History::from_record(&message.get_snapshot().data)
     }
 
     /// Returns whether a message helps to elect a member that lacks an entry which another server is
@@ -98,7 +101,8 @@ impl Driver {
         // All non-members share one entry, which keeps the set small.
         let member = member.unwrap_or_default();
         if self.refused.insert((member.id, refusal)) {
-            let (from, name) = (format!("{from:x}"), member.name);
+            let from = format!("{from:x}");
+            let name = member.name;
             tracing::warn!(from, name, "{refusal}");
         }
     }

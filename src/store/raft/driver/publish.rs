@@ -177,7 +177,9 @@ impl Driver {
         let status = self.node.status();
         let is_leader = status.role == Role::Leader;
         let is_alone = self.node.point().members.voters == [self.id];
-        if let Some(leader) = status.leader.filter(|_| status.term != self.logged_term) {
+        if let Some(leader) = status.leader
+            && status.term != self.logged_term
+        {
             self.logged_term = status.term;
             self.log_leader(leader, status.term);
         }
@@ -185,7 +187,7 @@ impl Driver {
         let is_cut_off = self.publish_cut_off();
         let current = Leadership {
             is_leader,
-            leader: status.leader.filter(|_| !is_cut_off),
+            leader: if is_cut_off { None } else { status.leader },
             is_heard: true,
             term: status.term,
             // A leader that has not heard from a quorum for this long steps down at its next tick.

@@ -31,7 +31,8 @@ impl Driver {
             self.publish_leadership();
         } else {
             let is_log_behind = self.node.unsynced_bytes() >= unsynced_bytes_max();
-            (self.node).set_congested(is_log_behind || self.unapplied.is_full());
+            let is_congested = is_log_behind || self.unapplied.is_full();
+            self.node.set_congested(is_congested);
             self.publish_disk_health();
         }
         Ok(had_ready)
@@ -89,9 +90,9 @@ impl Host for Driver {
 
     fn take_committed(&mut self, committed: Vec<Committed>) -> Result<(), Failure> {
         self.node.log().check_reads()?;
-        match committed.is_empty() {
-            true => Ok(()),
-            false => self.queue_committed(committed),
+        if committed.is_empty() {
+            return Ok(());
         }
+        self.queue_committed(committed)
     }
 }

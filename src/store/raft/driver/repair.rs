@@ -47,12 +47,10 @@ impl Driver {
         status.store(is_possible, Ordering::Relaxed);
         self.node.want_state(is_corrupt && is_possible);
 
-        match (is_corrupt, was_repairing, is_possible) {
-            (true, false, true) => {
-                tracing::warn!("asking the leader for a snapshot to repair the state");
-            }
-            (true, true, false) => tracing::error!("giving up the repair of the state"),
-            _ => {}
+        if is_corrupt && is_possible && !was_repairing {
+            tracing::warn!("asking the leader for a snapshot to repair the state");
+        } else if is_corrupt && !is_possible && was_repairing {
+            tracing::error!("giving up the repair of the state");
         }
 
         if is_possible || !self.shared.has_placeholder() {
@@ -78,7 +76,8 @@ impl Driver {
             return Ok(());
         };
 
-        let (applied, log) = (self.node.point(), self.node.log());
+        let applied = self.node.point();
+        let log = self.node.log();
         let records: ChangeSet = [
             (POINT_KEY, encode_point(applied).into()),
             (MEMBERS_KEY, self.members().encode()),
@@ -135,11 +134,9 @@ impl Driver {
 
     /// Saves the applied position, from which the member can start without its state.
     pub(super) fn save_position(&self) {
-        let (path, point, members) = (
-            self.path.clone(),
-            self.node.point().clone(),
-            self.members().clone(),
-        );
+        let path = self.path.clone();
+        let point = self.node.point().clone();
+        let members = self.members().clone();
         self.writer.run(move |_| {
             position::save(&path, &point, &members);
             Ok(())

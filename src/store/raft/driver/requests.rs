@@ -41,10 +41,10 @@ impl Driver {
 
             handled += 1;
             let is_full = handled >= BATCH_REQUESTS_MAX || self.held.len() >= HELD_MAX;
-            next = match is_full {
-                true => None,
-                false => requests.try_recv().ok(),
-            };
+            if is_full {
+                break;
+            }
+            next = requests.try_recv().ok();
         }
         Ok(None)
     }
@@ -69,9 +69,10 @@ impl Driver {
             }
             DriverRequest::StepDown(reply) => {
                 let transferee = self.node.transferee(|_| true);
-                let _ = reply.send(
-                    transferee.inspect(|to| self.node.request_transfer(*to, Reason::Stopping)),
-                );
+                if let Some(to) = transferee {
+                    self.node.request_transfer(to, Reason::Stopping);
+                }
+                let _ = reply.send(transferee);
             }
             DriverRequest::Successor(preferred, reply) => {
                 let is_better = |id| self.node.is_eligible(id) && !self.node.is_eligible(preferred);
@@ -103,7 +104,8 @@ impl Driver {
     fn propose(&mut self, held: Held) {
         // Preserve the order of proposals.
         if !self.held.is_empty() {
-            return self.held.push_back(held);
+            self.held.push_back(held);
+            return;
         }
 
         let token = self.waiters.new_token();
@@ -128,9 +130,10 @@ impl Driver {
     /// Proposes a membership change, forwarding it if this member is not the leader.
     fn change(&mut self, change: Change, reply: oneshot::Sender<Result<(), NotChanged>>) {
         let is_leading = self.node.status().role == Role::Leader;
-        let planned = match is_leading {
-            true => self.plan(change),
-            false => Ok(change.to_bytes()),
+        let planned = if is_leading {
+            self.plan(change)
+        } else {
+            Ok(change.to_bytes())
         };
 
         let token = self.waiters.new_token();
@@ -148,28 +151,26 @@ impl Driver {
 
     /// Validates a change on the leader and returns the data of its log entry.
     fn plan(&self, change: Change) -> Result<Vec<u8>, Refused> {
-        match self.node.is_changing() {
-            true => Err(Refused::Busy),
-            false => {
-                let mut health = self.node.peer_health();
-                let is_steady = |id: &u64| {
-                    *id == self.id
-                        || self.transport.connected_for(*id) >= timers::MEMBER_HEALTHY_AFTER.get()
-                };
-                let active = health.active.iter().copied();
-                health.steady = active.filter(is_steady).collect();
-
-                // A learner does not count against the quorum, and may be what replaces a dead member.
-                let is_managed = self.publisher.status.management.get().is_some();
-                let is_safe =
-                    is_managed && matches!(&change, Change::Add(member) if member.is_learner);
-                let policy = Policy {
-                    is_strict: self.policy.is_strict && !is_safe,
-                    ..self.policy
-                };
-                self.members().plan(change, &health, policy)
-            }
+        if self.node.is_changing() {
+            return Err(Refused::Busy);
         }
+
+        let mut health = self.node.peer_health();
+        let is_steady = |id: &u64| {
+            *id == self.id
+                || self.transport.connected_for(*id) >= timers::MEMBER_HEALTHY_AFTER.get()
+        };
+        let active = health.active.iter().copied();
+        health.steady = active.filter(is_steady).collect();
+
+        // A learner does not count against the quorum, and may be what replaces a dead member.
+        let is_managed = self.publisher.status.management.get().is_some();
+        let is_safe = is_managed && matches!(&change, Change::Add(member) if member.is_learner);
+        let policy = Policy {
+            is_strict: self.policy.is_strict && !is_safe,
+            ..self.policy
+        };
+        self.members().plan(change, &health, policy)
     }
 
     /// Accepts or rejects the membership changes that other members forwarded.

@@ -118,23 +118,18 @@ impl<L: Log> Node<L> {
             return Some(reason.to_string());
         }
 
-        let reasons = [
-            (
-                Some(self.contact.transfer_term),
-                "the previous leader has handed over",
-            ),
-            (
-                self.dead_leader_term.map(|term| term + 1),
-                "the previous leader refuses connections",
-            ),
-            (
-                Some(self.contact.pre_vote_term),
-                "no leader was heard within the election timeout",
-            ),
-        ];
-        let known = reasons
-            .into_iter()
-            .find(|(term, _)| *term == Some(raft.term));
-        known.map(|(_, reason)| reason.to_owned())
+        let follows_dead_leader = self
+            .dead_leader_term
+            .is_some_and(|term| term + 1 == raft.term);
+        let reason = if self.contact.transfer_term == raft.term {
+            "the previous leader has handed over"
+        } else if follows_dead_leader {
+            "the previous leader refuses connections"
+        } else if self.contact.pre_vote_term == raft.term {
+            "no leader was heard within the election timeout"
+        } else {
+            return None;
+        };
+        Some(reason.to_owned())
     }
 }

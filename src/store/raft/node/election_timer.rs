@@ -34,7 +34,8 @@ impl ElectionTimer {
     pub(super) fn override_timeout<S: Storage>(&mut self, raft: &mut Raft<S>) {
         let elapsed = raft.election_elapsed;
         if elapsed < self.waited {
-            return self.draw_timeout(raft);
+            self.draw_timeout(raft);
+            return;
         }
         self.waited = elapsed;
         raft.set_randomized_election_timeout(self.timeout);

@@ -128,11 +128,10 @@ impl<L: Log> Node<L> {
     pub(super) fn handle_forwarded(&mut self, message: Message) {
         if message.reject {
             for entry in message.entries {
-                let token = self.proposals.committed(entry.context);
-                let reason = message.reject_hint;
-                self.forwarding
-                    .refused
-                    .extend(token.map(|token| (token, reason)));
+                if let Some(token) = self.proposals.committed(entry.context) {
+                    let reason = message.reject_hint;
+                    self.forwarding.refused.push((token, reason));
+                }
             }
             return;
         }

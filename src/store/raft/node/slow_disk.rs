@@ -85,7 +85,8 @@ impl DiskMonitor {
             bytes,
         };
         if index > self.committed {
-            return self.uncommitted.push_back(write);
+            self.uncommitted.push_back(write);
+            return;
         }
 
         let late_at = write.late_at(self.commit_time.unwrap_or(FIRST_COMMIT_TIME));
@@ -93,10 +94,8 @@ impl DiskMonitor {
     }
 
     pub(super) fn finish_writes(&mut self, number: u64) {
-        while let Some(write) = self
-            .uncommitted
-            .front()
-            .filter(|write| write.number <= number)
+        while let Some(write) = self.uncommitted.front()
+            && write.number <= number
         {
             // The commit takes at least as long.
             self.commit_time = self.commit_time.max(Some(self.now - write.started));
@@ -104,7 +103,9 @@ impl DiskMonitor {
             self.finished_at = self.now;
         }
 
-        while (self.overtaken.front()).is_some_and(|it| it.0.number <= number) {
+        while let Some((write, _)) = self.overtaken.front()
+            && write.number <= number
+        {
             self.overtaken.pop_front();
             self.finished_at = self.now;
         }
@@ -112,21 +113,26 @@ impl DiskMonitor {
 
     /// Learns from a leader's message how far the cluster has committed.
     pub(super) fn note_commit(&mut self, message: &Message) {
-        self.committed = self.committed.max(match message.get_msg_type() {
+        let committed = match message.get_msg_type() {
             // A heartbeat's index is that of an entry which the leader has applied. See `fork`.
             MessageType::MsgHeartbeat | MessageType::MsgReadIndexResp => message.index,
             _ => message.commit,
-        });
+        };
+        self.committed = self.committed.max(committed);
     }
 
     pub(super) fn advance(&mut self, now: Duration, committed: u64) {
-        let passed = now - std::mem::replace(&mut self.now, now);
+        let passed = now - self.now;
+        self.now = now;
         self.committed = self.committed.max(committed);
 
-        while (self.uncommitted.front()).is_some_and(|write| write.index <= self.committed)
+        while let Some(oldest) = self.uncommitted.front()
+            && oldest.index <= self.committed
             && let Some(write) = self.uncommitted.pop_front()
         {
-            let late_at = write.late_at(*self.commit_time.insert(now - write.started));
+            let commit_time = now - write.started;
+            self.commit_time = Some(commit_time);
+            let late_at = write.late_at(commit_time);
             self.overtaken.push_back((write, late_at));
         }
 
@@ -134,14 +140,19 @@ impl DiskMonitor {
             Some(lateness) => SLOW.min(self.lag + lateness.min(passed).min(STEP_MAX)),
             None => self.lag.saturating_sub(passed / RECOVERY_DIVISOR),
         };
-        if self.lag >= if self.is_slow() { LAGGING } else { SLOW } {
+        // A disk that is already slow stays so at a smaller lag.
+        let slow_lag = if self.is_slow() { LAGGING } else { SLOW };
+        if self.lag >= slow_lag {
             self.slow_until = now + TRUSTED_AFTER;
         }
     }
 
     /// Returns by how much the oldest late write from the entry `index` on is late.
     pub(super) fn lateness(&self, index: u64) -> Option<Duration> {
-        let mut writes = self.overtaken.iter().filter(|it| it.0.index >= index);
+        let mut writes = self
+            .overtaken
+            .iter()
+            .filter(|(write, _)| write.index >= index);
         writes.find_map(|(_, late_at)| self.now.checked_sub(*late_at))
     }
 
@@ -169,15 +180,20 @@ impl DiskMonitor {
 
 impl<L: Log> Node<L> {
     pub(in crate::store::raft) fn disk_health(&self) -> DiskHealth {
-        match self.disk.lag {
-            _ if self.disk.is_slow() => DiskHealth::Slow,
-            lag if lag >= LAGGING => DiskHealth::Lagging,
-            _ => DiskHealth::Good,
+        if self.disk.is_slow() {
+            DiskHealth::Slow
+        } else if self.disk.lag >= LAGGING {
+            DiskHealth::Lagging
+        } else {
+            DiskHealth::Good
         }
     }
 
     /// Returns after how long [`set_time`](Self::set_time) is due even without any input.
     pub(in crate::store::raft) fn next_disk_check(&self) -> Option<Duration> {
-        (!self.disk.overtaken.is_empty()).then_some(2 * GRACE_MIN)
+        if self.disk.overtaken.is_empty() {
+            return None;
+        }
+        Some(2 * GRACE_MIN)
     }
 }

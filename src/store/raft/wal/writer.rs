@@ -92,9 +92,9 @@ impl LogWriter {
             files: Mutex::new(files),
             status,
         });
-        let (thread, own) = (std::thread::Builder::new(), shared.clone());
-        let thread = thread.name("kvtool-wal".into()).spawn(move || own.run());
-        let thread = thread.map_err(|error| {
+        let for_thread = shared.clone();
+        let builder = std::thread::Builder::new().name("kvtool-wal".into());
+        let thread = builder.spawn(move || for_thread.run()).map_err(|error| {
             StoreError::Fatal(format!("cannot start the Raft log's thread: {error}").into())
         })?;
         Ok(Self {
@@ -166,8 +166,10 @@ impl Shared {
         while !is_closed {
             {
                 let mut queue = self.queue.lock();
-                (self.due).wait_while(&mut queue, |queue| !queue.is_due && !queue.is_closed);
-                (queue.is_due, is_closed) = (false, queue.is_closed);
+                self.due
+                    .wait_while(&mut queue, |queue| !queue.is_due && !queue.is_closed);
+                queue.is_due = false;
+                is_closed = queue.is_closed;
             }
             if self.work() {
                 self.status.finished.notify_one();
@@ -177,7 +179,8 @@ impl Shared {
 
     /// Does the work that waits. Returns whether the driver has to learn of the result.
     fn work(&self) -> bool {
-        let (mut files, status) = (self.files.lock(), &self.status);
+        let status = &self.status;
+        let mut files = self.files.lock();
         let work = std::mem::take(&mut self.queue.lock().work);
         if status.failure.get().is_some() {
             return false;
@@ -192,8 +195,12 @@ impl Shared {
 
         // The log library panics if a sync fails.
         let result = catch_unwind(AssertUnwindSafe(|| {
-            (work.acknowledged.into_iter()).try_for_each(|index| files.acknowledge(index))?;
-            (work.tasks.into_iter()).try_for_each(|task| task(&mut files))?;
+            if let Some(index) = work.acknowledged {
+                files.acknowledge(index)?;
+            }
+            for task in work.tasks {
+                task(&mut files)?;
+            }
             files.write(&work.write)
         }));
         *status.busy_since.lock() = None;
@@ -203,8 +210,9 @@ impl Shared {
             status.failure.get_or_init(|| error);
             return true;
         }
-        number
-            .inspect(|number| status.durable.store(*number, Ordering::Release))
-            .is_some()
+        if let Some(number) = number {
+            status.durable.store(number, Ordering::Release);
+        }
+        number.is_some()
     }
 }
