@@ -248,11 +248,10 @@ impl maintenance_server::Maintenance for Maintenance {
         }
 
         let version = self.version.cluster_during(&instance.downgrade().await?);
-        let starting = instance.stream_snapshot(version.storage().to_string());
+        let credentials = credentials(request.metadata(), request.extensions());
+        let starting = instance.stream_snapshot(version.storage().to_string(), &credentials);
         let line = json!({"action": "snapshot"});
         let (parts, warning) = instance.audited(line, starting).await?;
-        let credentials = credentials(request.metadata(), request.extensions());
-        instance.recheck_unconfirmed_login(&credentials).await?;
 
         let mut response = Response::new(messages(parts, version.to_string()));
         if let Some(warning) = warning.and_then(|text| text.parse().ok()) {
@@ -336,7 +335,11 @@ mod tests {
         };
         instance.put(put).await.unwrap();
         let take = async || {
-            let (parts, _) = instance.stream_snapshot("3.7.0".to_owned()).await.unwrap();
+            let credentials = crate::mvcc::auth::Credentials::default();
+            let started = instance
+                .stream_snapshot("3.7.0".to_owned(), &credentials)
+                .await;
+            let (parts, _) = started.unwrap();
             messages(parts, "3.7.0".to_owned())
         };
         let (stalled, next) = (take().await, take().await);

@@ -8,11 +8,14 @@
 //! while the member has no leader. Every other use of its token first checks the user and the
 //! password against the newest users, as an ordinary login would have done.
 
-use super::{Inner, Instance};
+use super::{ELECTION_GRACE, Inner, Instance};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Caller, Credentials, Passwords, Rules, unconfirmed};
 use crate::mvcc::keyspace::clock::now_ms;
+use crate::mvcc::keyspace::lookup;
 use crate::pb::etcdserverpb::{AuthenticateRequest, AuthenticateResponse};
+use crate::store::{Leadership, View};
+use tokio::time::timeout;
 
 impl Instance {
     /// Verifies a user's password and issues a token. Any token sent with the request is ignored.
@@ -40,7 +43,7 @@ impl Instance {
 
         // The member's own copy never refuses a login, because the user or the password may be newer
         // than that copy.
-        if self.knows_no_leader()
+        if self.stays_without_leader().await
             && let Some(token) = self.log_in_by_own_copy(&request.name, &password).await?
         {
             return Ok(AuthenticateResponse {
@@ -149,18 +152,40 @@ impl Instance {
         Ok(owner_of(token, &rules))
     }
 
-    /// Fails if `credentials` are those of an unconfirmed login that is no longer valid.
+    /// Fails if `credentials` are those of an unconfirmed login, and the users in `view` do not make
+    /// its owner an administrator.
     ///
     /// A snapshot calls this once it has chosen its state. While it waited, the member may have
     /// found a leader and received data that the user must not read.
-    pub(crate) async fn recheck_unconfirmed_login(&self, credentials: &Credentials) -> Result<()> {
-        if credentials.unconfirmed_token().is_none() {
+    pub(super) async fn check_unconfirmed_login_at(
+        &self,
+        view: &View,
+        credentials: &Credentials,
+    ) -> Result<()> {
+        let Some(token) = credentials.unconfirmed_token() else {
             return Ok(());
+        };
+
+        let layout = &self.inner.layout;
+        let state = lookup::state(view, layout).await?;
+        let rules = Rules::load(view, layout, state.auth).await?;
+        rules.check_admin(&owner_of(token, &rules))
+    }
+
+    /// Returns whether this member has no leader, and no election gives it one soon.
+    ///
+    /// An ordinary token is worth that wait, because every member accepts it.
+    async fn stays_without_leader(&self) -> bool {
+        if !self.knows_no_leader() {
+            return false;
+        }
+        if self.is_leaderless() || self.inner.store.is_cut_off() {
+            return true;
         }
 
-        self.catch_up().await?;
-        let caller = self.admit_even_without_leader(credentials).await?;
-        caller.check_admin().await
+        let mut leadership = self.leadership();
+        let elected = leadership.wait_for(Leadership::is_known);
+        timeout(ELECTION_GRACE, elected).await.is_err()
     }
 
     fn knows_no_leader(&self) -> bool {
@@ -175,5 +200,43 @@ fn owner_of(token: &str, rules: &Rules) -> Caller {
             revision: rules.state.revision,
         },
         None => Caller::Stranger,
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::mvcc::auth::Change;
+    use crate::mvcc::tests::auth::{open, set_up};
+    use crate::pb::etcdserverpb::AuthUserChangePasswordRequest;
+    use crate::store::memory::Memory;
+
+    #[tokio::test]
+    async fn snapshot_checks_an_unconfirmed_login_against_its_own_state() {
+        let server = open(&Memory::new(), "one", true).await;
+        let instance = &server.instance;
+        set_up(instance).await;
+        let token = unconfirmed::assign("root", &instance.rules().await.unwrap(), now_ms());
+        let credentials = Credentials {
+            token: Some(token.into()),
+            certified: None,
+        };
+        let root = instance.admit(&credentials).await.unwrap();
+        let snapshot_error = async || {
+            let started = root.stream_snapshot("3.7.0".into(), &credentials).await;
+            started.err()
+        };
+        assert_eq!(snapshot_error().await, None);
+
+        // The password changes after the caller was admitted, as it can while a snapshot waits.
+        let change = Change::UserChangePassword(AuthUserChangePasswordRequest {
+            name: "root".to_owned(),
+            password: "new".to_owned(),
+            ..AuthUserChangePasswordRequest::default()
+        });
+        instance.change_auth(change).await.unwrap();
+        assert_eq!(snapshot_error().await, Some(Error::InvalidAuthToken));
+        instance.close().await;
     }
 }

@@ -4,7 +4,7 @@ use super::corruption_check::{Comparison, KvHash};
 use super::{Inner, Instance, corruption_check, unexpected_response};
 use crate::error::{Error, Result};
 use crate::memory::Reservation;
-use crate::mvcc::auth::Caller;
+use crate::mvcc::auth::{Caller, Credentials};
 use crate::mvcc::keyspace::bump::{log_clock_warning, revision_at_least};
 use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, State, clock, identity, lookup};
 use crate::mvcc::maintenance::hash::KvHasher;
@@ -354,6 +354,7 @@ impl Instance {
     pub(crate) async fn stream_snapshot(
         &self,
         version: String,
+        credentials: &Credentials,
     ) -> Result<(
         impl Stream<Item = Result<snapshot::Part>> + Send + use<>,
         Option<String>,
@@ -376,6 +377,7 @@ impl Instance {
         let layout = self.inner.layout.clone();
         let about = self.snapshot_meta(version);
         let (view, warning) = snapshot::newest_view(&store).await?;
+        self.check_unconfirmed_login_at(&view, credentials).await?;
 
         let (parts, mut unsent) = mpsc::channel(snapshot::UNSENT_PARTS_MAX);
         let memory = Reservation::new(&self.inner.resources.memory, None);
@@ -647,7 +649,9 @@ mod tests {
         ] {
             instance.inner.resources.memory.resize(pool_bytes);
             assert_eq!(instance.hash().await.err(), error);
-            assert_eq!(instance.stream_snapshot("3.7.0".into()).await.err(), error);
+            let credentials = Credentials::default();
+            let started = instance.stream_snapshot("3.7.0".into(), &credentials).await;
+            assert_eq!(started.err(), error);
         }
         instance.close().await;
     }
