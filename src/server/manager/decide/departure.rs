@@ -56,7 +56,8 @@ pub(in crate::server) fn may_leave(survey: &Survey<'_>, since: u64, are_names_fr
         return true;
     }
 
-    // Otherwise one of the remaining voters must be linked to a quorum of them, in both directions.
+    // Otherwise one of the remaining voters must be linked, in both directions, to enough of them
+    // to form a quorum of all voters.
     let is_current = |peer: &Peer<'_>| peer.report.has_leader && peer.report.applied >= Some(since);
     // This server may not have applied a removal yet.
     let is_listed = |id| (survey.side_of(own)).all(|peer| peer.cluster.members.contains_key(&id));
