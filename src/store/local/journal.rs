@@ -78,7 +78,7 @@ struct Sequence {
 pub(super) fn recover(dir: &DataDir, flushed: Option<Flushed>) -> Result<(), StoreError> {
     let failed = |error| errors::io(dir.path(), "checking its journal", &error);
     let files = files(&dir.data()).map_err(failed)?;
-    let Some((newest_number, _)) = files.last() else {
+    let Some((_, newest_path)) = files.last() else {
         let journal = dir.data().join("*.jnl");
         return Err(refusal(format!("{} is missing", journal.display())));
     };
@@ -102,7 +102,7 @@ pub(super) fn recover(dir: &DataDir, flushed: Option<Flushed>) -> Result<(), Sto
             )));
         }
 
-        if number == newest_number {
+        if path == newest_path {
             let last_commit = intact.last_commit.or(sequence.highest_commit);
             check_tail_is_torn(dir, path, &file, intact.end, last_commit)?;
             file.cut_tail(intact.end).map_err(failed)?;

@@ -159,7 +159,8 @@ impl<L: Log> Node<L> {
         });
     }
 
-    /// Returns the worst fault that this member has.
+    /// Returns the worst fault that this member has. Serving no clients counts only if it has no
+    /// other fault.
     fn health(&self, observed: &Observed) -> Health {
         let has_stalled = self.disk.write_wait() >= LOG_STALL
             || observed.read_wait >= READ_STALL

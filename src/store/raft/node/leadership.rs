@@ -226,7 +226,7 @@ impl Transfers {
     }
 
     /// Returns whether the leader decides now. It does so once a tick, and after any input while a
-    /// transfer may be near. Only a request ends the pause after a transfer that has failed.
+    /// transfer may be near. During the pause after a failed transfer, only a request counts.
     fn take_due(&mut self) -> bool {
         let has_ticked = std::mem::take(&mut self.is_due);
         if self.leading.request.is_some() {
